@@ -45,8 +45,8 @@ public:
     TopRun(const Target& target, Terminal& terminal, Facts first)
         : terminal_(terminal),
           signals_({SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH}),
-          asker_(target),
-          facts_(std::make_shared<const Facts>(std::move(first))) {}
+          asker_(target, std::move(first)),
+          facts_(asker_.take()) {}
 
     ExitStatus operator()();
 

@@ -98,12 +98,13 @@ std::optional<Error> update(Client& client, Facts& facts) {
     return std::nullopt;
 }
 
-Asker::Asker(Target target)
+Asker::Asker(Target target, Facts known)
     : news_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       end_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
-      target_(std::move(target)) {
+      target_(std::move(target)),
+      newest_(std::make_shared<const Facts>(known)) {
     target_.given_up_by = end_;
-    thread_ = std::thread([this] { follow(); });
+    thread_ = std::thread(&Asker::follow, this, std::move(known));
 }
 
 Asker::~Asker() {
@@ -134,8 +135,7 @@ bool Asker::pause(std::chrono::milliseconds time) const {
     return poll(&end, 1, static_cast<int>(time.count())) <= 0;
 }
 
-void Asker::follow() {
-    Facts facts;
+void Asker::follow(Facts facts) {
     do {
         Result<Client> client = Client::connect(target_);
         std::optional<Error> error;

@@ -18,7 +18,8 @@ std::optional<Error> update(Client& client, Facts& facts);
 
 class Asker {
 public:
-    explicit Asker(Target target);
+    // `known` stays until the agent has answered.
+    Asker(Target target, Facts known);
     // Waits for no answer.
     ~Asker();
     Asker(const Asker&) = delete;
@@ -26,11 +27,11 @@ public:
 
     // Readable when there is something new.
     int descriptor() const { return news_; }
-    // What is known now. REQUIRES: the descriptor was readable once.
+    // What is known now.
     std::shared_ptr<const Facts> take();
 
 private:
-    void follow();
+    void follow(Facts facts);
     void tell(const Facts& facts);
     // False: it is to end.
     bool pause(std::chrono::milliseconds time) const;

@@ -50,7 +50,7 @@ TEST_CASE("one picture is what the agent tells") {
 TEST_CASE("an agent that is gone is told of, and followed again once it is back") {
     Agent agent;
     agent.start();
-    Asker asker(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}});
+    Asker asker(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
     const auto before = wait_for(asker, is_answered);
     CHECK(before->members.members.size() == 2);
     CHECK(before->node() == "n1");
@@ -61,6 +61,16 @@ TEST_CASE("an agent that is gone is told of, and followed again once it is back"
     CHECK(meanwhile->answered_ns >= before->answered_ns);
     agent.later([&] { agent.restart(); });
     wait_for(asker, is_answered);
+}
+
+TEST_CASE("the first picture stays if the agent is gone before it is asked again") {
+    Facts first;
+    first.answered_ns = 7;
+    first.members.members.resize(2);
+    Asker asker(Target{.sockets = {"/nowhere/muster.sock"}, .rpc_addr = {}, .rpc_auth = {}}, first);
+    const auto meanwhile = wait_for(asker, [](const Facts& facts) { return !is_answered(facts); });
+    CHECK(meanwhile->answered_ns == 7);
+    CHECK(meanwhile->members.members.size() == 2);
 }
 
 TEST_CASE("who follows an agent that hangs ends at once, and before one who waits for its answer") {
@@ -78,7 +88,7 @@ TEST_CASE("who follows an agent that hangs ends at once, and before one who wait
         std::this_thread::yield();
     std::atomic<bool> answered = false;
     std::thread patient([&] { answered = static_cast<bool>(Client::connect(target)); });
-    { const Asker asker(target); }
+    { const Asker asker(target, {}); }
     CHECK_FALSE(answered);
     goes_on = true;
     patient.join();
