@@ -61,6 +61,8 @@ public:
     void repeat(Output& out);
     // Says what was said last of ourselves to each member directly too, if they are few.
     void tell_all(Output& out);
+    // The same with the leave that was said, before we end. REQUIRES: leaving()
+    void say_goodbye(Output& out);
     // Where we are to be reached from now on, whatever is announced.
     void set_here(const Endpoint& here);
     // Where an earlier life of ours was held: who still says so is behind, and is no other member
@@ -126,6 +128,7 @@ private:
     void encode_alive(const Member& member);
     void broadcast_alive(const Member& member, std::uint64_t ticket, Output& out);
     void broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& out);
+    void tell_each(std::size_t most, Output& out);
     void declare_dead(TimePoint now, Member& member, const Dead& dead, Cause cause, Output& out);
     bool may_move(const Member& member, TimePoint now) const;
     void resize();

@@ -14,6 +14,10 @@ namespace {
 // Members that are told directly beside the gossip. In more, each piece of news is sent by so many
 // that hardly anybody misses it.
 constexpr std::size_t told_directly = 64;
+// Of a leave that ends our process more are told: who missed it, as a pair in 60,000 does with 500
+// members, could not learn of it once we are back. In more than so many each member passes news on
+// 16 times, not 12, and hardly any miss it.
+constexpr std::size_t told_of_our_end = 1000;
 
 }  // namespace
 
@@ -68,7 +72,19 @@ void Membership::repeat(Output& out) {
 // Who misses one of the statements in a small cluster, where each is sent a few times, could not
 // hear us tell it again: it speaks to the former address.
 void Membership::tell_all(Output& out) {
-    if (table_.live() > told_directly) {
+    tell_each(told_directly, out);
+}
+
+// Not when the leave is said first: a serf takes one that overtakes our intent for a failure.
+void Membership::say_goodbye(Output& out) {
+    MUSTER_ASSERT(leaving_);
+    message_.clear();
+    encode(Dead{incarnation_, config_.name, config_.name}, message_);
+    tell_each(told_of_our_end, out);
+}
+
+void Membership::tell_each(std::size_t most, Output& out) {
+    if (table_.live() > most) {
         return;
     }
     const BytesView parts[] = {message_};

@@ -61,6 +61,8 @@ public:
     StreamId exchange(TimePoint now, const Endpoint& peer, bool join, Output& out);
     void ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out);
     void leave(TimePoint now, std::uint64_t ticket, Output& out);
+    // After a leave, as the last thing before our end: tells each member once more, itself.
+    void say_goodbye(Output& out) { membership_.say_goodbye(out); }
     // Says in the name of another member that it has left: of the one that we were.
     void say_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta

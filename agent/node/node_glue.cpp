@@ -242,7 +242,10 @@ void Node::Parts::hand_down(TimePoint now, Effects& effects) {
         ++message_faults[static_cast<std::size_t>(fault.fault)];
     }
     effects.resolve_seeds = effects.resolve_seeds || up.resolve_seeds;
-    effects.left = effects.left || up.left;
+    if (up.left) {
+        swim.say_goodbye(effects.wire);
+        effects.left = true;
+    }
     effects.name_lost = effects.name_lost || up.name_lost;
     up.clear();
 }

@@ -128,6 +128,26 @@ TEST_CASE("a leave that only one member heard reaches the others by push/pull") 
     CHECK(sim.run_until([&] { return sim.all_see(4, Status::Left); }, 5min));
 }
 
+TEST_CASE("whom all gossip of a leave missed has it from the leaver, before that is back") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Options options = lan();
+    options.node.cluster.leave_propagate_delay = 1s;
+    Sim sim{seed, options};
+    sim.start(5);
+    // What the leaver has to gossip is out after a few intervals; it ends a second after that.
+    const TimePoint begin = sim.now();
+    sim.filter([&](const Passage& passage) {
+        const bool last_word = passage.from == 4 && sim.now() - begin > 1s;
+        return passage.to == 0 && !last_word &&
+               (gossips(passage.packet) || carries<swim::User>(passage.packet));
+    });
+    sim.leave(4);
+    REQUIRE(sim.run_until([&] { return sim.process(4) == Process::Left; }, leave_bound));
+    sim.run_for(100ms);
+    CHECK(sim.sees(0, 4, Status::Left));
+    CHECK(sim.count(4, Status::Failed) == 0);
+}
+
 TEST_CASE("a failed member that is made to leave is left everywhere, or forgotten when pruned") {
     const auto seed = GENERATE(from_range(seeds(1)));
     const bool prune = GENERATE(false, true);

@@ -2,6 +2,8 @@
 // rule.
 #include "swim/membership.h"
 
+#include <set>
+
 #include "script.h"
 
 using namespace muster;
@@ -282,6 +284,24 @@ TEST_CASE("members beyond the limit are refused, so a flood of names stays bound
     Script s(config);
     s.meet(20);
     CHECK(s.swim().table().size() == 5);
+}
+
+TEST_CASE("who has left says goodbye to each member that is there") {
+    Script s(quiet());
+    s.meet(200);
+    s.dead(3, 1, 2);
+    s.swim().leave(s.now, 5, s.out);
+    CHECK(s.sent_of<Dead>().empty());
+    s.swim().say_goodbye(s.out);
+    const auto told = s.sent_of<Dead>();
+    std::set<Endpoint> whom;
+    for (const auto& [to, dead] : told) {
+        CHECK((dead.node == "n1" && dead.from == "n1" && dead.incarnation == 1));
+        whom.insert(to);
+    }
+    CHECK(told.size() == 198);  // not itself, and not the dead one
+    CHECK(whom.size() == 198);
+    CHECK(whom.count(endpoint(1)) + whom.count(endpoint(3)) == 0);
 }
 
 TEST_CASE("after a leave nothing about us is refuted, and pings are still answered") {
