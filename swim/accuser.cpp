@@ -40,7 +40,8 @@ void Accuser::tell(TimePoint now, const Member& accused, Output& out) {
     const BytesView parts[] = {ping_, suspect_};
     sender_.send(accused.endpoint, parts, Sender::Fill::Bare, accused.understands_crc(), out);
     Suspicion& suspicion = *accused.suspicion;
-    suspicion.tell_at = ++suspicion.told < most ? now + config_.probe_timeout : never;
+    const TimePoint again = suspicion.ours ? now + config_.probe_timeout : turn_ends_;
+    suspicion.tell_at = ++suspicion.told < most ? again : never;
 }
 
 void Accuser::tick(TimePoint now, Output& out) {

@@ -7,7 +7,8 @@
 //     others said so         first a probe_interval later: who has refuted by then answers us alone
 //
 // When many die at once, others say so of each: of those, only a few are told in a probe_timeout,
-// who has waited longest first. When each is to be told next is kept in its Suspicion.
+// who has waited longest first, and from the second time on together, at one wake-up. When each is
+// to be told next is kept in its Suspicion.
 #pragma once
 
 #include <cstddef>

@@ -200,6 +200,19 @@ TEST_CASE("many whom only others accuse are told in turn, a few at a time") {
     }
 }
 
+TEST_CASE("those whom others accuse one after the other are told again at one wake-up") {
+    Script s(quiet());
+    s.meet(12);
+    for (unsigned i = 3; i <= 12; ++i) {
+        s.suspect(i, 1, 2);
+        s.pass(10ms);
+    }
+    s.pass(1399ms);
+    s.sent();
+    s.pass(2ms);
+    CHECK(s.sent_of<Suspect>().size() == 10);
+}
+
 TEST_CASE("a suspect is probed with its suspicion, so that it can refute at once") {
     Script s(only_probes());
     s.alive(2);
