@@ -24,20 +24,21 @@
 
 namespace muster::swim {
 
+// Most statements that are heard are old: what it takes to see that stands together, at the front.
 struct Member {
     Bytes name;
-    Endpoint endpoint;
-    Bytes meta;
-    Versions versions;
+    std::unique_ptr<Suspicion> suspicion;  // while state is Suspect
     std::uint32_t incarnation = 0;
     State state = State::Dead;
-    TimePoint state_change{};
-    std::unique_ptr<Suspicion> suspicion;  // while state is Suspect
-    LastHeard heard;                       // by our own probes
-    Relapses relapses;
-    std::uint32_t probed = 0;  // when last, in intervals of our clock (swim/slots.h)
     bool doubted = false;  // it was alive before a long sleep of ours, and nobody has said so since
-    bool overdue = false;  // our last probe of it brought no direct answer in time
+    Endpoint endpoint;
+    Versions versions;
+    std::uint32_t probed = 0;  // when last, in intervals of our clock (swim/slots.h)
+    bool overdue = false;      // our last probe of it brought no direct answer in time
+    Bytes meta;
+    TimePoint state_change{};
+    LastHeard heard;  // by our own probes
+    Relapses relapses;
 
     bool is_live() const { return state == State::Alive || state == State::Suspect; }
     bool is_gone() const { return !is_live(); }

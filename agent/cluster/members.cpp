@@ -261,8 +261,14 @@ void Members::unleave(TimePoint now, Duration patience) {
 }
 
 std::size_t Members::count_reported(Status status) const {
-    if (held_ == 0) {
+    if (held_ == 0 || status == Status::Left) {
         return count(status);
+    }
+    if (status == Status::Failed) {
+        return count(status) + held_;
+    }
+    if (count(Status::Leaving) == 0) {  // then all who are held are alive
+        return status == Status::Alive ? count(status) - held_ : 0;
     }
     return static_cast<std::size_t>(
         std::count_if(table_.begin(), table_.end(),

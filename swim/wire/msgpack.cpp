@@ -155,7 +155,7 @@ bool read_head(BytesView bytes, MsgpackHead& head) {
     return true;
 }
 
-MsgpackScanner::Progress MsgpackScanner::scan(BytesView bytes) {
+[[gnu::flatten]] MsgpackScanner::Progress MsgpackScanner::scan(BytesView bytes) {
     while (pending_ > 0) {
         MsgpackHead head;
         if (!read_head(bytes.substr(position_), head)) {
@@ -246,13 +246,14 @@ bool MsgpackReader::read_array(std::size_t& elements) {
     return true;
 }
 
-bool MsgpackReader::read_string(BytesView& value) {
+// Flattened, as all that every field goes through: then its head stays in registers.
+[[gnu::flatten]] bool MsgpackReader::read_string(BytesView& value) {
     MsgpackHead head;
     return peek(bit(Kind::String) | bit(Kind::Binary), "a string", head) &&
            take_payload(head, "a string", value);
 }
 
-bool MsgpackReader::read_bytes(BytesView& value) {
+[[gnu::flatten]] bool MsgpackReader::read_bytes(BytesView& value) {
     MsgpackHead head;
     if (!peek(bit(Kind::String) | bit(Kind::Binary) | bit(Kind::Array), "bytes", head)) {
         return false;
@@ -277,7 +278,7 @@ bool MsgpackReader::read_bytes(BytesView& value) {
     return true;
 }
 
-bool MsgpackReader::read_uint(std::uint64_t& value, std::uint64_t max) {
+[[gnu::flatten]] bool MsgpackReader::read_uint(std::uint64_t& value, std::uint64_t max) {
     MsgpackHead head;
     if (!peek(bit(Kind::Unsigned), uint_expected(max), head)) {
         return false;

@@ -43,7 +43,7 @@ void write_array(std::size_t elements, Bytes& out) {
     write_collection(elements, 0x90, 0xDC, out);
 }
 
-void write_string(BytesView value, Bytes& out) {
+[[gnu::flatten]] void write_string(BytesView value, Bytes& out) {
     write_string_head(value.size(), out);
     out.append(value);
 }
@@ -69,7 +69,7 @@ void write_bytes_or_nil(BytesView value, Bytes& out) {
     }
 }
 
-void write_uint(std::uint64_t value, Bytes& out) {
+[[gnu::flatten]] void write_uint(std::uint64_t value, Bytes& out) {
     if (value <= 0x7F) {
         append_lead(static_cast<unsigned>(value), out);
     } else if (value <= 0xFF) {

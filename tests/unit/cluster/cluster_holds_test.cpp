@@ -115,6 +115,9 @@ TEST_CASE("one that leaves while it is held has left") {
     agent.hear(Leave{20, "n", false});
     CHECK(words(agent.out.events).empty());
     CHECK(reported(member(agent, "n")) == Status::Failed);
+    CHECK(agent.cluster.members().count_reported(Status::Failed) == 1);
+    CHECK(agent.cluster.members().count_reported(Status::Leaving) == 0);
+    CHECK(agent.cluster.members().count_reported(Status::Alive) == 1);
     agent.see(Kind::Leave, "n", 2);
     CHECK(words(agent.out.events) == Words{"member-leave:n:left"});
     CHECK(agent.out.events[0].from == Status::Failed);
