@@ -258,7 +258,9 @@ void NodeElection::handle(TimePoint now, Answer& answer, const election::GiveUp&
         const Duration lease =
             std::chrono::milliseconds(election_->state().record->counted_lease_ms());
         if (!election_->tenure() || !election_->tenure()->hears(target->id, now, lease)) {
-            answer.error = wanted.target + " does not answer, and would not lead";
+            answer.error = wanted.target +
+                           " does not answer, and would not lead: ask again when `muster voters "
+                           "list` has it as reachable";
             return;
         }
         if (!election_->tenure()->peer(target->id)->ready) {
