@@ -69,8 +69,7 @@ void Agent::Parts::say_how_we_vote() {
             "network "
             "can forge them (see --keyring)");
     }
-    const std::size_t voters =
-        election_config.list.empty() ? election_config.expect : election_config.list.size();
+    const std::size_t voters = election_config.founders();
     if (voters == 2) {
         log.warn(
             "two voters tolerate the loss of neither: with a third one (a witness of priority 0 "

@@ -12,6 +12,7 @@ add_library(muster_daemon STATIC
     knobs.cpp
     load.cpp
     memory.cpp
+    node_config.cpp
     notify.cpp
     options.cpp
     options_election.cpp

@@ -247,8 +247,8 @@ private:
                 places_["data_dir"] = {Source::Environment, "STATE_DIRECTORY", 0};
             } else if (surroundings_.is_root)
                 s.data_dir = system_data_dir;
-            else
-                s.ephemeral = true;
+            else  // a rehearsal is the same for everybody
+                s.ephemeral = out_.wish != Loaded::Wish::Rehearse;
         }
     }
 

@@ -17,6 +17,7 @@
 #include "daemon/import_serf.h"
 #include "daemon/load.h"
 #include "daemon/memory.h"
+#include "daemon/node_config.h"
 #include "daemon/rehearse.h"
 #include "daemon/service.h"
 #include "daemon/signals.h"
@@ -39,12 +40,7 @@ std::string page_files() {
 // Takes the keys out of the settings: the agent locks its own into memory, and no others are left.
 AgentConfig agent_config(Settings& settings) {
     AgentConfig config;
-    config.node.swim = settings.swim;
-    config.node.swim.name = settings.node;
-    config.node.cluster = settings.cluster;
-    config.node.tags = settings.tags;
-    config.node.rings = settings.rings;
-    config.node.election.emplace().config = settings.election;
+    config.node = node_config(settings);
     config.bind = settings.bind;
     config.advertise = settings.advertise;
     config.seeds = settings.join;

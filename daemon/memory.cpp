@@ -10,6 +10,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstdlib>
 #include <system_error>
 
 namespace muster {
@@ -45,6 +46,16 @@ void be_small() {
     pthread_attr_setstacksize(&attributes, stack);
     pthread_setattr_default_np(&attributes);
     pthread_attr_destroy(&attributes);
+}
+
+void use_huge_pages(std::size_t bytes) {
+    mallopt(M_MMAP_MAX, 0);         // NOLINT(concurrency-mt-unsafe): there is one thread
+    mallopt(M_TRIM_THRESHOLD, -1);  // NOLINT(concurrency-mt-unsafe): the same
+    void* room = nullptr;
+    if (posix_memalign(&room, static_cast<std::size_t>(sysconf(_SC_PAGESIZE)), bytes) == 0) {
+        madvise(room, bytes, MADV_HUGEPAGE);
+        std::free(room);  // NOLINT(cppcoreguidelines-no-malloc): it is malloc that is to have it
+    }
 }
 
 void keep_secrets() {

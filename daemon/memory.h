@@ -1,10 +1,17 @@
 // An agent sits on every host and does little: what it keeps resident is what a host pays for it.
 #pragma once
 
+#include <cstddef>
+
 namespace muster {
 
 // Once, before the first thread: one arena for all threads, small stacks.
 void be_small();
+
+// Not for an agent: the next `bytes` of the heap are huge pages, where the kernel has some, and are
+// never given back. A rehearsal goes from one member's tables to another's at each step. REQUIRES:
+// there is one thread.
+void use_huge_pages(std::size_t bytes);
 
 // Before a key is read: no core file, and no other process of this user looks into this one.
 void keep_secrets();

@@ -7,6 +7,8 @@
 
 #include "agent/api/text/encoder.h"
 #include "agent/sim/scenarios.h"
+#include "daemon/memory.h"
+#include "daemon/node_config.h"
 
 namespace muster {
 
@@ -46,6 +48,7 @@ public:
         json_.natural_field("late", r.late);
         json_.end_map();
         convergence(r);
+        leader(r.leader);
         traffic(r.traffic);
         simulation(r, events_per_second);
         texts("broken", r.broken);
@@ -95,6 +98,20 @@ private:
         duration("time_s", r.converged, seconds(r.convergence));
         real("bound_s", seconds(r.bound));
         json_.text_field("divergence", r.divergence);
+        json_.end_map();
+    }
+
+    void leader(const sim::LeaderTimes& times) {
+        json_.key("leader");
+        if (times.voters == 0) {
+            json_.nil();
+            return;
+        }
+        json_.begin_map(0);
+        json_.natural_field("voters", times.voters);
+        json_.natural_field("changes", times.changes);
+        real("without_s", seconds(times.in_all));
+        real("without_longest_s", seconds(times.longest));
         json_.end_map();
     }
 
@@ -148,7 +165,7 @@ std::string to_json(const sim::Report& report, double events_per_second) {
     return out + "\n";
 }
 
-std::optional<Error> check_rehearsal(const RehearsalWishes& wishes) {
+std::optional<Error> check_rehearsal(const RehearsalWishes& wishes, std::size_t voters) {
     if (sim::find_scenario(wishes.scenario) == nullptr) {
         return Error{(wishes.scenario.empty() ? "which scenario? (--scenario NAME)"
                                               : "there is no scenario '" + wishes.scenario + "'") +
@@ -159,23 +176,29 @@ std::optional<Error> check_rehearsal(const RehearsalWishes& wishes) {
                      std::to_string(sim::max_nodes) + " members, not " +
                      std::to_string(wishes.nodes) + " (see --nodes)"};
     }
+    if (voters > wishes.nodes) {
+        return Error{std::to_string(wishes.nodes) + " members have no room for the " +
+                     std::to_string(voters) + " voters of the configuration (see --nodes)"};
+    }
     return std::nullopt;
 }
 
 int rehearse(const Settings& settings, const RehearsalWishes& wishes) {
-    if (const auto error = check_rehearsal(wishes)) {
+    const std::size_t voters = settings.election.founders();
+    if (const auto error = check_rehearsal(wishes, voters)) {
         std::fprintf(stderr, "musterd: %s\n", error->text.c_str());
         return 2;
     }
     sim::Rehearsal wanted;
-    wanted.node.swim = settings.swim;
-    wanted.node.cluster = settings.cluster;
-    wanted.node.tags = settings.tags;
+    wanted.node = node_config(settings);
+    wanted.voters = voters;
     wanted.label = settings.label;
     wanted.keyring = settings.keyring;
     wanted.verify = settings.verify;
     wanted.nodes = wishes.nodes;
     wanted.seed = wishes.seed;
+    constexpr std::size_t pair_bytes = 2048;  // what one member keeps of another, about
+    use_huge_pages(pair_bytes * wishes.nodes * wishes.nodes);
     const std::clock_t start = std::clock();
     const sim::Report report = sim::rehearse(
         *sim::find_scenario(wishes.scenario), wanted, [](Duration at, const std::string& what) {

@@ -16,8 +16,9 @@ namespace muster {
 // simulator, in a second of this machine's processor.
 std::string to_json(const sim::Report& report, double events_per_second);
 
-// What is wrong with the wishes, for a person: an unknown scenario, too few members, too many.
-std::optional<Error> check_rehearsal(const RehearsalWishes& wishes);
+// What is wrong with the wishes, for a person: an unknown scenario, too few members (also for the
+// configured voters), too many.
+std::optional<Error> check_rehearsal(const RehearsalWishes& wishes, std::size_t voters = 0);
 
 // Exit status: 0 the members agree in the end; 1 they do not, or an invariant was broken; 2 usage.
 int rehearse(const Settings& settings, const RehearsalWishes& wishes);

@@ -26,6 +26,9 @@ struct Config {
     Duration settle = std::chrono::seconds(30);        // before a spare counts as ready
     Duration change_pause = std::chrono::seconds(10);  // between changes of the voter set
     std::optional<Duration> replace_after;             // a silent voter, by a ready spare
+
+    // How many found a cluster; 0: it is not founded by configuration.
+    std::size_t founders() const { return list.empty() ? expect : list.size(); }
 };
 
 }  // namespace muster::election

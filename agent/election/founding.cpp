@@ -48,7 +48,7 @@ bool agrees(const Config& config, const Record& plan) {
 
 std::vector<Voter> Founding::quorum_to_found(const Config& config, const State& state,
                                              const View& view) {
-    const std::size_t wanted = config.list.empty() ? config.expect : config.list.size();
+    const std::size_t wanted = config.founders();
     if (!config.candidate || state.record || state.lock || config.cluster || wanted == 0) {
         return {};
     }

@@ -3,6 +3,7 @@ add_library(muster_sim STATIC
     bounds.cpp
     disk.cpp
     invariants.cpp
+    leadership.cpp
     ledger.cpp
     network.cpp
     promises.cpp

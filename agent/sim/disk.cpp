@@ -34,7 +34,7 @@ std::optional<Disk::Answer> Disk::advance(TimePoint now, Random& random) {
     DiskWrite record = std::move(queue_.front());
     queue_.pop_front();
     Answer answer{.ticket = record.ticket, .stored = false, .next = std::nullopt};
-    if (fits(record) && !(health_.failure > 0 && random.chance(health_.failure))) {
+    if (stores(record, random)) {
         answer.stored = true;
         put(std::move(record));
         if (!health_.lies) {
@@ -73,6 +73,14 @@ void Disk::abandon(Random& random) {
     if (!health_.lies) {
         flush();
     }
+}
+
+bool Disk::takes(Random& random) const {
+    return !health_.stuck && stores({.ticket = 0, .key = " ", .value = {}}, random);
+}
+
+bool Disk::stores(const DiskWrite& record, Random& random) const {
+    return fits(record) && !(health_.failure > 0 && random.chance(health_.failure));
 }
 
 bool Disk::fits(const DiskWrite& record) const {

@@ -67,12 +67,16 @@ public:
     // What lies, too, has written everything that it has answered.
     void flush() { unsynced_.clear(); }
 
+    // Whether what stands beside the records, and nobody waits for, could be written now.
+    bool takes(Random& random) const;
+
     // What a process finds that starts now.
     const Records& records() const { return records_; }
     std::size_t under_way() const { return queue_.size(); }
 
 private:
     Due begin(TimePoint now, Random& random);
+    bool stores(const DiskWrite& record, Random& random) const;
     bool fits(const DiskWrite& record) const;
     void put(DiskWrite&& record);
 

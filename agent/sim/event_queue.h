@@ -33,6 +33,7 @@ struct Event {
     HostId host = 0;         // where it happens
     Kind kind = Kind::Call;
     std::uint8_t step = 0;
+    bool worked = false;  // of a stream: the slow process has had its time for it
 };
 
 class EventQueue {
@@ -59,9 +60,9 @@ public:
     }
 
 private:
-    static bool later(const Event& a, const Event& b) {
+    static constexpr auto later = [](const Event& a, const Event& b) {
         return a.at != b.at ? a.at > b.at : a.sequence > b.sequence;
-    }
+    };
 
     std::vector<Event> heap_;
     std::uint64_t sequence_ = 0;

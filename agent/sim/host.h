@@ -57,8 +57,8 @@ struct Observed {
 struct Host {
     // What an input came to, in world time. As an agent does: events are in its journal before
     // anybody is told; the rest is written `every` so often, and what changed since is lost when it
-    // is killed.
-    void keep(const Effects& effects, TimePoint now, Duration every);
+    // is killed. A write that its disk does not take is followed by one of everything.
+    void keep(const Effects& effects, TimePoint now, Duration every, Random& chance);
     // All that was written is on the disk, or only the first of it: the machine has crashed.
     void sync(std::size_t written);
 
@@ -100,6 +100,7 @@ struct Host {
     Memory memory;                          // what its process keeps, if the world has disks
     std::vector<MemoryChange> unsynced;     // written after it
     bool has_unkept = false;                // something has changed since
+    bool keeps_whole = false;               // the last write failed
     TimePoint keep_due{};                   // not before, in world time
     std::vector<cluster::HeardEvent> told;  // lately, as the journal has them
     std::vector<Endpoint> seeds;            // what the resolver answers

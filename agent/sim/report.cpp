@@ -38,6 +38,12 @@ std::string words(const Rate& rate, const char* unit) {
     return print("%.1f %s/s a member, %.1f the busiest", rate.mean, unit, rate.max);
 }
 
+std::string words(const LeaderTimes& leader) {
+    return print("%zu voters, %zu %s; without one for %.2f s in all, %.2f s at a time",
+                 leader.voters, leader.changes, leader.changes == 1 ? "change" : "changes",
+                 to_seconds(leader.in_all), to_seconds(leader.longest));
+}
+
 }  // namespace
 
 std::string to_text(const Report& r) {
@@ -60,6 +66,9 @@ std::string to_text(const Report& r) {
                  r.converged ? print("%.1f s after the faults (bound %.0f s)",
                                      to_seconds(r.convergence), to_seconds(r.bound))
                              : print("NOT within %.0f s: ", to_seconds(r.bound)) + r.divergence);
+    if (r.leader.voters > 0) {
+        text += line("leader", words(r.leader));
+    }
     text += line("packets", words(r.traffic.packets, "packets"));
     text += line("bytes in them", words(r.traffic.bytes, "bytes"));
     text += line("bytes in streams", words(r.traffic.stream_bytes, "bytes"));

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/sim/leadership.h"
 #include "agent/sim/tally.h"
 
 namespace muster::sim {
@@ -30,6 +31,8 @@ struct Report {
     Duration convergence{};  // if so
     Duration bound{};
     std::string divergence;  // if not
+
+    LeaderTimes leader;  // as long as was measured
 
     TrafficRates traffic;
     Duration measured{};  // from the first fault to the end

@@ -22,7 +22,8 @@ struct Rehearsal {
     swim::Keyring keyring;  // empty: plain
     swim::Verify verify;
     Link link;
-    std::size_t nodes = 0;  // at least min_nodes
+    std::size_t nodes = 0;   // at least min_nodes
+    std::size_t voters = 0;  // the first so many elect a leader; 0: nobody does
     std::uint64_t seed = 1;
 };
 

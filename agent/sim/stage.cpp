@@ -15,6 +15,7 @@ using std::chrono::seconds;
 constexpr std::size_t seeds_max = 3;
 constexpr Duration between_starts = milliseconds(20);
 constexpr Duration agreement_look_interval = milliseconds(100);
+constexpr Duration leader_patience = seconds(60);
 
 Options options_of(const Rehearsal& wanted) {
     Options options;
@@ -25,13 +26,28 @@ Options options_of(const Rehearsal& wanted) {
     options.verify = wanted.verify;
     options.link = wanted.link;
     options.keep_events = false;
+    options.disks = wanted.node.remembers;
     return options;
 }
 
-// All hosts are there before anything counts them.
-World& with_hosts(World& world, std::size_t count) {
-    while (world.size() < count) {
-        world.add();
+// All hosts are there before anything counts them. The voters found their cluster by number, and
+// each may lead: what the configuration says of one host, or of a cluster that is founded, is not
+// about these.
+World& with_hosts(World& world, const Rehearsal& wanted) {
+    while (world.size() < wanted.nodes) {
+        std::optional<election::Setup>& election = world.config(world.add()).election;
+        if (wanted.voters == 0) {
+            election.reset();
+            continue;
+        }
+        if (!election) {
+            election.emplace();
+        }
+        election->config.candidate = world.size() <= wanted.voters;
+        election->config.expect = static_cast<std::uint8_t>(wanted.voters);
+        election->config.list.clear();
+        election->config.cluster.reset();
+        election->config.priority = election::Config().priority;
     }
     return world;
 }
@@ -43,7 +59,8 @@ Stage::Stage(const Rehearsal& wanted, const Progress& progress)
       progress_(progress),
       world_(options_of(wanted)),
       invariants_(world_),
-      tally_(with_hosts(world_, wanted.nodes), suspicion_max(wanted.node.swim, wanted.nodes)),
+      tally_(with_hosts(world_, wanted), suspicion_max(wanted.node.swim, wanted.nodes)),
+      leadership_(world_, wanted.voters),
       random_(wanted.seed ^ 0x5CE7A710U) {
     MUSTER_ASSERT(wanted.nodes >= min_nodes && wanted.nodes <= max_nodes);
     report_.nodes = wanted.nodes;
@@ -74,6 +91,11 @@ void Stage::assemble() {
         agree_within(convergence_bound(wanted_.node.swim, wanted_.node.cluster, size(), {}));
     report_.assembled = world_.now() - all_started;
     say(report_.agreed ? "all agree" : "not all agree: " + world_.divergence());
+    if (wanted_.voters > 0) {
+        const bool elected =
+            world_.run_until([this] { return leadership_.is_there(); }, leader_patience);
+        say(elected ? "a leader is elected" : "no leader is elected");
+    }
     // What was told of the joins is still being repeated.
     world_.run_for(seconds(15));
 }
@@ -106,6 +128,7 @@ Report Stage::report(std::string_view scenario) const {
     report.false_positives = tally_.false_positives();
     report.late = tally_.late();
     report.of_impaired = tally_.of_impaired();
+    report.leader = leadership_.times();
     report.traffic = tally_.traffic();
     report.measured = world_.now() - measured_from_;
     report.simulated = world_.elapsed();
@@ -132,6 +155,7 @@ void Stage::fault(const std::string& what) {
         measuring_ = true;
         measured_from_ = world_.now();
         tally_.begin();
+        leadership_.begin();
     }
     report_.faults.push_back(what);
     say(what);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/sim/invariants.h"
+#include "agent/sim/leadership.h"
 #include "agent/sim/scenarios.h"
 #include "agent/sim/tally.h"
 #include "agent/sim/world.h"
@@ -54,6 +55,7 @@ private:
     World world_;
     Invariants invariants_;
     Tally tally_;
+    Leadership leadership_;
     Random random_;
     Report report_;
     TimePoint measured_from_;

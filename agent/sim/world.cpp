@@ -63,6 +63,7 @@ void World::boot(HostId id) {
     }
     host.node.reset();
     host.sync(host.unsynced.size());
+    host.keeps_whole = false;
     NodeConfig config = host.config;
     config.memory = host.memory;
     config.memory.told = host.told;
@@ -311,9 +312,15 @@ void World::dispatch(const Event& event) {
         }
         case Event::Kind::Stream: {
             Host& host = at(event.host);
-            const bool unread = host.clogged && !Streams::is_deadline(event);
-            if ((host.process == Process::Paused || unread) && !Streams::is_kernels(event)) {
+            const bool is_kernels = Streams::is_kernels(event);
+            const bool is_read = !is_kernels && !Streams::is_deadline(event);
+            if ((host.process == Process::Paused && !is_kernels) || (host.clogged && is_read)) {
                 host.stopped.push_back(event);
+            } else if (is_read && host.work > Duration::zero() && !event.worked) {
+                Event later = event;
+                later.at = now_ + host.work;
+                later.worked = true;
+                queue_.push(later);
             } else {
                 advance_stream(event);
             }
@@ -341,23 +348,29 @@ void World::dispatch(const Event& event) {
     }
 }
 
-void Host::keep(const Effects& effects, TimePoint now, Duration every) {
+void Host::keep(const Effects& effects, TimePoint now, Duration every, Random& chance) {
     constexpr std::size_t journaled = 1000;
     told.insert(told.end(), effects.user_events.begin(), effects.user_events.end());
     if (told.size() > journaled) {
         told.erase(told.begin(), told.end() - journaled);
     }
     has_unkept = has_unkept || effects.remember;
-    if (has_unkept && (effects.left || now >= keep_due)) {
-        constexpr std::size_t in_the_page_cache = 8;
-        unsynced.push_back(node->remember(clock.local(now), /*whole=*/false));
-        if (unsynced.size() > in_the_page_cache) {
-            apply(unsynced.front(), memory);
-            unsynced.erase(unsynced.begin());
-        }
-        has_unkept = false;
-        keep_due = now + every;
+    if (!has_unkept || (!effects.left && now < keep_due)) {
+        return;
     }
+    keep_due = now + std::max(every, disk.health().delay_mean);
+    MemoryChange change = node->remember(clock.local(now), keeps_whole);
+    keeps_whole = !disk.takes(chance);
+    if (keeps_whole) {
+        return;
+    }
+    constexpr std::size_t in_the_page_cache = 8;
+    unsynced.push_back(std::move(change));
+    if (unsynced.size() > in_the_page_cache) {
+        apply(unsynced.front(), memory);
+        unsynced.erase(unsynced.begin());
+    }
+    has_unkept = false;
 }
 
 void Host::sync(std::size_t written) {
@@ -372,7 +385,7 @@ void Host::sync(std::size_t written) {
 // What every input of a node ends in.
 void World::settle(Host& host, Effects&& effects) {
     const bool left = effects.left;
-    host.keep(effects, now_, options_.keeps_every);
+    host.keep(effects, now_, options_.keeps_every, disk_random_);
     const bool name_lost = effects.name_lost;
     perform(host, effects);
     const std::uint64_t index = host.node->index();

@@ -43,15 +43,14 @@ public:
     // Starts its process. REQUIRES: none is running.
     void boot(HostId id);
     void kill(HostId id);
-    // Kills it if it runs, and starts a new life: same name, and remembering only if there are
-    // disks.
+    // Kills it if it runs, and starts a new life, which remembers this one if there are disks.
     void restart(HostId id);
     void pause(HostId id);
     void resume(HostId id);
     // What it sends and is sent waits, while its timers run: the Lifeguard paper's anomaly.
     void clog(HostId id);
     void unclog(HostId id);
-    // Every datagram takes so long to be handled; zero again: none waits.
+    // Every datagram and piece of a stream takes so long to be handled; zero again: none waits.
     void set_work(HostId id, Duration work);
     // Its disk becomes a copy of another's.
     void copy_disk(HostId from, HostId to);
@@ -64,6 +63,7 @@ public:
     void wake_up(HostId id);
     void set_drift(HostId id, DriftPpb drift);  // of its clock, from now on (agent/sim/clock.h)
     void leap(HostId id, Duration by);          // forward
+    void step_wall(HostId id, Duration by);     // its wall clock, either way; not before 1970
     void set_disk(HostId id, const DiskHealth& health);
     const Disk& disk(HostId host) const { return at(host).disk; }
     // Hands a record to its disk; the node is told how that went. REQUIRES: its process is running.
@@ -146,6 +146,7 @@ public:
     const std::vector<Observed>& events(HostId host) const { return at(host).events; }
     const Traffics& traffic(HostId host) const { return at(host).traffic; }
     Traffics total_traffic() const;
+    election::LeaderView leader(HostId host) const;  // as its node would answer now
 
     Seen sees(HostId observer, HostId subject) const;
     bool sees(HostId observer, HostId subject, cluster::Status status) const;
@@ -157,8 +158,7 @@ public:
     std::string divergence() const;
     // Raised whenever an answer of the questions above may have changed.
     std::uint64_t version() const { return version_; }
-    // How many events there have been.
-    std::uint64_t steps() const { return steps_; }
+    std::uint64_t steps() const { return steps_; }  // how many events there have been
 
     const Transcript& transcript() const { return transcript_; }
     std::uint64_t seed() const { return options_.seed; }

@@ -78,6 +78,12 @@ void World::leap(HostId id, Duration by) {
     }
 }
 
+void World::step_wall(HostId id, Duration by) {
+    transcript_.line(now_, id, "has its wall clock stepped by " + std::to_string(by.count()));
+    Duration& error = at(id).wall_error;
+    error = std::max(error + by, -elapsed());
+}
+
 // ---- its disk ----
 
 void World::copy_disk(HostId from, HostId to) {

@@ -22,6 +22,10 @@ const Node& World::node(HostId host) const {
     return *at(host).node;
 }
 
+election::LeaderView World::leader(HostId host) const {
+    return node(host).leader(at(host).clock.local(now_));
+}
+
 Traffics World::total_traffic() const {
     Traffics total;
     for (const Host& host : hosts_) {

@@ -26,6 +26,8 @@ def every_scenario_runs_on_the_shipped_example_and_answers_in_json(run):
         check(report["convergence"]["reached"], f"the members agree in the end: {done.stdout}")
         check_equal(report["unreported"], 0, f"the members that were gone and not reported in {scenario}")
         check_equal(report["false_positives"]["healthy"], 0, f"the false positives of {scenario}")
+        if scenario == "rolling-restart":
+            check_equal(report["false_positives"]["late"], 0, "the members that were back and reported gone")
         check(report["detection"]["first_ms"] <= report["detection"]["last_ms"], "the first report is the first")
         check_equal(report["broken"], [], f"the broken invariants of {scenario}")
         check("all agree" in done.stderr, f"progress is told: {done.stderr}")

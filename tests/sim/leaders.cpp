@@ -19,10 +19,6 @@ Leaders::Leaders(World& world, std::size_t voters) : world_(world), voters_(vote
     }
 }
 
-election::LeaderView Leaders::view(HostId host) const {
-    return world_.node(host).leader(world_.host(host).clock.local(world_.now()));
-}
-
 void Leaders::see(HostId host, const Effects& effects) {
     for (const election::Event& event : effects.leadership) {
         if (event.kind != election::Event::Kind::LeaderAcquired) {
@@ -34,7 +30,7 @@ void Leaders::see(HostId host, const Effects& effects) {
                               " and " + event.leader);
         }
         for (HostId other = 0; other < voters_; ++other) {
-            if (other != host && world_.running(other) && view(other).self) {
+            if (other != host && world_.running(other) && world_.leader(other).self) {
                 broken_.push_back(world_.name(host) + " began to lead in term " +
                                   std::to_string(event.term) + " while " + world_.name(other) +
                                   " led");
@@ -44,9 +40,9 @@ void Leaders::see(HostId host, const Effects& effects) {
 }
 
 bool Leaders::all_name_one() const {
-    const std::optional<Bytes> leader = view(0).leader;
+    const std::optional<Bytes> leader = world_.leader(0).leader;
     for (HostId host = 0; host < voters_; ++host) {
-        if (!leader || !world_.running(host) || view(host).leader != leader) {
+        if (!leader || !world_.running(host) || world_.leader(host).leader != leader) {
             return false;
         }
     }
@@ -55,7 +51,8 @@ bool Leaders::all_name_one() const {
 
 void Leaders::judge() {
     if (voters_ > 0 && !world_.run_until([this] { return all_name_one(); }, leader_bound)) {
-        broken_.push_back("a minute after the storm the voters name no leader: " + view(0).reason);
+        broken_.push_back("a minute after the storm the voters name no leader: " +
+                          world_.leader(0).reason);
     }
 }
 

@@ -31,7 +31,6 @@ public:
 
 private:
     void see(HostId host, const Effects& effects);
-    election::LeaderView view(HostId host) const;
     bool all_name_one() const;
 
     World& world_;

@@ -55,6 +55,22 @@ TEST_CASE("a clock that leaps makes its member accuse nobody") {
     }
 }
 
+TEST_CASE("a wall clock that is stepped makes nobody fail") {
+    for (const std::uint64_t seed : seeds(3)) {
+        Sim sim{seed};
+        Invariants invariants(sim);
+        sim.start(8);
+        sim.run_for(1h);
+        for (const Duration by : {Duration(-1h), Duration(1s), Duration(1h), Duration(-1s)}) {
+            sim.step_wall(2, by);
+            sim.run_for(1min);
+            CHECK_THAT(sim.divergence(), Catch::Equals(""));
+        }
+        CHECK(sim.count(Status::Failed) == 0);
+        CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
+    }
+}
+
 TEST_CASE("a machine that sleeps is reported failed, and is back when it wakes") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed};
@@ -109,6 +125,20 @@ TEST_CASE("what is sent to a machine that sleeps is lost; a stopped process woul
     CHECK(sim.traffic(0).dropped_by_network > dropped);
     sim.wake_up(1);
     CHECK(sim.traffic(1).datagrams_received == received);
+}
+
+TEST_CASE("a slow member takes its time for streams as for datagrams") {
+    Sim sim{1};
+    sim.start(2);
+    const HostId newcomer = sim.add();
+    sim.boot(newcomer);
+    sim.set_work(0, 300ms);
+    const RequestId join = sim.join(newcomer, {0});
+    sim.run_for(290ms);
+    CHECK(sim.outcome(join) == nullptr);
+    sim.run_for(5s);
+    REQUIRE(sim.outcome(join) != nullptr);
+    CHECK(sim.sees(newcomer, 1, Status::Alive));
 }
 
 TEST_CASE("a link that comes and goes makes nobody fail, since others are asked to probe") {

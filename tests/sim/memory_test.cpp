@@ -40,6 +40,26 @@ TEST_CASE("a whole cluster that is killed at once finds itself again") {
     sim.settle(repair);
 }
 
+TEST_CASE("what a full disk did not take is on it once there is room") {
+    Sim sim{1, with_disks()};
+    sim.start(4);
+    sim.run_for(5s);
+    sim.set_disk(3, {.capacity = 0});
+    const HostId newcomer = sim.add();
+    sim.set_seeds(newcomer, {0});
+    sim.boot(newcomer);
+    sim.run_for(10s);
+    REQUIRE(sim.sees(3, newcomer, Status::Alive));
+    sim.restart(3);
+    CHECK(sim.host(3).memory.members.size() == 3);
+    sim.settle(repair);
+    sim.set_disk(3, {});
+    sim.run_for(5s);
+    sim.restart(3);
+    CHECK(sim.host(3).memory.members.size() == 4);
+    sim.settle(repair);
+}
+
 TEST_CASE("a member that left starts alone, and joins when it is told") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, with_disks()};

@@ -45,6 +45,32 @@ TEST_CASE("every scenario ends in agreement, with the gone reported and no invar
     }
 }
 
+TEST_CASE("a rehearsal with voters tells how long nobody led") {
+    Rehearsal wanted;
+    wanted.nodes = 3;
+    wanted.voters = 3;
+    // As a witness is configured, which never leads: that is about one host, not about all.
+    wanted.node.election.emplace().config.priority = 0;
+    const auto led = [&](std::string_view name) {
+        return rehearse(*find_scenario(name), wanted, [](auto, const auto&) {}).leader;
+    };
+    // Each leaves once, and hands over if it leads.
+    const LeaderTimes restarts = led("rolling-restart");
+    CHECK(restarts.voters == 3);
+    CHECK(restarts.changes >= 1);
+    CHECK(restarts.in_all < 1s);
+    // One is killed, and now and then it is who leads.
+    std::size_t changes = 0;
+    for (wanted.seed = 1; wanted.seed <= 9; ++wanted.seed) {
+        const LeaderTimes crash = led("mass-crash");
+        changes += crash.changes;
+        CHECK(crash.longest == crash.in_all);
+        CHECK((crash.in_all > 100ms) == (crash.changes == 1));
+    }
+    CHECK(changes > 0);
+    CHECK(changes < 9);
+}
+
 TEST_CASE("one seed is one rehearsal, to the last digit, and another one is another") {
     const Report report = run("partition", 9, 3);
     CHECK(to_text(run("partition", 9, 3)) == to_text(report));

@@ -24,9 +24,7 @@ Storm::Storm(World& world, Weather weather)
     choose(2, &Storm::jam_or_free);
     choose(2, &Storm::set_clock);
     choose(2, &Storm::come_and_go);
-    if (weather_.voters > 0) {
-        choose(3, &Storm::trouble_disk);
-    }
+    choose(3, &Storm::trouble_disk);
     if (weather_.talk) {
         choose(12, &Storm::talk, /*always=*/true);
         world_.respond_with([](HostId, const cluster::HeardQuery&) { return Bytes("yes"); });
@@ -355,6 +353,10 @@ void Storm::jam_or_free() {
 void Storm::set_clock() {
     const auto host = static_cast<HostId>(random_.below(world_.size()));
     constexpr std::int64_t one_percent = 10'000'000;
+    if (random_.chance(0.3)) {
+        world_.step_wall(host, random_.below(Duration(2h)) - 1h);
+        return;
+    }
     if (weather_.voters == 0 && random_.chance(0.3)) {
         world_.leap(host, random_.below(Duration(1min)));
         return;
@@ -379,7 +381,7 @@ void Storm::come_and_go() {
 }
 
 void Storm::trouble_disk() {
-    const auto host = static_cast<HostId>(random_.below(weather_.voters));
+    const auto host = static_cast<HostId>(random_.below(world_.size()));
     DiskHealth health;
     switch (random_.below(6)) {
         case 0:

@@ -52,9 +52,7 @@ public:
         }
         return std::nullopt;
     }
-    election::LeaderView view(HostId host) const {
-        return sim_->node(host).leader(sim_->host(host).clock.local(sim_->now()));
-    }
+    election::LeaderView view(HostId host) const { return sim_->leader(host); }
     HostId elect() {
         REQUIRE(sim_->run_until([&] { return leader().has_value(); }, 60s));
         return *leader();

@@ -101,6 +101,9 @@ TEST_CASE("state is kept where root says nothing else, and by nobody else unaske
     CHECK(world.settings({"--ephemeral"}).data_dir.empty());
     CHECK(world.settings({"--ephemeral"}).ephemeral);
     CHECK(world.settings().ephemeral == !world.is_root);
+    // A rehearsal keeps nothing, and its report is the same for everybody.
+    CHECK_FALSE(world.settings({"rehearse"}).ephemeral);
+    CHECK(world.settings({"rehearse", "--ephemeral"}).ephemeral);
 }
 
 TEST_CASE("the socket's place is that of the user") {

@@ -44,7 +44,7 @@ TEST_CASE("the command rehearse takes its own flags, and those of the configurat
 
 TEST_CASE("without the command there is no rehearsal, and its flags are unknown") {
     CHECK_FALSE(flags({"--node", "a"}).rehearsal);
-    CHECK(flags({"--nodes", "4"}).errors.size() >= 1);
+    CHECK_FALSE(flags({"--nodes", "4"}).errors.empty());
 }
 
 TEST_CASE("the flags of a rehearsal that make no sense are refused") {
@@ -74,6 +74,9 @@ TEST_CASE("too few members and too many are refused") {
           "a rehearsal has from 3 to 2000 members, not 2 (see --nodes)");
     CHECK(check_rehearsal({.scenario = "lossy", .nodes = 2001}));
     CHECK_FALSE(check_rehearsal({.scenario = "lossy", .nodes = 2000}));
+    CHECK_FALSE(check_rehearsal({.scenario = "lossy", .nodes = 5}, 5));
+    CHECK(check_rehearsal({.scenario = "lossy", .nodes = 4}, 5)->text ==
+          "4 members have no room for the 5 voters of the configuration (see --nodes)");
 }
 
 TEST_CASE("the JSON holds every figure of the report under its documented name") {
@@ -99,7 +102,7 @@ TEST_CASE("the JSON holds every figure of the report under its documented name")
     CHECK(json["convergence"]["reached"] == true);
     CHECK(json["convergence"]["time_s"].get<double>() <=
           json["convergence"]["bound_s"].get<double>());
-    CHECK(json["convergence"]["divergence"] == "");
+    CHECK(json["convergence"]["divergence"].get<std::string>().empty());
     for (const char* key : {"packets_per_s", "bytes_per_s", "stream_bytes_per_s"}) {
         CHECK(json["traffic"][key]["max"].get<double>() >=
               json["traffic"][key]["mean"].get<double>());
@@ -110,7 +113,16 @@ TEST_CASE("the JSON holds every figure of the report under its documented name")
     CHECK(json["simulation"]["time_s"].get<double>() >
           json["simulation"]["measured_s"].get<double>());
     CHECK(json["broken"] == nlohmann::json::array());
-    CHECK(json.size() == 14);
+    CHECK(json["leader"].is_null());
+    CHECK(json.size() == 15);
+}
+
+TEST_CASE("the JSON tells of the leader if there are voters") {
+    sim::Report report;
+    report.leader = {.voters = 3, .changes = 2, .longest = 800ms, .in_all = 1250ms};
+    CHECK(nlohmann::json::parse(to_json(report, 0))["leader"] ==
+          nlohmann::json{
+              {"voters", 3}, {"changes", 2}, {"without_s", 1.25}, {"without_longest_s", 0.8}});
 }
 
 TEST_CASE("what there is not is null in the JSON, not zero") {

@@ -557,7 +557,11 @@ TEST_CASE("no message leaps to the end of all terms") {
     table.run({"A"}, 1s);
     table.isolate("A");
     table.pass(2s);
-    forge(last, Append{.seq = 1, .promise_ms = 800, .key = {1, 1}});
+    Append append;
+    append.seq = 1;
+    append.promise_ms = 800;
+    append.key = {1, 1};
+    forge(last, append);
     forge(last, TransferNow{});
     forge(last, Vote{{1, 1}, 0});
     Record record = *table.at("B").state().record;
@@ -565,11 +569,17 @@ TEST_CASE("no message leaps to the end of all terms") {
     Message of_leader;
     of_leader.head = {record.cluster, table.at("A").state().id, "A", table.at("B").state().id,
                       before};
-    of_leader.body = Append{.seq = 1000, .promise_ms = 800, .key = record.key, .record = record};
+    append.seq = 1000;
+    append.key = record.key;
+    append.record = record;
+    of_leader.body = append;
     table.deliver({"A", "B", encode(of_leader)});
     CHECK(table.term("B") == before);
     CHECK(table.at("B").state().key().term <= before);
     // A recovery leaps, and is believed.
-    forge(before + (Term{1} << 20U), Append{.seq = 1, .promise_ms = 800, .key = {1, 1}});
+    append.seq = 1;
+    append.key = {1, 1};
+    append.record = std::nullopt;
+    forge(before + (Term{1} << 20U), append);
     CHECK(table.term("B") > before);
 }
