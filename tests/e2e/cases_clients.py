@@ -7,6 +7,7 @@ import subprocess
 import sys
 import threading
 
+from harness import journal
 from harness.agents import BINARIES, ENVIRONMENT, ROOT, command_in, run_in
 from harness.cases import case
 from harness.firing import fire
@@ -67,9 +68,7 @@ def send(agent, name):
 
 
 def history(agent) -> list:
-    done = agent.cli("--format=json", "history")
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [(row["seq"], row["event"]) for row in map(json.loads, done.stdout.splitlines())]
+    return [(row["seq"], row["event"]) for row in journal.history(agent)]
 
 
 def owned(agent) -> list:

@@ -1,21 +1,13 @@
 """The history that an agent keeps: what happened, in order, over restarts and kills, and how the cluster was."""
-import contextlib
-import json
-import os
 import random
-import sqlite3
 import subprocess
 import time
 
 from harness.cases import case
-from harness.state import kept, state_of
+from harness.journal import check_whole, history, journal_of, send_until_full, warned
+from harness.machine import Disk
+from harness.state import kept
 from harness.waiting import check, check_equal, wait_until
-
-
-def history(agent, *arguments) -> list:
-    done = agent.cli("--format=json", "history", *arguments)
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def statuses(agent, *arguments) -> dict:
@@ -76,7 +68,6 @@ def the_history_goes_on_after_a_restart_with_differences_only(run):
 def a_journal_survives_kills_at_any_moment(run):
     cluster = run.cluster()
     agents = cluster.form("muster", "muster", data=True)
-    path = os.path.join(agents[0].directory, f"{agents[0].name}.data", "journal.db")
     newest = []
     for turn in range(12):
         for i in range(random.randint(1, 30)):
@@ -84,8 +75,7 @@ def a_journal_survives_kills_at_any_moment(run):
         seen = history(agents[0])
         time.sleep(random.random() / 50)        # a moment of its own for the kill, not a wait for anything
         agents[0].kill()
-        with contextlib.closing(sqlite3.connect(f"file:{path}?mode=rw", uri=True)) as db:
-            check_equal(db.execute("PRAGMA integrity_check").fetchall(), [("ok",)], f"the database after kill {turn}")
+        check_whole(agents[0], f"the database after kill {turn}")
         agents[0].start()
         kept = history(agents[0])
         check_equal(kept[:len(seen)], seen, f"what was told before kill {turn}")
@@ -93,66 +83,35 @@ def a_journal_survives_kills_at_any_moment(run):
     check_equal(newest, sorted(newest), "no number is used twice")
 
 
-def journal_of(agent) -> str:
-    return os.path.join(os.path.dirname(state_of(agent)), "journal.db")
-
-
-def warned(agent) -> list:
-    """The warnings of `muster info` that name the journal."""
-    return [warning for warning in agent.json("info").get("warnings") or [] if journal_of(agent) in warning]
-
-
-def check_whole(agent):
-    """Its journal's file, once it does not run."""
-    with contextlib.closing(sqlite3.connect(f"file:{journal_of(agent)}?mode=rw", uri=True)) as db:
-        check_equal(db.execute("PRAGMA integrity_check").fetchall(), [("ok",)], f"the database of {agent}")
-
-
 @case(budget=120, needs="root")
 def a_full_disk_holds_up_the_history_and_nothing_else(run):
     cluster = run.cluster()
-    agent = cluster.add("muster", data=True)
-    directory = os.path.dirname(state_of(agent))
-    os.makedirs(directory)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", directory], check=True)
-    try:
-        agent.start()
-        victim = cluster.add("muster").start(agent)
-        cluster.add("muster").start(agent)
-        cluster.converge()
-        wait_until(lambda: [c for c in history(agent) if c.get("to") == "alive"][2:], 10, "three joins")
-        with open(os.path.join(directory, "ballast"), "wb", buffering=0) as ballast:
-            with contextlib.suppress(OSError):
-                while ballast.write(b"x" * 4096):
-                    pass
-        sent = []
-
-        def is_full():
-            sent.append(f"e{len(sent)}")
-            check_equal(agent.cli("event", sent[-1], "x" * 300).returncode, 0, f"sending {sent[-1]}")
-            return warned(agent)
-
-        words = wait_until(is_full, 40, "a warning in `muster info`")
-        check("cannot write" in words[0] and "full" in words[0], f"it says what is wrong: {words}")
-        check_equal(agent.json("info")["journal"]["lost"], 0, "changes lost while few wait")
-        victim.kill()
-        cluster.converge()
-        check_equal(statuses(agent)[victim.name], "failed", "the member that was killed")
-        wait_until(is_full, 40, "that it is still full")
-        os.unlink(os.path.join(directory, "ballast"))
-        wait_until(lambda: not warned(agent), 60, "the warning going when there is room again")
-        rows = wait_until(lambda: any(c.get("to") == "failed" for c in history(agent)) and history(agent), 20, "the failure")
-        check_equal([row["seq"] for row in rows], list(range(1, len(rows) + 1)), "the numbers, without a hole")
-        check_equal([row["name"] for row in rows if row["event"] == "user"], sent, "every event, once and in order")
-        check_equal([row for row in rows if row["event"] == "gap"], [], "gaps, where all that waited had room")
-        check_equal([row["member"] for row in rows if row.get("to") == "failed"], [victim.name], "who failed")
-        agent.kill()
-        check_whole(agent)
-        agent.start()
-        check_equal(history(agent)[:len(rows)], rows, "the same after a restart")
-    finally:
-        agent.stop()
-        subprocess.run(["umount", directory], check=True)
+    agent = cluster.add("muster")
+    disk = run.closing(Disk(agent, "4m"))
+    agent.start()
+    victim = cluster.add("muster").start(agent)
+    cluster.add("muster").start(agent)
+    cluster.converge()
+    wait_until(lambda: [c for c in history(agent) if c.get("to") == "alive"][2:], 10, "three joins")
+    disk.fill()
+    sent = []
+    send_until_full(agent, sent)
+    check_equal(agent.json("info")["journal"]["lost"], 0, "changes lost while few wait")
+    victim.kill()
+    cluster.converge()
+    check_equal(statuses(agent)[victim.name], "failed", "the member that was killed")
+    send_until_full(agent, sent)     # it still is
+    disk.free()
+    wait_until(lambda: not warned(agent), 60, "the warning going when there is room again")
+    rows = wait_until(lambda: any(c.get("to") == "failed" for c in history(agent)) and history(agent), 20, "the failure")
+    check_equal([row["seq"] for row in rows], list(range(1, len(rows) + 1)), "the numbers, without a hole")
+    check_equal([row["name"] for row in rows if row["event"] == "user"], sent, "every event, once and in order")
+    check_equal([row for row in rows if row["event"] == "gap"], [], "gaps, where all that waited had room")
+    check_equal([row["member"] for row in rows if row.get("to") == "failed"], [victim.name], "who failed")
+    agent.kill()
+    check_whole(agent)
+    agent.start()
+    check_equal(history(agent)[:len(rows)], rows, "the same after a restart")
 
 
 @case(budget=120, needs="root")

@@ -6,6 +6,7 @@ import signal
 from harness import wire
 from harness.agents import BINARIES, run_in
 from harness.cases import case
+from harness.journal import history
 from harness.peer import Peer
 from harness.recorder import Pids, Recorder, hook
 from harness.state import kept
@@ -18,12 +19,6 @@ STUBBORN = "trap '' TERM HUP INT; echo $$ >> $1; while :; do sleep 1; done"
 
 def octets(text) -> bytes:
     return text.encode("utf-8", "surrogateescape")
-
-
-def history(agent) -> list:
-    done = agent.cli("--format=json", "history")
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def stubborn_program(directory) -> str:

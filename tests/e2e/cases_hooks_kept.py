@@ -3,15 +3,14 @@ import contextlib
 import json
 import os
 import random
-import shutil
-import sqlite3
 import subprocess
 import time
 
 from harness.cases import case
+from harness.journal import check_whole, history, journal_of, send_until_full, warned
+from harness.machine import Disk, Syncs
 from harness.recorder import Recorder, hook
 from harness.rpc import Closed, RpcError
-from harness.state import state_of
 from harness.waiting import check, check_equal, wait_until
 
 KILLS, LONG_KILLS = 40, 500
@@ -19,31 +18,8 @@ CHANGES = "member-join,member-leave,member-failed,member-update,member-suspect,m
 ON = CHANGES + ",start"
 
 
-def history(agent) -> list:
-    done = agent.cli("--format=json", "history")
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [json.loads(line) for line in done.stdout.splitlines()]
-
-
 def is_for(row) -> bool:
     return row["event"].startswith("member-") or row["event"] in ("user", "start")
-
-
-def journal_of(agent) -> str:
-    return os.path.join(os.path.dirname(state_of(agent)), "journal.db")
-
-
-def check_whole(agent, what):
-    """The journal of an agent that does not run, by a copy of it."""
-    copy = os.path.join(agent.directory, f"{agent.name}.checked")
-    os.makedirs(copy, exist_ok=True)
-    for suffix in ("", "-wal"):
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(os.path.join(copy, "journal.db" + suffix))
-        with contextlib.suppress(FileNotFoundError):
-            shutil.copyfile(journal_of(agent) + suffix, os.path.join(copy, "journal.db" + suffix))
-    with contextlib.closing(sqlite3.connect(os.path.join(copy, "journal.db"))) as db:
-        check_equal(db.execute("PRAGMA integrity_check").fetchall(), [("ok",)], what)
 
 
 class Record:
@@ -165,55 +141,34 @@ def no_change_is_lost_to_a_hook_though_its_agent_is_killed_at_any_moment(run):
     check_equal(len(set(heard)), len(heard), "how many events were heard, and how many calls there were for them")
 
 
-def warned(agent) -> list:
-    """The warnings of `muster info` that name the journal."""
-    return [warning for warning in agent.json("info").get("warnings") or [] if journal_of(agent) in warning]
-
-
 @case(budget=120, needs="root")
 def a_full_disk_holds_up_hooks_until_there_is_room_and_loses_nothing(run):
     record = Record(run.directory)
     cluster = run.cluster()
-    agent = cluster.add("muster", data=True, config=hook("note", ON, shell=record.shell))
-    directory = os.path.dirname(state_of(agent))
-    os.makedirs(directory)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", directory], check=True)
-    try:
-        agent.start()
-        victim = cluster.add("muster").start(agent)
-        cluster.add("muster").start(agent)
-        cluster.converge()
-        wait_until(lambda: not record.missing("note", history(agent)), 20, "the hook called while there was room")
-        with open(os.path.join(directory, "ballast"), "wb", buffering=0) as ballast:
-            with contextlib.suppress(OSError):
-                while ballast.write(b"x" * 4096):
-                    pass
-        sent = []
-
-        def is_full():
-            sent.append(f"e{len(sent)}")
-            check_equal(agent.cli("event", sent[-1], "x" * 300).returncode, 0, f"sending {sent[-1]}")
-            return warned(agent)
-
-        words = wait_until(is_full, 40, "a warning in `muster info`")
-        check("cannot write" in words[0] and "full" in words[0], f"it says what is wrong: {words}")
-        victim.kill()
-        cluster.converge()
-        wait_until(is_full, 40, "that it is still full")
-        told = [subject for _, _, event, subject in record.rows("note") if event == "member-failed"]
-        check_equal(told, [], "failures that a hook was told of before they were written")
-        os.unlink(os.path.join(directory, "ballast"))
-        wait_until(lambda: not warned(agent), 60, "the warning going when there is room again")
-        wait_until(lambda: any(c.get("to") == "failed" for c in history(agent)), 20, "the failure")
-        wait_until(lambda: not record.missing("note", history(agent)), 30, "the hook called for all that came meanwhile")
-        rows = record.rows("note")
-        check_equal([subject for _, _, event, subject in rows if event == "user"], sent, "every event, once and in order")
-        check_equal(len({seq for _, seq, _, _ in rows}), len(rows), "no call came twice")
-        agent.kill()
-        check_whole(agent, "the journal")
-    finally:
-        agent.stop()
-        subprocess.run(["umount", directory], check=True)
+    agent = cluster.add("muster", config=hook("note", ON, shell=record.shell))
+    disk = run.closing(Disk(agent, "4m"))
+    agent.start()
+    victim = cluster.add("muster").start(agent)
+    cluster.add("muster").start(agent)
+    cluster.converge()
+    wait_until(lambda: not record.missing("note", history(agent)), 20, "the hook called while there was room")
+    disk.fill()
+    sent = []
+    send_until_full(agent, sent)
+    victim.kill()
+    cluster.converge()
+    send_until_full(agent, sent)     # it still is
+    told = [subject for _, _, event, subject in record.rows("note") if event == "member-failed"]
+    check_equal(told, [], "failures that a hook was told of before they were written")
+    disk.free()
+    wait_until(lambda: not warned(agent), 60, "the warning going when there is room again")
+    wait_until(lambda: any(c.get("to") == "failed" for c in history(agent)), 20, "the failure")
+    wait_until(lambda: not record.missing("note", history(agent)), 30, "the hook called for all that came meanwhile")
+    rows = record.rows("note")
+    check_equal([subject for _, _, event, subject in rows if event == "user"], sent, "every event, once and in order")
+    check_equal(len({seq for _, seq, _, _ in rows}), len(rows), "no call came twice")
+    agent.kill()
+    check_whole(agent, "the journal")
 
 
 @case(budget=120, needs="root")
@@ -255,19 +210,15 @@ def a_journal_that_is_read_only_holds_up_hooks_and_loses_nothing(run):
 @case(budget=90)
 def a_slow_disk_delays_hooks_and_not_the_agent(run):
     """Each sync takes two seconds: a loop that waited for one would be as late."""
-    shim, delay = os.path.join(run.directory, "disk.so"), os.path.join(run.directory, "delay")
-    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "disk_shim.c")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", shim, source, "-ldl"], check=True)
     record = Record(run.directory)
     cluster = run.cluster()
-    agent = cluster.add("muster", data=True, config=hook("note", ON, shell=record.shell),
-                        under=["env", f"LD_PRELOAD={shim}", f"DISK_SHIM={delay}"])
+    agent = cluster.add("muster", config=hook("note", ON, shell=record.shell))
+    syncs = Syncs(agent)
     agent.start()
     other = cluster.add("muster").start(agent)
     cluster.converge()
     wait_until(lambda: len(record.rows("note")) == 3, 20, "the start and two joins, as quick as ever")
-    with open(delay, "w") as file:
-        file.write("2000")
+    syncs.take(2)
     agent.rpc.ask("event", {"Name": "first", "Payload": b"", "Coalesce": False})
     other.rpc.tags({"t": "1"}, None)
     wait_until(lambda: agent.table()[other.name][3] == {"t": "1"}, 20, "the change of tags")

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.agents import ROOT
 from harness.cases import case
 from harness.firing import fire
+from harness.machine import Syncs
 from harness.waiting import check, check_equal, wait_until
 
 HTTP_PORT = 7374
@@ -357,15 +358,12 @@ def health_has_three_meanings(run):
 
 @case(budget=60)
 def health_is_answered_while_the_history_is_not(run):
-    shim, delay = os.path.join(run.directory, "disk.so"), os.path.join(run.directory, "delay")
-    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "disk_shim.c")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", shim, source, "-ldl"], check=True)
     # With a hook each write of the journal is synced.
-    agent = serving(run.cluster(), data=True, config='[[hook]]\nname = "note"\non = "user:never"\nrun = ["true"]\n',
-                    under=["env", f"LD_PRELOAD={shim}", f"DISK_SHIM={delay}"]).start()
+    agent = serving(run.cluster(), config='[[hook]]\nname = "note"\non = "user:never"\nrun = ["true"]\n')
+    syncs = Syncs(agent)
+    agent.start()
     answer(agent, "/v1/history")
-    with open(delay, "w") as file:
-        file.write("1000000000")
+    syncs.hang()
     send(agent, "held-up")
     with ThreadPoolExecutor(1) as other:
         held = other.submit(get, agent, "/v1/history")
@@ -373,8 +371,7 @@ def health_is_answered_while_the_history_is_not(run):
             answer(agent, "/healthz/live")
             answer(agent, "/metrics")
         check_equal(held.result().status, 503, "the history meanwhile")
-    with open(delay, "w") as file:
-        file.write("0")
+    syncs.take(0)
     wait_until(lambda: get(agent, "/v1/history").status == 200, 20, "the history again")
 
 

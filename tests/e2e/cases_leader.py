@@ -386,7 +386,11 @@ def a_fenced_resource_never_sees_two_holders_at_once(run):
         elif how == "cut":
             world.cut([host_of(world, leader)], [host_of(world, a) for a in rest])
         else:
-            asked(leader, "leader", "transfer", rest[turn % 2].name)
+            # Who was cut off follows as soon as it hears the leader, and answers when the new term is on its disk.
+            wait_until(lambda: all(voter["reachable"] for voter in asked(leader, "leader")[1]["voters"]), 30,
+                       f"{leader} hearing all voters")
+            done = leader.cli("leader", "transfer", rest[turn % 2].name)
+            check_equal(done.returncode, 0, f"the transfer: {done.stderr}")
         leader_of(rest, 30)
         if how == "kill":
             leader.start(rest[0])

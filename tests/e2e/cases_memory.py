@@ -3,10 +3,10 @@ import contextlib
 import json
 import os
 import sqlite3
-import subprocess
 
 from harness.agents import BINARIES, run_in
 from harness.cases import case
+from harness.machine import Disk
 from harness.state import kept, state_of, stored
 from harness.waiting import check, check_equal, wait_until
 
@@ -140,37 +140,26 @@ def a_damaged_state_file_is_set_aside_and_a_newer_one_refused(run):
 @case(budget=60, needs="root")
 def a_full_disk_costs_the_memory_and_nothing_else(run):
     cluster = run.cluster()
-    agent = cluster.add("muster", data=True)
-    directory = os.path.dirname(state_of(agent))
-    os.makedirs(directory)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs", directory], check=True)
-    try:
-        agent.start()
-        with open(os.path.join(directory, "ballast"), "wb", buffering=0) as ballast:
-            try:
-                while ballast.write(b"x" * 4096):
-                    pass
-            except OSError:
-                pass        # it is full
-        others = [cluster.add("muster").start(agent) for _ in range(3)]
-        cluster.converge()
-        agent.rpc.tags({"t": "x" * 400}, [])
-        agent.tags = {"t": "x" * 400}
+    agent = cluster.add("muster")
+    disk = run.closing(Disk(agent, "2m"))
+    agent.start()
+    disk.fill()
+    others = [cluster.add("muster").start(agent) for _ in range(3)]
+    cluster.converge()
+    agent.rpc.tags({"t": "x" * 400}, [])
+    agent.tags = {"t": "x" * 400}
 
-        def told():
-            return any("cannot write" in warning for warning in agent.json("info").get("warnings") or [])
+    def told():
+        return any("cannot write" in warning for warning in agent.json("info").get("warnings") or [])
 
-        wait_until(told, 20, "a warning in `muster info`")
-        cluster.converge()
-        os.unlink(os.path.join(directory, "ballast"))
-        wait_until(lambda: not told(), 40, "the warning going when there is room again")
-        wait_until(lambda: all(kept(agent, other.name, "alive") for other in others), 10, "everything stored")
-        agent.kill()
-        agent.start()
-        cluster.converge()
-    finally:
-        agent.stop()
-        subprocess.run(["umount", directory], check=True)
+    wait_until(told, 20, "a warning in `muster info`")
+    cluster.converge()
+    disk.free()
+    wait_until(lambda: not told(), 40, "the warning going when there is room again")
+    wait_until(lambda: all(kept(agent, other.name, "alive") for other in others), 10, "everything stored")
+    agent.kill()
+    agent.start()
+    cluster.converge()
 
 
 @case(budget=30)

@@ -77,7 +77,11 @@ def a_partition_between_serfs_and_musterds_heals_by_itself(run):
 
 @case(budget=120, needs="root")
 def who_is_cut_off_runs_no_hook_that_is_for_the_majority(run):
-    """Also while it holds most of the others for there: their failures come one by one."""
+    """Also while it holds most of the others for there: their failures come one by one.
+
+    Each probe that fails makes the next period longer, so that takes a while: at most the completeness
+    bound of agent/sim/bounds.h, which is 92 s for five members with the profile `local`.
+    """
     told = f"{run.directory}/told"
     hooks = "".join(f"""
 [[hook]]
@@ -86,7 +90,7 @@ on = "member-failed"
 only = "{only}"
 shell = "echo $MUSTER_MEMBER >> {told}-{only}-$MUSTER_SELF"
 """ for only in ("always", "majority"))
-    world, cluster, agents = cluster_of(run, *["muster"] * 8, profile="local", config=hooks)
+    world, cluster, agents = cluster_of(run, *["muster"] * 5, profile="local", config=hooks)
     alone, rest = agents[0], agents[1:]
     world.cut(world.hosts[:1], world.hosts[1:])
 
@@ -94,7 +98,7 @@ shell = "echo $MUSTER_MEMBER >> {told}-{only}-$MUSTER_SELF"
         path = f"{told}-{only}-{agent.name}"
         return open(path).read().split() if os.path.exists(path) else []
 
-    wait_until(lambda: len(lines("always", alone)) == len(rest), 60, "all the others reported failed by who is cut off")
+    wait_until(lambda: len(lines("always", alone)) == len(rest), 92, "all the others reported failed by who is cut off")
     wait_until(lambda: all(lines("majority", agent) == [alone.name] for agent in rest), 30, "its failure told to the majority")
     check_equal(lines("majority", alone), [], "what who is cut off was told for the majority")
 

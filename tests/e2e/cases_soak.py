@@ -1,4 +1,5 @@
 """Memory under work that never ends: it fills what is bounded, and then stays."""
+import statistics
 import time
 
 from harness.cases import case
@@ -23,7 +24,8 @@ def an_agent_that_works_without_end_does_not_grow(run):
     Everything bounded is full within the first half: ring buffers of 512 events and queries, tables, the journal's cache.
     An exchange of state takes half a megabyte for a moment, of which the heap keeps some for a while, and by itself there is
     one in 15 s: there are many here, so that each stretch of time has its share of them.
-    The peak of the last quarter may not be above that of the middle by more than 25 %, of half an hour by more than 10 %.
+    The mean of the last quarter may not be above that of the middle by more than 25 %, of half an hour by more than 10 %.
+    Not the peak: that tells whether one of the samples happened to fall into an exchange.
     """
     cluster = run.cluster()
     agents = cluster.form(*["muster"] * 4, data=True, profile="local", log_level="warn")
@@ -54,9 +56,9 @@ def an_agent_that_works_without_end_does_not_grow(run):
     for agent in watching:
         agent.records.clear()
     for i, agent in enumerate(agents[:3]):
-        def peak(begin, end):
-            return max(rss[i] for at, rss in samples if begin * seconds <= at < end * seconds)
-        before, last = peak(0.25, 0.625), peak(0.75, 1)
+        def mean(begin, end):
+            return statistics.fmean(rss[i] for at, rss in samples if begin * seconds <= at < end * seconds)
+        before, last = mean(0.25, 0.625), mean(0.75, 1)
         change = f"{before / 1e6:.2f} MB to {last / 1e6:.2f} MB in {turn} turns"
         check(last <= before * (LONG_GROWTH if run.long else GROWTH), f"{agent} grew from {change}")
         print(f"    {agent}: from {change}")

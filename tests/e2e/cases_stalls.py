@@ -2,23 +2,18 @@
 import json
 import os
 import socket
-import subprocess
 import threading
 import time
 
 from harness import packing, wire
 from harness.cases import case
+from harness.journal import history
+from harness.machine import Syncs
 from harness.peer import Peer
 from harness.waiting import check, check_equal, wait_until
 
 CHANGES = 10_000
 PROBE_TIMEOUT_MS = 500  # of the lan profile: who is late by that is suspected
-
-
-def history(agent) -> list:
-    done = agent.cli("--format=json", "history")
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def newcomers(count) -> bytes:
@@ -70,20 +65,17 @@ def is_sound(agent, what):
 @case(budget=150)
 def ten_thousand_changes_in_a_burst_delay_no_ack_and_a_disk_that_stands_still_delays_no_probe(run):
     """Each sync hangs until the end: nothing reaches the disk, and the others notice nothing."""
-    shim, delay = os.path.join(run.directory, "disk.so"), os.path.join(run.directory, "delay")
-    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "disk_shim.c")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", shim, source, "-ldl"], check=True)
     cluster = run.cluster()
     # With a hook each write of the journal is synced.
-    agent = cluster.add("muster", data=True, profile="lan", log_level="warn",
-                        config='[[hook]]\nname = "note"\non = "user:never"\nrun = ["true"]\n',
-                        under=["env", f"LD_PRELOAD={shim}", f"DISK_SHIM={delay}"]).start()
+    agent = cluster.add("muster", profile="lan", log_level="warn",
+                        config='[[hook]]\nname = "note"\non = "user:never"\nrun = ["true"]\n')
+    syncs = Syncs(agent)
+    agent.start()
     other = cluster.add("muster", profile="lan").start(agent)
     cluster.converge()
     wait_until(lambda: any(row.get("member") == other.name for row in history(agent)), 20, "the other, written down")
     probed = agent.json("info")["probing"]
-    with open(delay, "w") as file:
-        file.write("1000000000")
+    syncs.hang()
     peer = run.closing(Peer(cluster.address()))
     peer.join(agent)
     pings = run.closing(Pings(peer, agent))
@@ -108,8 +100,7 @@ def ten_thousand_changes_in_a_burst_delay_no_ack_and_a_disk_that_stands_still_de
     check_equal(other.table()[agent.name][2], "alive", "what the other has seen of it")
     seen = [row for row in history(other) if row.get("member") == agent.name and row["event"] in ("member-suspect", "member-failed")]
     check_equal(seen, [], "what the other holds against it")
-    with open(delay, "w") as file:
-        file.write("0")
+    syncs.take(0)
     wait_until(lambda: agent.json("info")["journal"]["state"] == "ok", 30, "that it can be written again")
     joined = wait_until(lambda: [rows for rows in [[row["member"] for row in history(agent) if row["event"] == "member-join"
                                                     and row["member"].startswith("m0")]] if len(rows) == CHANGES], 60, "all of them, in the history")

@@ -1,17 +1,19 @@
-"""Everything that can go wrong with hosts, at random and at once; and a wall clock that is stepped.
+"""Everything that can go wrong with hosts, at random and at once: links, pauses, kills, disks, clocks. And a wall clock
+that is stepped, alone.
 
 STORM_SECONDS says how long a storm lasts (20; with --long 90). SEED replays the order of its faults; what they hit is
 in the hands of the machine.
 """
+import collections
 import json
 import os
 import random
 import signal
-import subprocess
 import time
 
 from harness.cases import case
 from harness.complaints import failures_reported
+from harness.machine import Clock, Disk, Syncs
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
 
@@ -29,11 +31,14 @@ hold_time = "10s"
 """
 
 
+Machine = collections.namedtuple("Machine", ["disk", "syncs", "clock"])     # of one musterd
+
+
 class Storm:
     """One fault after the other, each for a while, several at a time."""
 
-    def __init__(self, world, agents, chance):
-        self.world, self.agents, self.chance = world, agents, chance
+    def __init__(self, world, agents, machines, chance):
+        self.world, self.agents, self.machines, self.chance = world, agents, machines, chance
         self.paused, self.killed, self.history = set(), set(), []
 
     def links(self):
@@ -94,10 +99,24 @@ class Storm:
             agent.close_rpc()
         return f"{agent.name} has the tags {agent.tags}"
 
+    def disk(self):
+        agent, machine = self.chance.choice(list(self.machines.items()))
+        kind = self.chance.choice(("full", "slow", "well"))
+        machine.disk.fill() if kind == "full" else machine.disk.free()
+        machine.syncs.take(2 if kind == "slow" else 0)
+        return f"the disk of {agent.name} is {kind}"
+
+    def clock(self):
+        agent, machine = self.chance.choice(list(self.machines.items()))
+        seconds = self.chance.choice((-86400, -3600, -1, 0, 1, 3600, 86400))
+        machine.clock.step(seconds)
+        return f"the clock of {agent.name} is {seconds} s ahead"
+
     def blow(self, seconds):
         end = time.monotonic() + seconds
         while time.monotonic() < end:
-            what = self.chance.choice((self.links, self.links, self.pause, self.pause, self.kill, self.tag))()
+            faults = [self.links, self.links, self.pause, self.pause, self.kill, self.kill, self.tag]
+            what = self.chance.choice(faults + ([self.disk, self.clock] if self.machines else []))()
             self.history.append(what)
             for agent in self.agents:
                 check(agent.running or agent in self.killed,
@@ -106,6 +125,9 @@ class Storm:
 
     def abate(self):
         self.world.heal()
+        for machine in self.machines.values():
+            machine.disk.free()
+            machine.syncs.take(0)
         for agent in list(self.paused):
             agent.send_signal(signal.SIGCONT)
         self.paused.clear()
@@ -129,14 +151,19 @@ def holds_count_as_alive(agent):
     agent.table = with_those_held
 
 
-def storm(run, kinds, **options):
+def storm(run, kinds):
     chance = random.Random(run.seed)
     world = run.closing(World(len(kinds)))
     cluster = run.cluster()
-    agents = cluster.form(*kinds, hosts=world.hosts, config=QUICK, **options)
+    agents = [cluster.add(kind, host=host, config=QUICK) for kind, host in zip(kinds, world.hosts)]
+    machines = {agent: Machine(run.closing(Disk(agent)), Syncs(agent), Clock(agent))
+                for agent in agents if agent.kind == "muster"}
+    for agent in agents:
+        agent.start(*(() if agent is agents[0] else (agents[0],)))
+    cluster.converge()
     for agent in cluster.of("serf"):
         agent.keep_joining()        # it may be started while it is cut off
-    raging = Storm(world, agents, chance)
+    raging = Storm(world, agents, machines, chance)
     try:
         raging.blow(float(os.environ.get("STORM_SECONDS") or (90 if run.long else 20)))
     finally:
@@ -186,18 +213,9 @@ def a_storm_over_serfs_and_musterds_ends_in_agreement(run):
 
 @case(budget=60)
 def a_wall_clock_that_is_stepped_makes_nobody_fail(run):
-    shim, offset = os.path.join(run.directory, "clock.so"), os.path.join(run.directory, "offset")
-    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "clock_shim.c")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", shim, source, "-ldl"], check=True)
-
-    def step(seconds):
-        with open(offset + ".new", "w") as file:
-            file.write(str(seconds))
-        os.replace(offset + ".new", offset)
-
-    step(0)
     cluster = run.cluster()
-    stepped = cluster.add("muster", data=True, config=QUICK, under=["env", f"LD_PRELOAD={shim}", f"CLOCK_SHIM={offset}"])
+    stepped = cluster.add("muster", data=True, config=QUICK)
+    clock = Clock(stepped)
     others = [cluster.add("muster", config=QUICK) for _ in range(2)]
     for agent in cluster.agents:
         agent.start(*(() if agent is stepped else (stepped,)))
@@ -205,7 +223,7 @@ def a_wall_clock_that_is_stepped_makes_nobody_fail(run):
     streams = [agent.events("member-failed,member-leave") for agent in cluster.agents]
     day = 86400
     for seconds in (40 * day, -40 * day, 1, -3600):
-        step(seconds)
+        clock.step(seconds)
         stepped.cli("tags", "set", f"step={seconds}")       # something for its disk, with a time
         stepped.tags = {"step": str(seconds)}
         cluster.converge()
@@ -216,7 +234,7 @@ def a_wall_clock_that_is_stepped_makes_nobody_fail(run):
     cluster.converge()
     stepped.kill()
     cluster.converge()
-    step(-40 * day)
+    clock.step(-40 * day)
     stepped.start()
     cluster.converge(on=[stepped, others[1]])
     check_equal({name: row[2] for name, row in stepped.table().items()},

@@ -6,16 +6,11 @@ import signal
 import time
 
 from harness.cases import case
+from harness.journal import history
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
 
 KEYS = [base64.b64encode(byte * 32).decode() for byte in (b"1", b"2")]
-
-
-def history(agent, *arguments) -> list:
-    done = agent.cli("--format=json", "history", *arguments)
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def findings(agent) -> list:

@@ -7,6 +7,7 @@ import subprocess
 
 from harness.agents import BINARIES, ENVIRONMENT, command_in
 from harness.cases import case
+from harness.journal import history
 from harness.recorder import Pids, Recorder
 from harness.waiting import check, check_equal, wait_until
 
@@ -48,12 +49,6 @@ class Watch:
     def close(self):
         if self.process.poll() is None:
             self.kill()
-
-
-def history(agent) -> list:
-    done = agent.cli("--format=json", "history")
-    check_equal(done.returncode, 0, f"the exit status of history: {done.stderr}")
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def send(agent, *names):
