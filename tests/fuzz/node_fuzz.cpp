@@ -1,12 +1,14 @@
 // Bytes as a script of everything that can happen to one whole node: packets, streams and their
-// ends, requests, and time that passes, or jumps; a wall clock that is stepped. Whatever comes, its
-// invariants hold, its incarnation never goes back, and what it sends can be read by its own kind.
+// ends, requests, and time that passes, or jumps; a wall clock that is stepped; an election, whose
+// writes end or fail. Whatever comes, its invariants hold, its incarnation never goes back, and
+// what it sends can be read by its own kind.
 //
 //     each step: an action byte, then what the action takes; the script ends where its bytes do
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -88,11 +90,13 @@ private:
         config.swim.advertise = *Endpoint::from_bytes({"\x0a\0\0\0", 4}, 7946);
         config.swim.max_members = 64;
         config.has_seeds = true;
+        config.election.emplace().config.candidate = true;
+        config.election->config.expect = 1;
         return config;
     }
 
     void rare(Script& script) {
-        switch (script.byte() % 13) {
+        switch (script.byte() % 16) {
             case 0:
                 return perform(node_.leave(now_, ++request_));
             case 1:
@@ -131,8 +135,56 @@ private:
                                 script.byte() % 2 == 0
                                     ? std::nullopt
                                     : std::optional(now_ + std::chrono::seconds(script.byte()))));
+            case 12:
+            case 13:
+                return end_write(script.byte() % 8 != 0);
+            case 14:
+                unanswered_.insert(++request_);
+                return perform(node_.lead(now_, request_, wish(script)));
             default:
                 return restart(script);
+        }
+    }
+
+    // What was asked to be written, in both slots, or in the first alone.
+    void end_write(bool well) {
+        if (!write_) {
+            return;
+        }
+        const election::Write write = *std::exchange(write_, std::nullopt);
+        slots_[write.first] = write.slot;
+        if (well) {
+            slots_[1 - write.first] = write.slot;
+        }
+        perform(well ? node_.stored(now_, write.ticket) : node_.store_failed(now_, write.ticket));
+    }
+
+    static election::Request wish(Script& script) {
+        switch (script.byte() % 9) {
+            case 0:
+                return election::CheckToken{script.byte()};
+            case 1:
+                return election::Hold{.holder = script.byte(),
+                                      .name = Bytes(script.text()),
+                                      .waits = script.byte() % 2 == 0,
+                                      .unfenced = script.byte() % 2 == 0};
+            case 2:
+                return election::Released{script.byte(), script.byte() % 2 == 0,
+                                          std::chrono::seconds(script.byte())};
+            case 3:
+                return election::GiveUp{script.name(), std::chrono::seconds(script.byte())};
+            case 4:
+                return election::ChangeVoters{
+                    static_cast<election::ChangeVoters::Action>(script.byte() % 4), script.name(),
+                    script.name(), script.byte()};
+            case 5:
+                return election::UseOnce{Bytes(script.text()), script.byte()};
+            case 6:
+                return election::Recover{{script.name(), script.name()}};
+            case 7:
+                return election::Reset{script.byte() % 2 == 0};
+            default:
+                return election::AskLeader{};
         }
     }
 
@@ -203,6 +255,9 @@ private:
             incarnation_ = 0;
         }
         open_.clear();
+        write_.reset();
+        unanswered_.clear();
+        next.election->found = election::choose(slots_[0], slots_[1], next.swim.name);
         node_ = Node(std::move(next));
         node_.set_wall(now_, wall_ + now_.time_since_epoch());
         perform(node_.start(now_));
@@ -271,6 +326,13 @@ private:
         for (const cluster::HeardEvent& event : effects.user_events) {
             MUSTER_ASSERT(told_.emplace(event.ltime, event.name, event.payload).second);
         }
+        for (const election::Answer& answer : effects.leadership_answers) {
+            MUSTER_ASSERT(unanswered_.erase(answer.request) == 1);
+        }
+        if (effects.election_write) {
+            MUSTER_ASSERT(!write_);
+            write_ = std::move(effects.election_write);
+        }
         MUSTER_ASSERT(node_.incarnation() >= incarnation_);
         incarnation_ = node_.incarnation();
         node_.recycle(std::move(effects));
@@ -295,8 +357,11 @@ private:
     std::uint32_t asked_ = 0;
     std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
     RequestId request_ = 0;
+    std::set<RequestId> unanswered_;  // of those about the leader
     std::uint64_t inbound_ = 0;
     std::vector<swim::StreamId> open_;
+    Bytes slots_[2];
+    std::optional<election::Write> write_;  // under way
     swim::PacketReader reader_;
     std::list<Bytes> names_;
     std::list<Endpoint> endpoints_;

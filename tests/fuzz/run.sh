@@ -3,9 +3,29 @@
 # its share of SECONDS (60). Last line: `N passed, N failed`. An input that crashes a target is kept
 # in build/fuzz/found/NAME/, with the command that runs it again; reduced, it belongs into
 # tests/fuzz/corpus/NAME/, where an ordinary test replays it ever after.
+#
+# run.sh --each SECONDS [NAME...]: each for so long; with names, only those. `--each 3600` takes
+# half as many hours as there are targets. A run goes on with what earlier ones have grown.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
+each=
+if [ "${1:-}" = --each ]; then
+    each=yes
+    shift
+fi
 seconds=${1:-60}
+names=("${@:2}")
+if ! [[ $seconds =~ ^[1-9][0-9]*$ ]] || { [ -z "$each" ] && [ $# -gt 1 ]; }; then
+    echo "usage: bash tests/fuzz/run.sh [SECONDS | --each SECONDS [NAME...]]" >&2
+    exit 2
+fi
+for name in "${names[@]}"; do
+    if [ ! -f "tests/fuzz/${name}_fuzz.cpp" ]; then
+        echo "there is no fuzz target $name; there are: $(cd tests/fuzz/corpus && echo *)" >&2
+        exit 2
+    fi
+done
+[ "${#names[@]}" != 0 ] || names=('*')
 mkdir -p build
 
 if ! { cmake --preset fuzz && cmake --build --preset fuzz; } >build/fuzz-build.log 2>&1; then
@@ -17,7 +37,9 @@ if ! { cmake --preset fuzz && cmake --build --preset fuzz; } >build/fuzz-build.l
 fi
 rm -f build/fuzz-build.log
 
-mapfile -t targets < <(find build/fuzz -type f -name 'fuzz_*' -perm -u+x | sort)
+mapfile -t targets < <(
+    for name in "${names[@]}"; do find build/fuzz -type f -name "fuzz_$name" -perm -u+x; done | sort -u
+)
 if [ "${#targets[@]}" = 0 ]; then
     echo "no fuzz targets yet"
     echo "0 passed, 0 failed"
@@ -27,6 +49,7 @@ fi
 # Two at a time, as there are two cores; so each may take twice its share.
 share=$((seconds * 2 / ${#targets[@]}))
 [ "$share" -ge 5 ] || share=5
+[ -z "$each" ] || share=$seconds
 
 # fuzz PROGRAM: one target for its share; prints its verdict, fails on a crash, a leak or a hang.
 fuzz() {
