@@ -4,6 +4,8 @@ import dataclasses
 import functools
 import json
 import multiprocessing
+import os
+import platform
 import statistics
 import sys
 import time
@@ -15,6 +17,16 @@ from .plot import plot
 
 BOUNDS = {"at_most": "at most {}", "at_least": "at least {}", "ours_at_most": "ours at most {}"}
 FAR_OFF = 3         # in the short form only a ratio beyond its bound by this factor fails
+
+
+def machine() -> str:
+    """What the absolute figures are about."""
+    with open("/proc/cpuinfo") as file:
+        cpu = {key.strip(): value.strip() for key, _, value in (line.partition(":") for line in file)}
+    virtual = "virtual " if "hypervisor" in cpu.get("flags", "").split() else ""
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGESIZE") / 2**30
+    return (f"{len(os.sched_getaffinity(0))} {virtual}processors ({cpu.get('model name', platform.machine())}), "
+            f"{memory:.0f} GiB, Linux {platform.release().partition('-')[0]}")
 
 
 def samples_of(value) -> list:
@@ -119,19 +131,20 @@ def main() -> int:
     if options.mixed:
         chosen = [dataclasses.replace(each, kinds=("mixed", "serf"), rows=[no_worse(row) for row in each.rows])
                   for each in chosen if each.kinds == ("muster", "serf")]
-    scale, lines = Scale(options.short), []
+    scale, lines, where = Scale(options.short), [], machine()
+    print(f"on {where}")
     print(f"{'median (least to most)':78} {'musterd':>28} {'serf or etcd':>28} {'':12} {'ratio':>7}  bound")
     for each in chosen:
         found = measured(each, scale, options.rounds or scale(each.rounds, 1))
         for row in each.rows:
-            lines.append(compared(each, row, found))
+            lines.append(compared(each, row, found) | {"machine": where})
             print(shown(lines[-1]), flush=True)
             if options.json:        # what is there is kept, whatever becomes of the rest
                 with open(options.json, "w") as file:
                     file.writelines(json.dumps(line) + "\n" for line in lines)
     if options.plot:
         with open(options.plot, "w") as file:
-            file.write(plot(lines))
+            file.write(plot(lines, where))
     counted = [line for line in lines if line["steady"] or not options.short]
     missed = [line["experiment"] for line in counted if beyond(line, FAR_OFF if options.short else 1)]
     print(f"{len(counted) - len(missed)} passed, {len(missed)} failed")

@@ -11,11 +11,12 @@ def across(ratio) -> float:
     return LEFT + share * (WIDTH - LEFT - 70)
 
 
-def plot(lines) -> str:
+def plot(lines, machine) -> str:
     lines = [line for line in lines if line["ratio"]]
     height = TOP + ROW * len(lines) + 10
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="12">',
              f'<rect width="{WIDTH}" height="{height}" fill="white"/>',
+             f'<text x="8" y="14" fill="#555">{html.escape(machine)}</text>',
              f'<text x="{LEFT}" y="14">musterd / serf (or etcd), in one run; a tick is the bound</text>']
     for mark in (0.01, 0.1, 1, 10, 100):
         x = across(mark)
