@@ -21,7 +21,7 @@
 #   storms    bash tests/sim/run.sh              simulated clusters; one seed, one transcript
 #   gate      bash tests/experiments/gate.sh     the simulator against published figures
 #   mutants   bash tests/mutants/run.sh          planted faults, each of which must be found
-#   soak      bash tests/e2e/run.sh --long without_end   memory, for half an hour: with --deep, beside the mutants
+#   soak      bash tests/e2e/run.sh --long works_without_end   memory, for half an hour: with --deep, beside the mutants
 #   fuzz      bash tests/fuzz/run.sh SECONDS     every target, for so long in all
 set -u
 cd "$(dirname "$0")/.." || exit 1
@@ -63,7 +63,7 @@ if [ -n "$deep" ]; then
     minutes=240
     fuzz_seconds=1200
     planted=(--jobs 2)
-    long=(--long --except without_end)
+    long=(--long --except works_without_end)
 fi
 
 if ! check packages 900 bash -c 'source tests/support/packages.sh && install_packages build test check'; then
@@ -94,7 +94,7 @@ if check release $((15 * minutes)) bash -c \
 fi
 stage storms $((12 * minutes)) bash tests/sim/run.sh ${deep:+--deep}
 stage gate $((3 * minutes)) bash tests/experiments/gate.sh
-[ -z "$deep" ] || beside soak 2400 bash tests/e2e/run.sh --long without_end
+[ -z "$deep" ] || beside soak 2400 bash tests/e2e/run.sh --long works_without_end
 check mutants $((20 * minutes)) bash tests/mutants/run.sh "${planted[@]}"
 [ -z "$deep" ] || joined soak
 stage fuzz $((10 * minutes)) bash tests/fuzz/run.sh "$fuzz_seconds"

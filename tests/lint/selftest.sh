@@ -8,6 +8,7 @@ repository=$(cd "$lints/../.." && pwd)
 tree=$(mktemp -d "${TMPDIR:-/tmp}/muster-lint.XXXXXX")
 trap 'rm -rf "$tree"' EXIT
 export MUSTER_LINT_ALLOW=/dev/null
+unset MUSTER_FAILURES  # what fails here on purpose is no failure of the run around it
 passed=0
 failed=0
 

@@ -17,11 +17,17 @@ muster_test(cli_tests
     run_story_test.cpp
     run_leader_test.cpp
     run_test.cpp
-    run_top_test.cpp
     run_watch_test.cpp
     table_test.cpp
-    top_screen_test.cpp
-    top_test.cpp
     wait_test.cpp
     ../api/vectors.cpp
     LIBS muster_cli muster_fake_backend muster_asio muster_json muster_version)
+
+# `muster top` asks from a thread of its own.
+muster_test(top_tests
+    agent.cpp
+    run_top_test.cpp
+    top_screen_test.cpp
+    top_test.cpp
+    LIBS muster_cli muster_fake_backend muster_asio muster_json muster_version
+    THREADED)

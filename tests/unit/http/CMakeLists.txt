@@ -3,5 +3,7 @@ muster_test(http_tests
     feed_test.cpp
     metrics_test.cpp
     question_test.cpp
+    server_test.cpp
     site_test.cpp
-    LIBS muster_http muster_libevent)
+    LIBS muster_http muster_libevent Threads::Threads
+    THREADED)

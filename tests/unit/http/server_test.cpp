@@ -1,0 +1,97 @@
+// HTTP's thread beside the one that starts and stops it.
+#include "agent/http/server.h"
+
+#include <arpa/inet.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <catch2/catch.hpp>
+#include <thread>
+#include <vector>
+
+using namespace muster;
+using namespace muster::http;
+
+namespace {
+
+// The server, and the other ends of its connections: an agent that has gone.
+class Served {
+public:
+    Served() {
+        Server::Descriptors descriptors{};
+        for (int& descriptor : descriptors) {
+            std::array<int, 2> ends{};
+            REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
+                                 ends.data()) == 0);
+            descriptor = ends[0];
+            ::close(ends[1]);
+        }
+        const auto error = server.start(
+            {.listen = *Endpoint::parse("127.0.0.1", 0), .names = {}, .files = {}}, descriptors);
+        REQUIRE_FALSE(error);
+    }
+
+    // Connected, and told what is wanted.
+    int asked(const std::string& request) const {
+        sockaddr_in address{};
+        address.sin_family = AF_INET;
+        address.sin_port = htons(server.bound().port());
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        // Not CHECK: several threads ask.
+        if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+            ::send(fd, request.data(), request.size(), MSG_NOSIGNAL) !=
+                static_cast<ssize_t>(request.size())) {
+            ::close(fd);
+            return -1;
+        }
+        return fd;
+    }
+
+    // The first line of the answer.
+    std::string answer(const std::string& method, const std::string& path) const {
+        const int fd = asked(method + " " + path + " HTTP/1.0\r\n\r\n");
+        std::string all;
+        std::array<char, 4096> room{};
+        for (ssize_t got = 0; (got = ::read(fd, room.data(), room.size())) > 0;)
+            all.append(room.data(), static_cast<std::size_t>(got));
+        ::close(fd);
+        return all.substr(0, all.find("\r\n"));
+    }
+
+    Server server;
+};
+
+}  // namespace
+
+TEST_CASE("a server answers from several threads at once, and each what was asked") {
+    const Served served;
+    const std::array<std::array<const char*, 3>, 4> wanted{{
+        {"GET", "/v1/members", "HTTP/1.0 503 Service Unavailable"},
+        {"GET", "/v1/nothing", "HTTP/1.0 404 Not Found"},
+        {"POST", "/v1/members", "HTTP/1.0 405 Method Not Allowed"},
+        {"HEAD", "/health", "HTTP/1.0 404 Not Found"},
+    }};
+    std::array<std::string, 4> said;
+    std::vector<std::thread> clients;
+    for (std::size_t i = 0; i < wanted.size(); ++i)
+        clients.emplace_back([&, i] { said[i] = served.answer(wanted[i][0], wanted[i][1]); });
+    for (std::thread& client : clients)
+        client.join();
+    for (std::size_t i = 0; i < wanted.size(); ++i)
+        CHECK(said[i] == wanted[i][2]);
+}
+
+TEST_CASE("a server that is stopped closes what is open") {
+    Served served;
+    const int idle = served.asked("GET /v1/mem");
+    REQUIRE(idle >= 0);
+    // It has been accepted: who came after it is answered.
+    CHECK(served.answer("GET", "/v1/nothing") == "HTTP/1.0 404 Not Found");
+    served.server.stop();
+    char byte = 0;
+    CHECK(::read(idle, &byte, 1) <= 0);
+    ::close(idle);
+    CHECK(served.asked("GET / HTTP/1.0\r\n\r\n") == -1);
+}
