@@ -17,7 +17,11 @@ constexpr std::size_t most_in_a_turn = 32;
 
 }  // namespace
 
-Accuser::Accuser(const Config& config, const MemberTable& table, const Membership& membership,
+Duration hearsay_delay(const Config& config, Duration shortest) {
+    return std::max(config.interval(), shortest - most * config.probe_timeout);
+}
+
+Accuser::Accuser(const Config& config, MemberTable& table, const Membership& membership,
                  Sender& sender, Counters& counters)
     : config_(config),
       table_(table),
@@ -42,9 +46,13 @@ void Accuser::tell(TimePoint now, const Member& accused, Output& out) {
     Suspicion& suspicion = *accused.suspicion;
     const TimePoint again = suspicion.ours ? now + config_.probe_timeout : turn_ends_;
     suspicion.tell_at = ++suspicion.told < most ? again : never;
+    table_.retimed();
 }
 
 void Accuser::tick(TimePoint now, Output& out) {
+    if (now < next_deadline()) {
+        return;
+    }
     waiting_.clear();
     for (const Member* const accused : table_.suspects()) {
         if (now < accused->suspicion->tell_at) {
@@ -73,13 +81,8 @@ void Accuser::tick(TimePoint now, Output& out) {
 }
 
 TimePoint Accuser::next_deadline() const {
-    TimePoint next = never;
-    for (const Member* const accused : table_.suspects()) {
-        const Suspicion& suspicion = *accused->suspicion;
-        const bool waits = !suspicion.ours && left_ == 0;
-        next = std::min(next, waits ? std::max(suspicion.tell_at, turn_ends_) : suspicion.tell_at);
-    }
-    return next;
+    const MemberTable::Due& due = table_.due();
+    return std::min(due.ours, left_ == 0 ? std::max(due.hearsay, turn_ends_) : due.hearsay);
 }
 
 }  // namespace muster::swim

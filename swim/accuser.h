@@ -4,7 +4,7 @@
 // the suspicion has run out.
 //
 //     we found it silent     at once, and again every probe_timeout
-//     others said so         first a probe_interval later: who has refuted by then answers us alone
+//     others said so         the same, but first after hearsay_delay(): gossip has its turn before
 //
 // When many die at once, others say so of each: of those, only a few are told in a probe_timeout,
 // who has waited longest first, and from the second time on together, at one wake-up. When each is
@@ -23,10 +23,15 @@
 
 namespace muster::swim {
 
+// How long who only heard of a suspicion waits before asking the accused: a probe_interval, or as
+// much longer as leaves time for all tries within `shortest`, the least that the suspicion lasts.
+// All members hear of it, and a host that is suspected for being slow must not be asked by all.
+Duration hearsay_delay(const Config& config, Duration shortest);
+
 class Accuser {
 public:
-    Accuser(const Config& config, const MemberTable& table, const Membership& membership,
-            Sender& sender, Counters& counters);
+    Accuser(const Config& config, MemberTable& table, const Membership& membership, Sender& sender,
+            Counters& counters);
 
     // We found it silent: tells it now, and goes on. REQUIRES: accused.state == State::Suspect
     void accuse(TimePoint now, const Member& accused, Output& out);
@@ -38,7 +43,7 @@ private:
     void tell(TimePoint now, const Member& accused, Output& out);
 
     const Config& config_;
-    const MemberTable& table_;
+    MemberTable& table_;
     const Membership& membership_;
     Sender& sender_;
     Counters& counters_;

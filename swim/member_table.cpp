@@ -59,6 +59,7 @@ void MemberTable::set_state(Member& member, State state, TimePoint now) {
     if (member.state == State::Suspect) {
         std::erase(suspects_, &member);
         member.suspicion.reset();
+        retimed();
         ++unrest_;
     }
     member.state = state;
@@ -70,6 +71,7 @@ void MemberTable::set_state(Member& member, State state, TimePoint now) {
     }
     if (state == State::Suspect) {
         suspects_.push_back(&member);
+        retimed();
         ++unrest_;
     }
 }
@@ -88,6 +90,17 @@ std::vector<Bytes> MemberTable::reap(TimePoint before, BytesView self) {
     return names;
 }
 
+MemberTable::Due MemberTable::find_due() const {
+    Due due;
+    for (const Member* const member : suspects_) {
+        const Suspicion& suspicion = *member->suspicion;
+        due.verdict = std::min(due.verdict, suspicion.deadline());
+        TimePoint& tell = suspicion.ours ? due.ours : due.hearsay;
+        tell = std::min(tell, suspicion.tell_at);
+    }
+    return due;
+}
+
 void MemberTable::check() const {
     std::size_t live = 0;
     std::size_t suspects = 0;
@@ -100,6 +113,7 @@ void MemberTable::check() const {
     }
     MUSTER_ASSERT(live == live_ && suspects == suspects_.size());
     MUSTER_ASSERT(by_name_.size() == order_.size());
+    MUSTER_ASSERT(!due_ || *due_ == find_due());
 }
 
 }  // namespace muster::swim

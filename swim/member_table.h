@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "swim/bytes.h"
@@ -88,13 +89,28 @@ public:
     // The members under suspicion, in no particular order.
     const std::vector<Member*>& suspects() const { return suspects_; }
 
-    // Aborts if the counts and the index are not those of the entries. Walks everything.
+    // The earliest times of all suspicions; never: there is none. Asked for after every input,
+    // so kept until set_state() or retimed().
+    struct Due {
+        TimePoint verdict = never;  // deadline()
+        TimePoint ours = never;     // tell_at, of whom we found silent
+        TimePoint hearsay = never;  // of the others
+        bool operator==(const Due&) const = default;
+    };
+    const Due& due() const { return due_ ? *due_ : due_.emplace(find_due()); }
+    // Who changes a time of a suspicion says so.
+    void retimed() { due_.reset(); }
+
+    // Aborts if counts, times and index are not those of the entries. Walks everything.
     void check() const;
 
 private:
+    Due find_due() const;
+
     std::vector<std::unique_ptr<Member>> order_;
     NameIndex<Member*> by_name_;
     std::vector<Member*> suspects_;
+    mutable std::optional<Due> due_;
     std::vector<std::size_t> draw_;  // reused by choose()
     std::size_t live_ = 0;
     std::uint64_t turnover_ = 0;

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "swim/accuser.h"
 #include "swim/assert.h"
 #include "swim/formulas.h"
 #include "swim/precedence.h"
@@ -269,6 +270,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     encode(suspect, message_);
     if (verdict == Verdict::Confirm) {
         if (member->suspicion->confirm(suspect.from)) {
+            table_.retimed();
             sender_.broadcast(member->name, message_, 0, out);
         }
         return;
@@ -287,7 +289,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
                           min * static_cast<Duration::rep>(config_.suspicion_max_timeout_mult)},
         suspect.from);
     if (config_.accuse_first) {
-        member->suspicion->tell_at = now + config_.interval();
+        member->suspicion->tell_at = now + hearsay_delay(config_, min);
     }
     out.events.push_back({WireEvent::Kind::Suspect,
                           member->name,
@@ -406,14 +408,12 @@ void Membership::broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& 
 
 void Membership::expire_suspicions(TimePoint now, Output& out) {
     // Declaring one dead takes it off the list, so the list is not walked while it changes.
-    while (true) {
+    while (table_.due().verdict <= now) {
         const auto& suspects = table_.suspects();
         const auto expired = std::find_if(
             suspects.begin(), suspects.end(),
             [&](const Member* member) { return member->suspicion->deadline() <= now; });
-        if (expired == suspects.end()) {
-            return;
-        }
+        MUSTER_ASSERT(expired != suspects.end());
         const Member& member = **expired;
         Suspicion& suspicion = *member.suspicion;
         // Whoever is cut off has heard nothing for as long as this has lasted. And those who know
@@ -422,6 +422,7 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
         if (config_.second_opinion && in_touch && suspicion.unconfirmed() &&
             now < suspicion.start() + 2 * suspicion.longest()) {
             suspicion.wait(now + config_.interval());
+            table_.retimed();
             continue;
         }
         dead(now, {member.incarnation, member.name, config_.name}, {Origin::Kind::Timeout, {}},
@@ -430,11 +431,7 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
 }
 
 TimePoint Membership::next_suspicion_deadline() const {
-    TimePoint next = never;
-    for (const Member* member : table_.suspects()) {
-        next = std::min(next, member->suspicion->deadline());
-    }
-    return next;
+    return table_.due().verdict;
 }
 
 }  // namespace muster::swim

@@ -59,7 +59,7 @@ private:
     TimePoint start_;
     Limits limits_;
     std::vector<Bytes> accusers_;
-    TimePoint expires_;  // asked for at every input of the node, so kept
+    TimePoint expires_;  // takes two logarithms, so kept
     TimePoint not_before_{};
     bool postponed_ = false;
 };

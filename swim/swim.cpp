@@ -230,6 +230,7 @@ void Swim::notice_stall(TimePoint now) {
     for (const Member* member : table_.suspects()) {
         member->suspicion->postpone(quiet_until_);
     }
+    table_.retimed();
 }
 
 void Swim::tick(TimePoint now, Output& out) {

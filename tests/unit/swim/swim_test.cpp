@@ -177,6 +177,17 @@ TEST_CASE("an accusation that is only relayed is not sent to the accused") {
     CHECK(s.sent().empty());
 }
 
+TEST_CASE("whom others accuse is asked as late as leaves time for all nine tries") {
+    Script s(quiet());
+    s.meet(100);  // a suspicion lasts 8 s at least
+    s.suspect(2, 1, 3);
+    s.sent();
+    s.pass(3499ms);
+    CHECK(s.sent_of<Suspect>().empty());
+    s.pass(4002ms);
+    CHECK(s.sent_of<Suspect>().size() == 9);
+}
+
 TEST_CASE("many whom only others accuse are told in turn, a few at a time") {
     Config config = only_probes();
     config.buddy_system = false;
@@ -185,7 +196,7 @@ TEST_CASE("many whom only others accuse are told in turn, a few at a time") {
     for (unsigned i = 2; i <= 200; ++i) {
         s.suspect(i, 1, i == 2 ? 3 : 2);
     }
-    s.pass(999ms);
+    s.pass(4703ms);  // of the 9,204 that a suspicion lasts at least
     s.sent();
     std::set<Endpoint> told;
     for (std::size_t turn = 1; turn <= 6; ++turn) {
