@@ -1,7 +1,8 @@
 """Hooks that write down what they were given, byte by byte, and how they are configured.
 
-Each call is one line of JSON, in one write to a file that is only appended to: calls that run at once, and agents that
-are killed, leave whole lines.
+Each call is one line of JSON, in one write to a file that is only appended to: calls that run at once do not mix.
+But a write is made page by page, and a reader or a SIGKILL may come between two: so a record separator stands before
+each call, and it counts once its line has ended (RFC 7464).
 """
 import json
 import os
@@ -24,7 +25,7 @@ call = {"environment": {k.decode("latin-1"): v.decode("latin-1") for k, v in os.
 if os.environ.get("OUR_JSON"):
     call["json"] = read(3)
 record = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
-os.write(record, (json.dumps(call) + "\\n").encode())
+os.write(record, ("\\x1e" + json.dumps(call) + "\\n").encode())
 """
 
 
@@ -57,7 +58,7 @@ class Recorder:
         if not os.path.exists(self.path):
             return []
         with open(self.path) as file:
-            calls = [Call(line) for line in file]
+            calls = [Call(line) for line in file.read().split("\x1e") if line.endswith("\n")]
         return [call for call in calls if hook is None or call["MUSTER_HOOK"] == hook.encode()]
 
 
