@@ -315,14 +315,14 @@ void NodeElection::depart(TimePoint now, bool for_good, Effects& effects) {
         leaves_by_ = now;
         return;
     }
-    Duration patience = for_good && election_->voter() ? for_good_patience : Duration::zero();
+    leaves_by_ = now + (for_good && election_->voter() ? for_good_patience : Duration::zero());
     if (election_->tenure()) {
-        patience = std::max(patience, election_->lease_end() - now + depart_grace);
+        // Times, and no difference: who was just elected has no lease yet, which ends at min().
+        leaves_by_ = std::max(leaves_by_, election_->lease_end() + depart_grace);
         (void)election_->give_up(now, {}, out_);
     }
     for_good_ = for_good;
     election_->set_departing(for_good);
-    leaves_by_ = now + patience;
     flush(now, effects);
 }
 
