@@ -141,153 +141,97 @@ void lzw_compress(BytesView plain, Bytes& out) {
 
 namespace {
 
-class BitReader {
-public:
-    explicit BitReader(BytesView bytes) : next_(bytes.data()), end_(next_ + bytes.size()) {}
-
-    bool get(unsigned width, unsigned& code) {
-        while (count_ < width) {
-            if (next_ == end_) {
-                return false;
-            }
-            bits_ |= std::uint64_t{static_cast<std::uint8_t>(*next_++)} << count_;
-            count_ += 8;
-        }
-        code = static_cast<unsigned>(bits_) & ((1U << width) - 1);
-        bits_ >>= width;
-        count_ -= width;
-        return true;
+// The bits from bit `at` on, 17 at least; zeros beyond the end. REQUIRES: at / 8 < bytes.size()
+std::uint32_t bits_at(BytesView bytes, std::size_t at) {
+    std::array<unsigned char, 4> word{};
+    const char* const first = bytes.data() + at / 8;
+    if (const std::size_t left = bytes.size() - at / 8; left >= word.size()) {
+        std::memcpy(word.data(), first, word.size());
+    } else {
+        std::memcpy(word.data(), first, left);
     }
-
-private:
-    const char* next_;
-    const char* end_;
-    std::uint64_t bits_ = 0;
-    unsigned count_ = 0;
-};
+    using Word = std::uint32_t;
+    return (word[0] | Word{word[1]} << 8U | Word{word[2]} << 16U | Word{word[3]} << 24U) >> at % 8;
+}
 
 // A stretch of the plaintext so far. A code's string is always the string of the code before it and
 // the byte that came next, so it stands in the plaintext already: an entry need only say where.
 struct Stretch {
     std::uint32_t offset;
-    std::uint32_t size;  // 0: none
+    std::uint32_t size;
 };
 
-// What the codes below 256 stand for, and as much behind them as is copied at once.
-constexpr std::size_t at_once = 16;
-constexpr auto octets = [] {
-    std::array<char, clear_code + at_once> all{};
-    for (std::size_t i = 0; i < clear_code; ++i) {
-        all[i] = static_cast<char>(i);
-    }
-    return all;
-}();
+constexpr std::size_t at_once = 16;  // bytes are copied, of which the next code overwrites the rest
 
-class Decoder {
-public:
-    Decoder(std::size_t limit, Bytes& out) : limit_(limit), base_(out.size()), out_(out) {
-        MUSTER_ASSERT(limit <= std::numeric_limits<std::uint32_t>::max());
-    }
-
-    // What is wrong with the stream; empty if it was good.
-    std::string run(BytesView compressed);
-
-private:
-    void clear();
-    bool append(unsigned code);
-    char* room(std::size_t size);
-
-    std::size_t limit_;
-    std::size_t base_;
-    Bytes& out_;            // longer than what there is of the plaintext
-    std::size_t size_ = 0;  // which is so long
-    unsigned width_ = first_width;
-    unsigned next_ = end_code;              // the code that the one in hand defines
-    Stretch last_;                          // what the code before stood for
-    std::array<Stretch, table_end> table_;  // of which [258, next_) is defined
-};
-
-void Decoder::clear() {
-    width_ = first_width;
-    next_ = end_code;
-    last_ = {};
-}
-
-// The plaintext, with room for so many bytes after it, and for what is copied at once.
-char* Decoder::room(std::size_t size) {
-    const std::size_t needed = base_ + size_ + size + at_once;
-    if (out_.size() < needed) {
-        out_.resize(std::max(needed, base_ + std::min(limit_, 2 * size_)));
-    }
-    return out_.data() + base_;
-}
-
-// Appends what the code stands for, and counts the code. False: over the limit.
-bool Decoder::append(unsigned code) {
-    // A code may define itself: the string before it, and that string's first byte again, which is
-    // the first that is copied.
-    const bool itself = code == next_;
-    if (last_.size != 0) {
-        table_[next_] = {last_.offset, last_.size + 1};
-    }
-    const Stretch source = code < clear_code ? Stretch{code, 1} : table_[code];
-    if (limit_ - size_ < source.size) {
-        return false;
-    }
-    char* const plain = room(source.size);
-    char* const end = plain + size_;
-    const char* const from = (code < clear_code ? octets.data() : plain) + source.offset;
-    if (itself) {
-        for (std::size_t i = 0; i < source.size; ++i) {
-            end[i] = from[i];
-        }
-    } else if (source.size <= at_once) {
-        std::memmove(end, from, at_once);  // it ends before, perhaps: then the rest is overwritten
-    } else {
-        std::memcpy(end, from, source.size);
-    }
-    last_ = {static_cast<std::uint32_t>(size_), source.size};
-    size_ += source.size;
-    if (++next_ == 1U << width_) {
-        if (width_ < last_width) {
-            ++width_;
-        } else {
-            // Full: the encoder is free not to clear, and then nothing more is defined.
-            last_ = {};
-            --next_;
-        }
-    }
-    return true;
-}
-
-std::string Decoder::run(BytesView compressed) {
-    BitReader bits(compressed);
-    out_.resize(base_ + std::min(limit_, 2 * compressed.size()) + at_once);
-    for (;;) {
-        unsigned code = 0;
-        if (!bits.get(width_, code)) {
+// Appends to `out`. Answers what is wrong with the stream; empty if it was good.
+//
+// Whether a code is a literal, and whether its bits begin a byte, is as good as chance: so neither
+// is a branch, which would be mispredicted for every other code.
+std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
+    std::array<Stretch, table_end> table;  // of which [258, next) is defined
+    std::fill_n(table.begin(), clear_code, Stretch{0, 1});
+    const std::size_t base = out.size();
+    std::size_t room = std::min(limit, 3 * compressed.size());
+    out.resize(base + room + at_once);
+    char* plain = out.data() + base;
+    std::size_t size = 0;      // of the plaintext
+    unsigned next = end_code;  // the code that the one in hand defines
+    Stretch last{};            // what the code before stood for
+    for (std::size_t at = 0;;) {
+        const unsigned width = std::min(static_cast<unsigned>(std::bit_width(next)), last_width);
+        if (at + width > 8 * compressed.size()) {
             return "LZW: the stream ends without its end code";
         }
+        const std::uint32_t code = bits_at(compressed, at) & ((1U << width) - 1);
+        at += width;
         if (code == end_code) {
-            out_.resize(base_ + size_);
+            out.resize(base + size);
             return {};
         }
         if (code == clear_code) {
-            clear();
-        } else if (code > next_) {
-            return "LZW: code " + std::to_string(code) + " stands where " + std::to_string(next_) +
-                   " is the highest";
-        } else if (!append(code)) {
-            return "LZW: the plaintext exceeds " + std::to_string(limit_) + " bytes";
+            next = end_code;
+            continue;
         }
+        if (code > next) {
+            return "LZW: code " + std::to_string(code) + " stands where " + std::to_string(next) +
+                   " is the highest";
+        }
+        // When it is full the encoder is free not to clear, and then nothing more is defined.
+        if (next < table_end) {
+            table[next++] = {last.offset, last.size + 1};
+        }
+        const Stretch source = table[code];
+        if (room - size < source.size) {
+            if (limit - size < source.size) {
+                return "LZW: the plaintext exceeds " + std::to_string(limit) + " bytes";
+            }
+            room = std::min(limit, 2 * (size + source.size));
+            out.resize(base + room + at_once);
+            plain = out.data() + base;
+        }
+        char* const end = plain + size;
+        const char* const from = plain + source.offset;
+        const std::uint32_t is_literal = 0U - static_cast<std::uint32_t>(code < clear_code);
+        const std::uint32_t first = (code & is_literal) | (octet(*from) & ~is_literal);
+        if (source.size > at_once || code + 1 == next) {
+            // A code may define itself: then its last byte is the first that is copied here.
+            std::memcpy(end, from, source.size - 1);
+            end[source.size - 1] = from[source.size - 1];
+        } else {
+            std::memmove(end, from, at_once);
+        }
+        *end = static_cast<char>(first);
+        last = {static_cast<std::uint32_t>(size), source.size};
+        size += source.size;
     }
 }
 
 }  // namespace
 
 Result<std::size_t> lzw_decompress(BytesView compressed, std::size_t limit, Bytes& out) {
+    MUSTER_ASSERT(limit <= std::numeric_limits<std::uint32_t>::max());
     const std::size_t before = out.size();
-    std::string trouble = Decoder(limit, out).run(compressed);
+    std::string trouble = decode(compressed, limit, out);
     if (!trouble.empty()) {
         out.resize(before);
         return Error{std::move(trouble)};
