@@ -46,7 +46,7 @@ void Accuser::tell(TimePoint now, const Member& accused, Output& out) {
     Suspicion& suspicion = *accused.suspicion;
     const TimePoint again = suspicion.ours ? now + config_.probe_timeout : turn_ends_;
     suspicion.tell_at = ++suspicion.told < most ? again : never;
-    table_.retimed();
+    table_.retimed(accused);
 }
 
 void Accuser::tick(TimePoint now, Output& out) {

@@ -59,7 +59,7 @@ void MemberTable::set_state(Member& member, State state, TimePoint now) {
     if (member.state == State::Suspect) {
         std::erase(suspects_, &member);
         member.suspicion.reset();
-        retimed();
+        retimed(member);
         ++unrest_;
     }
     member.state = state;
@@ -71,7 +71,6 @@ void MemberTable::set_state(Member& member, State state, TimePoint now) {
     }
     if (state == State::Suspect) {
         suspects_.push_back(&member);
-        retimed();
         ++unrest_;
     }
 }
@@ -90,15 +89,39 @@ std::vector<Bytes> MemberTable::reap(TimePoint before, BytesView self) {
     return names;
 }
 
-MemberTable::Due MemberTable::find_due() const {
-    Due due;
-    for (const Member* const member : suspects_) {
-        const Suspicion& suspicion = *member->suspicion;
-        due.verdict = std::min(due.verdict, suspicion.deadline());
-        TimePoint& tell = suspicion.ours ? due.ours : due.hearsay;
-        tell = std::min(tell, suspicion.tell_at);
+void MemberTable::Earliest::take(const Member& member) {
+    const auto lower = [&](TimePoint& earliest, const Member*& of, TimePoint time) {
+        if (time < earliest) {
+            earliest = time;
+            of = &member;
+        }
+    };
+    const Suspicion& suspicion = *member.suspicion;
+    lower(due.verdict, whose[0], suspicion.deadline());
+    if (suspicion.ours) {
+        lower(due.ours, whose[1], suspicion.tell_at);
+    } else {
+        lower(due.hearsay, whose[2], suspicion.tell_at);
     }
-    return due;
+}
+
+MemberTable::Earliest MemberTable::find_earliest() const {
+    Earliest earliest;
+    for (const Member* const member : suspects_) {
+        earliest.take(*member);
+    }
+    return earliest;
+}
+
+void MemberTable::retimed(const Member& member) {
+    if (!earliest_) {
+        return;
+    }
+    if (std::count(earliest_->whose.begin(), earliest_->whose.end(), &member) > 0) {
+        earliest_.reset();
+    } else if (member.suspicion) {
+        earliest_->take(member);
+    }
 }
 
 void MemberTable::check() const {
@@ -113,7 +136,7 @@ void MemberTable::check() const {
     }
     MUSTER_ASSERT(live == live_ && suspects == suspects_.size());
     MUSTER_ASSERT(by_name_.size() == order_.size());
-    MUSTER_ASSERT(!due_ || *due_ == find_due());
+    MUSTER_ASSERT(!earliest_ || earliest_->due == find_earliest().due);
 }
 
 }  // namespace muster::swim

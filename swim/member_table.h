@@ -7,8 +7,8 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
-
 #include <memory>
 #include <optional>
 #include <vector>
@@ -89,28 +89,36 @@ public:
     // The members under suspicion, in no particular order.
     const std::vector<Member*>& suspects() const { return suspects_; }
 
-    // The earliest times of all suspicions; never: there is none. Asked for after every input,
-    // so kept until set_state() or retimed().
+    // The earliest times of all suspicions; never: there is none. Asked for after every input, so
+    // kept.
     struct Due {
         TimePoint verdict = never;  // deadline()
         TimePoint ours = never;     // tell_at, of whom we found silent
         TimePoint hearsay = never;  // of the others
         bool operator==(const Due&) const = default;
     };
-    const Due& due() const { return due_ ? *due_ : due_.emplace(find_due()); }
-    // Who changes a time of a suspicion says so.
-    void retimed() { due_.reset(); }
+    const Due& due() const {
+        return (earliest_ ? *earliest_ : earliest_.emplace(find_earliest())).due;
+    }
+    // Who gives a member its suspicion, or changes a time of that, says so. All are looked at again
+    // only if it had one of the earliest: where thousands fall silent, most have not.
+    void retimed(const Member& member);
 
     // Aborts if counts, times and index are not those of the entries. Walks everything.
     void check() const;
 
 private:
-    Due find_due() const;
+    struct Earliest {
+        Due due;
+        std::array<const Member*, 3> whose{};  // each of those times is
+        void take(const Member& member);
+    };
+    Earliest find_earliest() const;
 
     std::vector<std::unique_ptr<Member>> order_;
     NameIndex<Member*> by_name_;
     std::vector<Member*> suspects_;
-    mutable std::optional<Due> due_;
+    mutable std::optional<Earliest> earliest_;
     std::vector<std::size_t> draw_;  // reused by choose()
     std::size_t live_ = 0;
     std::uint64_t turnover_ = 0;

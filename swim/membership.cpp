@@ -270,7 +270,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     encode(suspect, message_);
     if (verdict == Verdict::Confirm) {
         if (member->suspicion->confirm(suspect.from)) {
-            table_.retimed();
+            table_.retimed(*member);
             sender_.broadcast(member->name, message_, 0, out);
         }
         return;
@@ -291,6 +291,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     if (config_.accuse_first) {
         member->suspicion->tell_at = now + hearsay_delay(config_, min);
     }
+    table_.retimed(*member);
     out.events.push_back({WireEvent::Kind::Suspect,
                           member->name,
                           State::Alive,
@@ -422,7 +423,7 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
         if (config_.second_opinion && in_touch && suspicion.unconfirmed() &&
             now < suspicion.start() + 2 * suspicion.longest()) {
             suspicion.wait(now + config_.interval());
-            table_.retimed();
+            table_.retimed(member);
             continue;
         }
         dead(now, {member.incarnation, member.name, config_.name}, {Origin::Kind::Timeout, {}},

@@ -229,8 +229,8 @@ void Swim::notice_stall(TimePoint now) {
     prober_.forgive(quiet_until_);
     for (const Member* member : table_.suspects()) {
         member->suspicion->postpone(quiet_until_);
+        table_.retimed(*member);
     }
-    table_.retimed();
 }
 
 void Swim::tick(TimePoint now, Output& out) {

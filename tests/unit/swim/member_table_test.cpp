@@ -43,8 +43,12 @@ TEST_CASE("the table agrees with a plain map under any commands") {
             const auto state = static_cast<State>(random.below(std::uint64_t{4}));
             table.set_state(*member, state, now);
             if (state == State::Suspect) {
+                const Duration length = random.below(Duration(1min));
                 member->suspicion =
-                    std::make_unique<Suspicion>(now, Suspicion::Limits{0, 1s, 1s}, "x");
+                    std::make_unique<Suspicion>(now, Suspicion::Limits{0, length, length}, "x");
+                member->suspicion->tell_at = now + random.below(length + 1s);
+                member->suspicion->ours = random.chance(0.5);
+                table.retimed(*member);
             }
             plain[name] = {state, now};
         } else {
@@ -56,6 +60,8 @@ TEST_CASE("the table agrees with a plain map under any commands") {
                 CHECK_FALSE((gone && record.since < now - 30s && left != "n0"));
             }
         }
+        // Asked for after each step, so that what is kept of them is what check() compares.
+        CHECK((table.due().verdict == never) == table.suspects().empty());
         table.check();
         CHECK(table.size() == plain.size());
     }
