@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <climits>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -25,6 +26,8 @@ namespace {
 
 // Longer lines hold somebody's payload; what matters stands at the front.
 constexpr std::size_t max_line = 2048;
+// Lines that wait for others of their Together, at most: the writer works while the rest are said.
+constexpr std::size_t most_together = 64;
 
 struct Line {
     LogLevel level = LogLevel::Info;
@@ -103,6 +106,7 @@ struct Log::Shared {
     void run();
     void put(LogLevel level, std::string_view text, std::int64_t wall_ns, const LogFields& fields);
     void emit(const Line& line);
+    void flush();
     void resize(std::size_t size);
 
     const LogConfig config;
@@ -113,13 +117,15 @@ struct Log::Shared {
     std::uint64_t next = 0;
     std::uint64_t written = 0;
     std::uint64_t dropped = 0;
+    unsigned together = 0;  // how many there are
     bool stopping = false;
     bool ended = false;
 
     // The writer thread's own.
     spdlog::pattern_formatter formatter;
     std::string json;
-    spdlog::memory_buf_t bytes;
+    spdlog::memory_buf_t bytes;  // of one line
+    std::string gathered;        // whole lines, for one write
     std::optional<JournalSocket> journal;
     std::string entry;
 };
@@ -142,6 +148,8 @@ void Log::Shared::put(LogLevel level, std::string_view text, std::int64_t wall_n
             ++written;
             ++dropped;
         }
+        if (together > 0 && next - written < std::min(most_together, ring.size()))
+            return;
     }
     wake.notify_one();
 }
@@ -175,7 +183,8 @@ void Log::Shared::run() {
         line.wall_ns = oldest.wall_ns;
         line.text.assign(oldest.text);
         ++written;
-        if (written == next && ring.size() > config.ring)
+        const bool is_last = written == next;
+        if (is_last && ring.size() > config.ring)
             resize(config.ring);
         lock.unlock();
         if (missing > 0) {
@@ -184,6 +193,8 @@ void Log::Shared::run() {
                              " log lines were dropped: whoever reads this log was too slow"));
         }
         emit(line);
+        if (is_last)
+            flush();
         lock.lock();
     }
     ended = true;
@@ -193,6 +204,7 @@ void Log::Shared::run() {
 void Log::Shared::emit(const Line& line) {
     std::string_view text = line.message();
     if (journal) {
+        flush();  // what it did not take
         entry.clear();
         append_journal_message(priority_of(line.level), text, entry);
         entry.append(line.fields());
@@ -211,7 +223,15 @@ void Log::Shared::emit(const Line& line) {
         spdlog::string_view_t(text.data(), text.size()));
     bytes.clear();
     formatter.format(message, bytes);
-    write_all(config.fd, {bytes.data(), bytes.size()});
+    // So much goes into a pipe in one piece, whoever else writes to it.
+    if (gathered.size() + bytes.size() > PIPE_BUF)
+        flush();
+    gathered.append(bytes.data(), bytes.size());
+}
+
+void Log::Shared::flush() {
+    write_all(config.fd, gathered);
+    gathered.clear();
 }
 
 const char* to_string(LogLevel level) {
@@ -253,6 +273,20 @@ Log::~Log() {
     shared_->stopping = true;
     shared_->wake.notify_one();
     shared_->idle.wait_for(lock, shared_->config.patience, [this] { return shared_->ended; });
+}
+
+Log::Together::Together(Log& log) : shared_(*log.shared_) {
+    const std::lock_guard lock(shared_.mutex);
+    ++shared_.together;
+}
+
+Log::Together::~Together() {
+    {
+        const std::lock_guard lock(shared_.mutex);
+        if (--shared_.together > 0 || shared_.written == shared_.next)
+            return;
+    }
+    shared_.wake.notify_one();
 }
 
 bool Log::wants(LogLevel level) const {

@@ -46,7 +46,23 @@ struct LogConfig {
 };
 
 class Log {
+    struct Shared;
+
 public:
+    // While one lives, the writer is not woken for each line, but for many, and at its end: of a
+    // packet that tells of ten members come one wake-up and one write. For lines that follow each
+    // other at once.
+    class Together {
+    public:
+        explicit Together(Log& log);
+        ~Together();
+        Together(const Together&) = delete;
+        Together& operator=(const Together&) = delete;
+
+    private:
+        Shared& shared_;
+    };
+
     explicit Log(LogConfig config);
     // Writes what is left, within `patience`.
     ~Log();
@@ -72,7 +88,6 @@ public:
     std::uint64_t dropped() const;  // lines that were never written to fd
 
 private:
-    struct Shared;
     std::shared_ptr<Shared> shared_;
     std::atomic<LogLevel> level_;
     Listener listener_;

@@ -34,8 +34,11 @@ void Agent::Parts::perform(Effects effects) {
     send(effects.wire);
     if (effects.election_write)
         voting.write(*std::exchange(effects.election_write, std::nullopt));
-    for (const MemberEvent& event : effects.events)
-        tell(event);
+    if (!effects.events.empty()) {
+        const Log::Together together(log);
+        for (const MemberEvent& event : effects.events)
+            tell(event);
+    }
     for (const NameConflict& conflict : effects.conflicts)
         tell(conflict);
     for (const cluster::HeardEvent& event : effects.user_events)

@@ -74,8 +74,11 @@ bool is_escaped_in_json(std::uint32_t c) {
     return c == '"' || c == '\\' || (is_treacherous(c) && c < 0x10000);
 }
 
+// ASCII that is no control character: nearly all that is ever said.
+constexpr auto is_plain = [](char c) { return octet(c) >= 0x20 && octet(c) < 0x7f; };
+
 bool is_plain_json(char c) {
-    return octet(c) >= 0x20 && octet(c) < 0x7f && c != '"' && c != '\\';
+    return is_plain(c) && c != '"' && c != '\\';
 }
 
 }  // namespace
@@ -187,9 +190,8 @@ std::optional<Bytes> decode_base64(std::string_view text) {
 }
 
 std::string printable(BytesView bytes) {
-    std::string out;
-    out.reserve(bytes.size());
-    for (std::size_t at = 0; at < bytes.size();) {
+    std::string out(bytes.begin(), std::find_if_not(bytes.begin(), bytes.end(), is_plain));
+    for (std::size_t at = out.size(); at < bytes.size();) {
         const std::size_t length = utf8_length(bytes, at);
         const BytesView character = bytes.substr(at, length == 0 ? 1 : length);
         if (length == 0 || is_treacherous(code_point(bytes, at, length)))

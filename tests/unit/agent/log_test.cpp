@@ -170,6 +170,25 @@ TEST_CASE("as many lines as a large cluster makes at once are all written, and t
     CHECK_THAT(last.back(), Catch::StartsWith("info line 4999 "));
 }
 
+TEST_CASE("lines that are said together are written by the end of that, whole and in their order") {
+    // Fewer and more than the writer is woken for, and than go into one write.
+    const std::size_t count = GENERATE(as<std::size_t>{}, 1, 10, 64, 65, 1000);
+    Pipe pipe;
+    Log log(to(pipe));
+    for (const char* const turn : {"first", "second"}) {
+        {
+            const Log::Together together(log);
+            for (std::size_t i = 1; i <= count; ++i)
+                log.info(std::to_string(i) + " of the " + turn);
+        }
+        const auto lines = pipe.lines_until(" " + std::to_string(count) + " of the " + turn);
+        REQUIRE(lines.size() == count);
+        for (std::size_t i = 1; i <= count; ++i)
+            CHECK(without_time(lines[i - 1], 0) ==
+                  " info " + std::to_string(i) + " of the " + turn);
+    }
+}
+
 TEST_CASE("the end of the program does not wait for ever for a reader that does not read") {
     // Stays open: the writer sits in its write until the process ends.
     static const Pipe* const pipe = new Pipe;
