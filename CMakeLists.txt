@@ -171,8 +171,9 @@ if(TARGET muster_client_shared)
 endif()
 
 # What is not hot is compiled to be small, a third smaller than with -O2: an agent's pages count.
+# Not musterd's own source: of a template, std::string's too, the linker keeps the first copy.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    foreach(target musterd muster_daemon muster_log muster_api muster_api_messages muster_api_text muster muster_cli muster_process)
+    foreach(target muster_daemon muster muster_cli muster_process)
         target_compile_options(${target} PRIVATE -Os)
     endforeach()
 endif()

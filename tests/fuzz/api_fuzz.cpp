@@ -38,6 +38,12 @@ void parse(BytesView bytes) {
     for (const auto& value : {parse_msgpack(bytes, {}), parse_json(bytes, {})}) {
         MUSTER_ASSERT(value || !value.error().text.empty());
     }
+    if (const auto plain = read_plain_header(bytes)) {
+        const Result<Value> tree = parse_msgpack(bytes, {});
+        MUSTER_ASSERT(tree.has_value());
+        const Result<RequestHeader> header = decode_header(*tree, /*seq_required=*/true);
+        MUSTER_ASSERT(header && header->command == plain->command && header->seq == plain->seq);
+    }
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "agent/api/text/encoder.h"
+#include "swim/wire/msgpack.h"
 
 namespace muster::api {
 
@@ -162,6 +163,31 @@ Result<RequestHeader> decode_header(const Value& record, bool seq_required) {
     if (!fields.failed() && seq_required && record.find("Seq") == nullptr)
         return Error{"request: field Seq is missing"};
     return finish(fields, std::move(header));
+}
+
+std::optional<RequestHeader> read_plain_header(BytesView object) {
+    const auto skip = [&](BytesView bytes) {
+        const bool is_next = object.starts_with(bytes);
+        object.remove_prefix(is_next ? bytes.size() : 0);
+        return is_next;
+    };
+    swim::MsgpackHead head;
+    const auto field = [&](BytesView key, swim::MsgpackKind kind) {
+        if (!skip(key) || !swim::read_head(object, head) || head.kind != kind)
+            return false;
+        object.remove_prefix(head.size);
+        return true;
+    };
+    // A map of two, and its keys as strings of seven and of three bytes.
+    if (!field("\202\247Command", swim::MsgpackKind::String) || head.number > object.size())
+        return std::nullopt;
+    RequestHeader header;
+    header.command = object.substr(0, head.number);
+    object.remove_prefix(head.number);
+    if (!field("\243Seq", swim::MsgpackKind::Unsigned) || !object.empty())
+        return std::nullopt;
+    header.seq = head.number;
+    return header;
 }
 
 Result<HandshakeRequest> decode_handshake(const Value& body) {

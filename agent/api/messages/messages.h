@@ -102,6 +102,9 @@ struct RequestHeader {
 
 // Command and Seq must be there in msgpack; a line of JSON may leave Seq out.
 Result<RequestHeader> decode_header(const Value& record, bool seq_required);
+// The same without a tree, of the msgpack object that nearly every client sends: a Command and a
+// Seq, and nothing else. None for any other, which may be a good header all the same.
+std::optional<RequestHeader> read_plain_header(BytesView object);
 
 struct HandshakeRequest {
     std::int64_t version = 1;

@@ -138,6 +138,10 @@ void Conversation::take_object(BytesView object) {
     const bool json = encoding_ == Encoding::Json;
     if (json && object.find_first_not_of(" \t\r\n") == BytesView::npos)
         return;
+    if (!json && !awaits_body_) {
+        if (std::optional<RequestHeader> plain = read_plain_header(object))
+            return take_header(*std::move(plain), {});
+    }
     Result<Value> value = json ? parse_json(object, {}) : parse_msgpack(object, {});
     if (!value && json) {
         // The line was wrong, its end was not.
@@ -146,16 +150,18 @@ void Conversation::take_object(BytesView object) {
     }
     if (!value)
         return refuse_bytes("undecodable", value.error().text);
-    if (!awaits_body_)
-        return take_header(*std::move(value));
+    if (!awaits_body_) {
+        Result<RequestHeader> header = decode_header(*value, /*seq_required=*/!json);
+        return take_header(std::move(header), *std::move(value));
+    }
     Request request = *std::exchange(awaits_body_, std::nullopt);
     request.body = *std::move(value);
     take_request(std::move(request));
 }
 
-void Conversation::take_header(Value record) {
+// In JSON the record that the header was read from is the body too.
+void Conversation::take_header(Result<RequestHeader> header, Value record) {
     const bool json = encoding_ == Encoding::Json;
-    Result<RequestHeader> header = decode_header(record, /*seq_required=*/!json);
     if (!header && !json)
         return refuse_bytes("undecodable", header.error().text);
     if (!header) {

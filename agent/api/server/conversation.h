@@ -95,7 +95,7 @@ private:
     void work();
     bool choose_framing(char first);
     void take_object(BytesView object);
-    void take_header(Value record);
+    void take_header(Result<RequestHeader> header, Value record);
     void take_request(Request request);
     void refuse_bytes(const char* reason, std::string_view error);
     void end();

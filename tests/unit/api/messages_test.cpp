@@ -136,3 +136,27 @@ TEST_CASE("every command is found by its name, and no other") {
     CHECK(find_command("") == nullptr);
     CHECK(find_command("Members") == nullptr);
 }
+
+TEST_CASE("a plain header is read as the tree reads it") {
+    const Bytes command = GENERATE(Bytes(), Bytes("members"), Bytes(32, 'x'), Bytes(300, 'x'));
+    const std::uint64_t seq = GENERATE(as<std::uint64_t>{}, 0, 127, 128, 65536, UINT64_MAX);
+    std::string encoded;
+    encode_header({.command = command, .seq = seq}, encoded);
+    const auto header = read_plain_header(encoded);
+    REQUIRE(header);
+    CHECK(header->command == command);
+    CHECK(header->seq == seq);
+    for (std::size_t size = 0; size < encoded.size(); ++size)
+        CHECK_FALSE(read_plain_header(BytesView(encoded).substr(0, size)));
+    CHECK_FALSE(read_plain_header(encoded + '\0'));
+}
+
+TEST_CASE("any other header is left to the tree") {
+    const BytesView other =
+        GENERATE(as<BytesView>{}, "\202\243Seq\001\247Command\245stats",
+                 "\202\247Command\245stats\243Seq\377", "\202\247Command\300\243Seq\001",
+                 "\202\247Command\245stats\243Seg\001",
+                 "\203\247Command\245stats\243Seq\001\250MinIndex\007");
+    REQUIRE(parse_msgpack(other, {}));
+    CHECK_FALSE(read_plain_header(other));
+}
