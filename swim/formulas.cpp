@@ -8,8 +8,11 @@
 namespace muster::swim {
 
 unsigned retransmit_limit(unsigned retransmit_mult, std::size_t n) {
-    const double scale = std::ceil(std::log10(static_cast<double>(n + 1)));
-    return retransmit_mult * static_cast<unsigned>(scale);
+    unsigned scale = 0;  // ceil(log10(n + 1)) is the number of n's digits
+    for (; n > 0; n /= 10) {
+        ++scale;
+    }
+    return retransmit_mult * scale;
 }
 
 Duration suspicion_timeout(unsigned suspicion_mult, std::size_t n, Duration probe_interval) {

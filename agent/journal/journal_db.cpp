@@ -319,11 +319,7 @@ std::optional<Error> JournalDb::rename() {
 }
 
 std::uint64_t JournalDb::bytes() const {
-    if (!connection_)
-        return 0;
-    store::Statement size(connection_->db.get(),
-                          "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size");
-    return size.step() ? static_cast<std::uint64_t>(size.number(0)) : 0;
+    return connection_ ? file_size(connection_->db) : 0;
 }
 
 }  // namespace muster::journal

@@ -309,6 +309,10 @@ std::uint64_t count_members(Database& db) {
     return from_column(pragma(db, "SELECT count(*) FROM members"));
 }
 
+std::uint64_t file_size(Database& db) {
+    return from_column(pragma(db, "PRAGMA page_count") * pragma(db, "PRAGMA page_size"));
+}
+
 bool write_checkpoint(Database& db, std::uint64_t seq) {
     View view;
     return read_members(db, view) && insert_checkpoint(db, seq, view);

@@ -32,6 +32,7 @@ bool begin_at(store::Database& db, std::uint64_t next);
 std::optional<store::DbFault> name_journal(store::Database& db, const std::string& id,
                                            std::uint64_t next);
 std::uint64_t count_members(store::Database& db);
+std::uint64_t file_size(store::Database& db);  // bytes, with its free pages
 // The view as it is now, which is that after change `seq`.
 bool write_checkpoint(store::Database& db, std::uint64_t seq);
 // Takes away what is too old or too much at `now`, since 1970 (0: not known). What the outbox needs

@@ -34,10 +34,12 @@ DbFault::Kind kind_of(int code) {
 }
 
 // Of each connection's memory SQLite touches some 130 KB before there is anything to keep in it:
-// its pages, and places for small values, are taken as they are needed instead.
+// its pages, and places for small values, are taken as they are needed instead. And not counted,
+// which takes a lock for each.
 void take_memory_as_needed() {
     static const bool once = sqlite3_config(SQLITE_CONFIG_PAGECACHE, nullptr, 0, 0) == SQLITE_OK &&
-                             sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0) == SQLITE_OK;
+                             sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0) == SQLITE_OK &&
+                             sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK;
     static_cast<void>(once);  // else SQLite runs already: more memory, and nothing else
 }
 

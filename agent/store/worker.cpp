@@ -73,10 +73,13 @@ Worker::~Worker() {
 }
 
 bool Worker::submit(std::uint64_t ticket, Job job) {
-    const std::lock_guard lock(shared_->mutex);
-    if (shared_->jobs.size() + (shared_->busy ? 1 : 0) >= shared_->most)
-        return false;
-    shared_->jobs.push_back({ticket, std::move(job)});
+    {
+        const std::lock_guard lock(shared_->mutex);
+        if (shared_->jobs.size() + (shared_->busy ? 1 : 0) >= shared_->most)
+            return false;
+        shared_->jobs.push_back({ticket, std::move(job)});
+    }
+    // Not under the lock: the thread would wake only to wait for that.
     shared_->wake.notify_one();
     return true;
 }

@@ -8,12 +8,14 @@ namespace muster::swim {
 
 namespace {
 
+// The last `width` bytes of it. Unrolled, the loop is one instruction.
 void append_big_endian(std::uint64_t value, std::size_t width, Bytes& out) {
     std::array<char, sizeof value> bytes;
-    for (std::size_t i = 0; i < width; ++i) {
-        bytes[i] = static_cast<char>(value >> (8U * (width - 1 - i)));
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < bytes.size(); ++i) {
+        bytes[i] = static_cast<char>(value >> (8U * (bytes.size() - 1 - i)));
     }
-    out.append(bytes.data(), width);
+    out.append(bytes.data() + bytes.size() - width, width);
 }
 
 void append_lead(unsigned lead, Bytes& out) {
