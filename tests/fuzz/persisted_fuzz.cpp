@@ -21,10 +21,8 @@ namespace {
 
 class Directory {
 public:
-    Directory() {
-        char name[] = "/tmp/muster-fuzz-XXXXXX";
-        MUSTER_ASSERT(mkdtemp(name) != nullptr);
-        path_ = name;
+    Directory() : path_(std::filesystem::temp_directory_path() / "muster-fuzz-XXXXXX") {
+        MUSTER_ASSERT(mkdtemp(path_.data()) != nullptr);
     }
     ~Directory() { std::filesystem::remove_all(path_); }
     Directory(const Directory&) = delete;

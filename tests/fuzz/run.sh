@@ -6,17 +6,21 @@
 #
 # run.sh --each SECONDS [NAME...]: each for so long; with names, only those. `--each 3600` takes
 # half as many hours as there are targets. A run goes on with what earlier ones have grown.
+#
+# run.sh --keep [NAME...]: of what runs have grown here, the inputs that reach code which the corpus
+# does not reach are added to it, so that the next run, anywhere, begins where this one ended.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 each=
-if [ "${1:-}" = --each ]; then
-    each=yes
-    shift
-fi
+work=fuzz
+case ${1:-} in
+    --each) each=yes && shift ;;
+    --keep) each=yes work=keep && set -- 1 "${@:2}" ;;
+esac
 seconds=${1:-60}
 names=("${@:2}")
 if ! [[ $seconds =~ ^[1-9][0-9]*$ ]] || { [ -z "$each" ] && [ $# -gt 1 ]; }; then
-    echo "usage: bash tests/fuzz/run.sh [SECONDS | --each SECONDS [NAME...]]" >&2
+    echo "usage: bash tests/fuzz/run.sh [SECONDS | --each SECONDS [NAME...] | --keep [NAME...]]" >&2
     exit 2
 fi
 for name in "${names[@]}"; do
@@ -51,25 +55,32 @@ share=$((seconds * 2 / ${#targets[@]}))
 [ "$share" -ge 5 ] || share=5
 [ -z "$each" ] || share=$seconds
 
-# fuzz PROGRAM: one target for its share; prints its verdict, fails on a crash, a leak or a hang.
-fuzz() {
-    local program=$1 name corpus grown found log
-    name=$(basename "$program")
-    name=${name#fuzz_}
-    corpus=tests/fuzz/corpus/$name
-    grown=build/fuzz/grown/$name
-    found=build/fuzz/found/$name
-    log=build/fuzz/$name.log
+# The files that targets write are synced; on a disk they would wait for that most of the time.
+[ ! -w /dev/shm ] || export TMPDIR=/dev/shm
+
+# libfuzzer PROGRAM ARGUMENT...: says so if it ends with a crash, a leak or a hang.
+libfuzzer() {
+    local found=build/fuzz/found/$name TIMEFORMAT='processor: %0U %0S'
     mkdir -p "$grown" "$found"
-    # New inputs go to the first directory; the checked-in corpus is only read.
-    if "$program" -max_total_time="$share" -timeout=10 -rss_limit_mb=2048 -max_len=70000 \
-        -print_final_stats=1 -artifact_prefix="$found/" "$grown" "$corpus" >"$log" 2>&1; then
-        echo "$name: $(awk '/number_of_executed_units/ { print $2 }' "$log") inputs in $share s"
-        return 0
-    fi
+    { time "$@" -timeout=10 -rss_limit_mb=2048 -max_len=70000 -artifact_prefix="$found/"; } \
+        >"$log" 2>&1 && return
     tail -n 60 "$log"
-    echo "$name: FAILED; again: $program $(find "$found" -type f -newer "$program" | head -n 1)"
+    echo "$name: FAILED; again: $1 $(find "$found" -type f -newer "$1" | head -n 1)"
     return 1
+}
+
+# fuzz PROGRAM: for its share. New inputs go to the first directory; the corpus is only read.
+# The entropic schedule of clang 14 takes three quarters of the time in which the node's is loaded.
+fuzz() {
+    libfuzzer "$1" -entropic=0 -max_total_time="$share" "$grown" "$corpus" || return
+    awk -v name="$name" '$2 == "DONE" { inputs = substr($1, 2); edges = $4 }
+        $1 == "processor:" { print name ": " inputs " inputs, " edges " edges, in " $2 + $3 " s of a processor" }' "$log"
+}
+
+# keep PROGRAM: not those that only go round a loop more often.
+keep() {
+    libfuzzer "$1" -merge=1 -use_counters=0 "$corpus" "$grown" || return
+    echo "$name: $(grep -o '[0-9]* new files' "$log" | tail -n 1) in $corpus"
 }
 
 passed=0
@@ -77,7 +88,11 @@ failed=0
 for ((i = 0; i < ${#targets[@]}; i += 2)); do
     pids=()
     for program in "${targets[@]:i:2}"; do
-        fuzz "$program" &
+        name=${program##*/fuzz_}
+        corpus=tests/fuzz/corpus/$name
+        grown=build/fuzz/grown/$name
+        log=build/fuzz/$name.log
+        "$work" "$program" &
         pids+=($!)
     done
     for pid in "${pids[@]}"; do

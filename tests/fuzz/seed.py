@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Writes the first inputs of the wire's fuzz targets from the golden vectors into corpus/. What
-fuzzing finds is added beside them by hand."""
+fuzzing finds is added beside them by `run.sh --keep`."""
 
 import json
 import pathlib
