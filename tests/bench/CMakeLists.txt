@@ -4,6 +4,8 @@ add_executable(ring_lateness EXCLUDE_FROM_ALL ring_lateness.cpp)
 target_link_libraries(ring_lateness PRIVATE muster_agent muster_asio muster_options)
 add_executable(journal_bench EXCLUDE_FROM_ALL journal_bench.cpp)
 target_link_libraries(journal_bench PRIVATE muster_journal muster_options)
+add_executable(round_trips EXCLUDE_FROM_ALL round_trips.cpp)
+target_link_libraries(round_trips PRIVATE muster_options)
 
 find_package(benchmark QUIET)
 if(NOT benchmark_FOUND)

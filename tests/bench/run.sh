@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# run.sh [--short] [--mixed] [--rounds N] [--json FILE] [--plot FILE] [--list] [EXPERIMENT...]: musterd beside Debian's serf and etcd,
-# on this machine, at the same settings, in turn, or at once where both mostly wait. Prints a table: medians with their spread, and ours as a ratio of theirs.
+# run.sh [--short] [--mixed] [--rounds N] [--json FILE] [--plot FILE] [--markdown FILE] [--list] [EXPERIMENT...]:
+# musterd beside Debian's serf and etcd, on this machine, at the same settings, in turn, or at once where both mostly wait.
+# Prints a table: medians with their spread, and ours as a ratio of theirs.
 #
 # In namespaces of its own (needs root): what is counted there is the agents' own, and they end with it. Absolute figures say something
 # of this machine only; ratios of one run hold elsewhere too. --short: a small form of each, whose status is 1 only if a
@@ -19,8 +20,8 @@ if [ "$(id -u)" != 0 ]; then
 fi
 SERF=${SERF:-$(tests/support/unpack.sh serf)/serf}
 ETCD=${ETCD:-$(tests/support/unpack.sh etcd-server)/etcd}
-if [ -z "${MUSTERD:-}" ]; then
-    { cmake --preset release && cmake --build --preset release --target musterd muster; } >&2
-fi
+targets=(round_trips)
+[ -n "${MUSTERD:-}" ] || targets+=(musterd muster)
+{ cmake --preset release && cmake --build --preset release --target "${targets[@]}"; } >&2
 export SERF ETCD PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$here:$here/../interop"
 exec unshare --net --pid --fork --kill-child --mount-proc sh -c 'ip link set lo up && exec python3 -m compare "$@"' sh "$@"

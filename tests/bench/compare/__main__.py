@@ -55,11 +55,11 @@ def run_at_once(name, scale, kinds) -> list:
         return list(processes.map(functools.partial(run, name, scale), kinds))
 
 
-def measured(experiment, scale, rounds) -> dict:
-    """{kind: {figure: [samples of each round]}}; who begins changes from round to round."""
-    found = {kind: {} for kind in experiment.kinds}
-    for number in range(rounds):
-        kinds = experiment.kinds[::-1 if number % 2 else 1]
+def measured(experiment, scale, rounds, known=()) -> dict:
+    """{kind: {figure: [samples of each round]}}, but for the `known` kinds; who begins changes from round to round."""
+    found = {kind: {} for kind in experiment.kinds if kind not in known}
+    for number in range(rounds or scale(experiment.rounds, 1)):
+        kinds = list(found)[::-1 if number % 2 else 1]
         each = run_at_once(experiment.name, scale, kinds) if experiment.waits else [run(experiment.name, scale, kind) for kind in kinds]
         for kind, figures in zip(kinds, each):
             for figure, value in figures.items():
@@ -67,11 +67,29 @@ def measured(experiment, scale, rounds) -> dict:
     return found
 
 
+def measure_all(chosen, scale, rounds):
+    """Yields (experiment, what was measured): first those that need the machine for themselves, then those that wait."""
+    done = {}
+
+    def in_turn(experiments):
+        for each in experiments:
+            known = {"serf": done[each.theirs_as]["serf"]} if each.theirs_as in done else {}
+            done[each.name] = measured(each, scale, rounds, known) | known
+            yield each, done[each.name]
+
+    yield from in_turn(each for each in chosen if not each.waits)
+    with ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as process:
+        beside = [(each, process.submit(measured, each, scale, rounds)) for each in chosen if each.beside]
+        yield from in_turn(each for each in chosen if each.waits and not each.beside)
+        for each, running in beside:
+            yield each, running.result()
+
+
 def compared(experiment, row, found) -> dict:
     """One line of the table, as JSON has it."""
     result = {"experiment": f"{experiment.name}.{row.figure}" + ("" if row.at == "median" else f".{row.at}"), "title": row.title, "unit": row.unit}
     for kind, key in zip(experiment.kinds, ("ours", "serf" if "serf" in experiment.kinds else "theirs")):
-        rounds = found[kind][row.figure]
+        rounds = found[kind][row.figure if key == "ours" else row.against or row.figure]
         every = [sample for samples in rounds for sample in samples]
         result[key] = at(every, row.at)
         result[f"{key}_spread"] = [min(every), max(every)]
@@ -101,16 +119,28 @@ def spread(line, key) -> str:
     return f"{number(line[key])} ({number(line[key + '_spread'][0])} to {number(line[key + '_spread'][1])})"
 
 
+def bound(line) -> str:
+    return next((text.format(line[key]) for key, text in BOUNDS.items() if key in line), "")
+
+
 def shown(line) -> str:
-    bound = next((text.format(line[key]) for key, text in BOUNDS.items() if key in line), "")
     theirs = spread(line, "serf") or spread(line, "theirs")
     return (f"{line['title']:78} {spread(line, 'ours'):>28} {theirs:>28} {line['unit']:12} {number(line['ratio']):>7}  "
-            f"{bound}{'  MISSED' if beyond(line) else ''}").rstrip()
+            f"{bound(line)}{'  MISSED' if beyond(line) else ''}").rstrip()
 
 
-def no_worse(row):
-    """But for the noise between two runs."""
-    return row if row.bound is None else dataclasses.replace(row, bound=0.9 if row.more else 1.1)
+def markdown(lines) -> str:
+    rows = [("median (least to most)", "musterd", "serf, or etcd", "unit", "ratio", "bound"), ("---",) * 6]
+    rows += [(line["title"], spread(line, "ours"), spread(line, "serf") or spread(line, "theirs"), line["unit"], number(line["ratio"]),
+              bound(line) + (": **missed**" if beyond(line) else "")) for line in lines]
+    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+
+
+def mixed(experiment):
+    """Half of them serfs, and no worse than serfs alone but for the noise between two runs."""
+    rows = [row if row.bound is None else dataclasses.replace(row, bound=0.9 if row.more else 1.1)
+            for row in experiment.rows if not row.against]
+    return dataclasses.replace(experiment, kinds=("mixed", "serf"), rows=rows)
 
 
 def main() -> int:
@@ -120,6 +150,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, help="of each experiment, instead of its own number")
     parser.add_argument("--json", metavar="FILE", help="a line for each figure")
     parser.add_argument("--plot", metavar="FILE", help="the ratios as a picture, SVG")
+    parser.add_argument("--markdown", metavar="FILE", help="the table, as docs/benchmarks.md has it")
     parser.add_argument("--mixed", action="store_true", help="in the place of the musterds a cluster of as many serfs as musterds")
     parser.add_argument("--list", action="store_true", help="print the experiments' names")
     options = parser.parse_args()
@@ -129,13 +160,11 @@ def main() -> int:
         return 2 if unknown else 0
     chosen = [EXPERIMENTS[name] for name in options.experiments or EXPERIMENTS]
     if options.mixed:
-        chosen = [dataclasses.replace(each, kinds=("mixed", "serf"), rows=[no_worse(row) for row in each.rows])
-                  for each in chosen if each.kinds == ("muster", "serf")]
+        chosen = [mixed(each) for each in chosen if each.kinds == ("muster", "serf") and not each.theirs_as]
     scale, lines, where = Scale(options.short), [], machine()
     print(f"on {where}")
     print(f"{'median (least to most)':78} {'musterd':>28} {'serf or etcd':>28} {'':12} {'ratio':>7}  bound")
-    for each in chosen:
-        found = measured(each, scale, options.rounds or scale(each.rounds, 1))
+    for each, found in measure_all(chosen, scale, options.rounds):
         for row in each.rows:
             lines.append(compared(each, row, found) | {"machine": where})
             print(shown(lines[-1]), flush=True)
@@ -145,7 +174,10 @@ def main() -> int:
     if options.plot:
         with open(options.plot, "w") as file:
             file.write(plot(lines, where))
-    counted = [line for line in lines if line["steady"] or not options.short]
+    if options.markdown:
+        with open(options.markdown, "w") as file:
+            file.write(markdown(lines))
+    counted = [line for line in lines if bound(line) and (line["steady"] or not options.short)]
     missed = [line["experiment"] for line in counted if beyond(line, FAR_OFF if options.short else 1)]
     print(f"{len(counted) - len(missed)} passed, {len(missed)} failed")
     return 1 if missed else 0

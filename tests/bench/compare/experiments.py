@@ -3,25 +3,24 @@
 What an experiment is told is `Scale`: the full form, or a short one that shows only what is far off.
 """
 import dataclasses
-import multiprocessing
 import os
 import threading
 import time
 
-from harness import packing
-from harness.agents import BINARIES, RPC_PORT
-from harness.rpc import EventStream, Rpc, tcp
+from harness.agents import BINARIES
+from harness.rpc import EventStream
 from harness.waiting import check_equal
-from idle import cpu_seconds, encrypt, memory
+from idle import encrypt, memory
 
-from . import traffic, voters
+from . import round_trips, traffic, voters
 from .fleet import Fleet
 
 
 @dataclasses.dataclass(frozen=True)
 class Row:
     """One line of the table. `bound`: what the ratio ours/theirs is to be at most, or at least if `more` is better; `most`:
-    what ours itself is to be at most, where it is a count; `steady`: not so much the machine's that a short run says nothing."""
+    what ours itself is to be at most, where it is a count; `steady`: not so much the machine's that a short run says nothing;
+    `against`: their figure, where it is another: ours is then a floor, and the ratio the best that there could be."""
     figure: str
     title: str
     unit: str
@@ -30,6 +29,7 @@ class Row:
     at: str = "median"      # or "p99", of the samples of all rounds
     most: float = None
     steady: bool = True
+    against: str = None
 
 
 @dataclasses.dataclass(frozen=True)
@@ -37,9 +37,11 @@ class Experiment:
     name: str
     run: object             # (kind, scale) -> {figure: value or samples}
     rows: tuple
-    rounds: int
-    kinds: tuple
-    waits: bool             # for what takes its time whatever the machine does: both kinds may run at once
+    rounds: int = 3
+    kinds: tuple = ("muster", "serf")
+    waits: bool = False     # for what takes its time whatever the machine does: both kinds may run at once
+    beside: bool = False    # and for long, with few agents: it runs beside the others that wait
+    theirs_as: str = None   # the experiment in which they do the same: if that has run, they need not again
 
 
 @dataclasses.dataclass(frozen=True)
@@ -53,10 +55,10 @@ class Scale:
 EXPERIMENTS = {}
 
 
-def experiment(*rows, rounds=3, kinds=("muster", "serf"), waits=False):
+def experiment(*rows, **how):
     def mark(function):
         name = function.__name__.replace("_", "-")
-        EXPERIMENTS[name] = Experiment(name, function, rows, rounds, kinds, waits)
+        EXPERIMENTS[name] = Experiment(name, function, rows, **how)
         return function
     return mark
 
@@ -72,16 +74,16 @@ def idle_figures(kind, scale, prepare=lambda agents: None):
         prepare(fleet.agents)
         fleet.gather()
         fleet.settle()
-        time.sleep(scale(10, 5))
-        cpu, wakes, all_bytes, began = fleet.cpu(), fleet.wakes(), traffic.sent(), time.monotonic()
-        time.sleep(scale(45, 10))
-        share = 1 / seconds_since(began) / len(fleet.agents)
-        figures = {"cpu": 100 * (fleet.cpu() - cpu) * share, "wakes": (fleet.wakes() - wakes) * share,
-                   "all bytes": (traffic.sent() - all_bytes) * share}
+        time.sleep(5)
         # Counted by themselves: counting costs CPU.
-        length = scale(20, 10)
+        length = scale(15, 10)
         datagrams, size = traffic.datagrams(length)
-        figures |= {"datagrams": datagrams / length / len(fleet.agents), "bytes": size / length / len(fleet.agents)}
+        figures = {"datagrams": datagrams / length / len(fleet.agents), "bytes": size / length / len(fleet.agents)}
+        cpu, wakes, all_bytes, began = fleet.cpu(), fleet.wakes(), traffic.sent(), time.monotonic()
+        time.sleep(scale(30, 10))
+        share = 1 / seconds_since(began) / len(fleet.agents)
+        figures |= {"cpu": 100 * (fleet.cpu() - cpu) * share, "wakes": (fleet.wakes() - wakes) * share,
+                    "all bytes": (traffic.sent() - all_bytes) * share}
         memories = [memory(agent.process.pid) for agent in fleet.agents]
         return figures | {key: [each[key] / 2**20 for each in memories] for key in ("rss", "pss")}
 
@@ -94,23 +96,42 @@ IDLE = (Row("rss", "idle agent, RSS", "MiB", 0.45), Row("pss", "idle agent, PSS"
         Row("all bytes", "idle agent sends, with headers and exchanges of state", "bytes/s"))
 
 
-@experiment(*IDLE)
+@experiment(*IDLE, Row("floor", "floor: a program that only pings and answers, CPU", "% of a core", against="cpu"), rounds=2)
 def idle(kind, scale):
-    return idle_figures(kind, scale)
+    figures = idle_figures(kind, scale)
+    return figures | ({"floor": 100 * round_trips.idle_floor(scale(50, 20), scale(10, 2))} if kind == "muster" else {})
 
 
-@experiment(*(dataclasses.replace(row, title=row.title.replace("agent", "agent with a keyring")) for row in IDLE))
+@experiment(*(dataclasses.replace(row, title=row.title.replace("agent", "agent with a keyring")) for row in IDLE), rounds=2)
 def idle_encrypted(kind, scale):
     return idle_figures(kind, scale, encrypt)
 
 
+@experiment(Row("wakes", "an agent that is alone wakes up", "times/s", most=2), rounds=1, waits=True)
+def alone(kind, scale):
+    with Fleet(kind, 1) as fleet:
+        fleet.agents[0].start().close_rpc()
+        time.sleep(2)
+        wakes, seconds = fleet.wakes(), scale(30, 5)
+        time.sleep(seconds)
+        return {"wakes": (fleet.wakes() - wakes) / seconds}
+
+
 # ---- coming and going ----
 
-@experiment(Row("all", "100 join at once, until all list all", "s", 0.35), Row("cpu", "100 join at once, CPU of all", "s", 0.15))
+@experiment(Row("all", "100 join at once, until all list all", "s", 0.35), Row("cpu", "100 join at once, CPU of all", "s", 0.15),
+            Row("start", "floor: 100 musterds only start, and join nobody, CPU of all", "s", against="cpu"), rounds=5)
 def join(kind, scale):
     with Fleet(kind, scale(100, 30)) as fleet:
         _, all_know = fleet.gather()
-        return {"all": all_know, "cpu": fleet.cpu()}
+        figures = {"all": all_know, "cpu": fleet.cpu()}
+    if kind == "muster":
+        with Fleet(kind, scale(100, 30)) as fleet:
+            for agent in fleet.agents:
+                agent.start(wait=False)
+            fleet.until(lambda: len(fleet.told) == len(fleet.agents), 60, "each listing itself")
+            figures["start"] = fleet.cpu()
+    return figures
 
 
 @experiment(Row("each", "128 join one seed, until one lists all", "s", 0.35),
@@ -147,7 +168,8 @@ def detection(kind, scale):
     return kills(Fleet(kind, scale(128, 30)), scale)
 
 
-@experiment(Row("first", KILLED + ", `fast` profile", "s", 0.3), Row("wrong", "false failures meanwhile", "", most=0), rounds=1, waits=True)
+@experiment(Row("first", KILLED + ", `fast` profile", "s", 0.3), Row("wrong", "false failures meanwhile", "", most=0),
+            rounds=1, waits=True, theirs_as="detection")
 def detection_fast(kind, scale):
     """Serf has no such profile, and runs at its defaults."""
     return kills(Fleet(kind, scale(128, 30), profile="fast" if kind == "muster" else "lan"), scale)
@@ -167,7 +189,7 @@ def news(kind, scale):
         fleet.settle()
         streams = [EventStream(agent.connect, "user") for agent in fleet.agents]
         tag, event = [], []
-        for number in range(scale(20, 5)):
+        for number in range(scale(8, 5)):
             source = fleet.agents[number % len(fleet.agents)]
             quiet(fleet)
             moment = time.monotonic()
@@ -190,7 +212,7 @@ def leave(kind, scale):
         fleet.gather()
         fleet.settle()
         all_know, ended = [], []
-        for leaving in fleet.agents[1:scale(11, 4)]:
+        for leaving in fleet.agents[1:scale(9, 4)]:
             quiet(fleet)
             moment = time.monotonic()
             waiting = threading.Thread(target=lambda: (leaving.leave(), ended.append(seconds_since(moment))))
@@ -204,47 +226,25 @@ def leave(kind, scale):
 
 # ---- who is there? ----
 
-def ask_members(ip, seconds) -> float:
-    """Asks for all members again and again on one connection. Gives the answers a second, which are counted by their length."""
-    rpc = Rpc(tcp(ip, RPC_PORT))
-    question = packing.encode({"Command": "members", "Seq": 1})
-
-    def answer_size():
-        answer = b""
-        rpc.socket.sendall(question)
-        while True:
-            answer += rpc.socket.recv(1 << 20)
-            try:
-                packing.decode(answer, packing.decode(answer)[1])
-                return len(answer)
-            except packing.Incomplete:
-                continue
-
-    size, buffer, count, began = answer_size(), bytearray(1 << 20), 0, time.monotonic()
-    while seconds_since(began) < seconds:
-        rpc.socket.sendall(question)
-        left = size
-        while left > 0:
-            left -= rpc.socket.recv_into(buffer, left)
-        count += 1
-    rpc.close()
-    return count / seconds
+def answering(clients, rate) -> tuple:
+    who = f"{clients} client{'s' * (clients > 1)}"
+    return (Row(f"rate {clients}", f"full list of 50 over the RPC, {who}", "answers/s", rate, more=True),
+            Row(f"cpu {clients}", f"the agent's CPU for one answer, {who}", "us", 0.1),
+            Row(f"floor {clients}", f"floor: a program that only sends those bytes, {who}", "us", against=f"cpu {clients}"))
 
 
-@experiment(Row("one", "full list of 50 over the RPC, 1 client", "answers/s", 3, more=True),
-            Row("eight", "full list of 50 over the RPC, 8 clients", "answers/s", 6, more=True),
-            Row("cpu", "the agent's CPU for one answer", "us", 0.1))
+@experiment(*answering(1, 3), *answering(8, 6))
 def members(kind, scale):
     with Fleet(kind, scale(50, 20)) as fleet:
         fleet.gather()
         fleet.settle()
-        agent, seconds = fleet.agents[0], scale(5, 1)
-        cpu = cpu_seconds(agent.process.pid)
-        one = ask_members(agent.ip, seconds)
-        cpu = (cpu_seconds(agent.process.pid) - cpu) / (one * seconds)
-        with multiprocessing.get_context("fork").Pool(8) as clients:
-            eight = sum(clients.starmap(ask_members, [(agent.ip, seconds)] * 8))
-        return {"one": one, "eight": eight, "cpu": cpu * 1e6}
+        quiet(fleet)
+        agent, seconds, figures = fleet.agents[0], scale(3, 1), {}
+        for clients in (1, 8):
+            figures[f"rate {clients}"], figures[f"cpu {clients}"] = round_trips.of_agent(agent, clients, seconds)
+            if kind == "muster":
+                _, figures[f"floor {clients}"] = round_trips.of_floor(round_trips.answer_size(agent), clients, seconds)
+        return figures
 
 
 @experiment(Row("run", "`members` as a process, 50 members", "ms", 0.5))
@@ -295,7 +295,7 @@ def half_broken(kind, scale, trouble):
                 fleet.until(lambda: time.monotonic() > until, seconds + 60, "the end")
                 if seconds_since(began) >= scale(140, 60):
                     break
-            told = [each for each in fleet.told if each[0] >= began]
+            told = fleet.since(began)
             apart = disagreement(told, names, observers)
         finally:
             traffic.heal()
@@ -340,7 +340,7 @@ def flip_flop(kind, scale):
     return half_broken(kind, scale, trouble)
 
 
-@experiment(Row("heal", "25 and 25 cut apart for 60 s: from the heal until all list all", "s", 0.1), rounds=1, waits=True)
+@experiment(Row("heal", "25 and 25 cut apart for 60 s: from the heal until all list all", "s", 0.1), rounds=1, waits=True, beside=True)
 def heal(kind, scale):
     half = scale(25, 8)
     with Fleet(kind, 2 * half) as fleet:
@@ -374,4 +374,4 @@ def largest(kind, scale):
 @experiment(Row("failover", "the leader of 3 voters is killed, until both others follow a new one", "s", 0.8), kinds=("muster", "etcd"))
 def failover(kind, scale):
     with voters.KINDS[kind]() as three:
-        return {"failover": [three.kill_leader() for _ in range(scale(15, 3))]}
+        return {"failover": [three.kill_leader() for _ in range(scale(8, 3))]}

@@ -1,5 +1,5 @@
 """Many agents of one kind, and what their logs tell: the cheapest way to learn from a hundred of them when they knew."""
-import os
+import bisect
 import re
 import time
 
@@ -8,6 +8,7 @@ from harness.cluster import Cluster
 from harness.waiting import Expired
 from idle import cpu_seconds, switches
 
+from .logs import Logs
 from .traffic import as_agent
 
 # What a log says of a member: (event, name).
@@ -16,7 +17,8 @@ TOLD = {"serf": re.compile(rb"serf: EventMember(Join|Failed|Leave|Update)(?: \(f
         "muster": re.compile(rb" member (\S+) (joined|is back|failed|left|changed)")}
 EVENTS = {b"Join": "alive", b"Failed": "failed", b"Leave": "left", b"Update": "changed",
           b"joined": "alive", b"is back": "alive"}
-EVERY = 0.01        # seconds between two looks at the logs
+GATHERING = 0.002   # seconds between two looks at the logs, at least: a look at many lines is cheaper than many looks
+PATIENCE = 0.05     # and at most, for what is not in a log
 
 
 class Fleet:
@@ -29,15 +31,14 @@ class Fleet:
         self.cluster = Cluster("127.90.1", self.directory)
         self.agents = [self.add() for _ in range(count)]
         self.told = []          # (moment, observer, event, subject), as it was seen
-        self._logs = {}
+        self._logs = Logs(self.directory)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
         self.cluster.close()
-        for log in self._logs.values():
-            log.close()
+        self._logs.close()
         self._remove()
 
     def add(self):
@@ -46,21 +47,17 @@ class Fleet:
 
     # ---- what the agents know ----
 
-    def look(self):
-        """Reads what has come to the logs since."""
-        moment = time.monotonic()
-        for agent in self.agents:
-            if agent.name not in self._logs:
-                if not os.path.exists(agent.log_path):
-                    continue
-                self._logs[agent.name] = open(agent.log_path, "rb")
-            log = self._logs[agent.name]
-            new = log.read()
-            whole = new.rfind(b"\n") + 1
-            log.seek(whole - len(new), os.SEEK_CUR)
-            for found in TOLD[agent.kind].finditer(new, 0, whole):
-                event, name = found.groups() if agent.kind == "serf" else reversed(found.groups())
-                self.told.append((moment, agent.name, EVENTS.get(event, event.decode()), name.decode()))
+    def look(self, patience=0):
+        """Reads what has come to the logs since; if nothing has, it waits so many seconds for it."""
+        for moment, file, lines in self._logs.read(patience):
+            observer, kind, _ = file.split(".")
+            for found in TOLD[kind].finditer(lines):
+                event, name = found.groups() if kind == "serf" else reversed(found.groups())
+                self.told.append((moment, observer, EVENTS.get(event, event.decode()), name.decode()))
+
+    def since(self, moment) -> list:
+        """What was told from then on."""
+        return self.told[bisect.bisect_left(self.told, (moment,)):]
 
     def until(self, condition, seconds, what):
         """Looks again and again until `condition()` is true; gives its value."""
@@ -68,15 +65,15 @@ class Fleet:
         while not (value := condition()):
             if time.monotonic() > deadline:
                 raise Expired(f"{self.kind}: within {seconds} s never saw {what}")
-            time.sleep(EVERY)
-            self.look()
+            time.sleep(GATHERING)
+            self.look(PATIENCE)
         return value
 
     def first(self, event, subject, since):
         """When each observer first said so: {observer: moment}."""
         moments = {}
-        for moment, observer, what, name in self.told:
-            if what == event and name == subject and moment >= since and observer != subject:
+        for moment, observer, what, name in self.since(since):
+            if what == event and name == subject and observer != subject:
                 moments.setdefault(observer, moment)
         return moments
 
@@ -130,7 +127,7 @@ class Fleet:
                     elif time.monotonic() - began > seconds:
                         raise Expired(f"{self.kind}: after {seconds} s {behind[-1].name} does not know {len(running)} members")
                     else:
-                        time.sleep(EVERY)
+                        time.sleep(PATIENCE)
         return time.monotonic() - began
 
     def settle(self):
