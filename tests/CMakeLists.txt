@@ -42,6 +42,17 @@ function(muster_test name)
     endif()
 endfunction()
 
+# muster_link_first(NAME libraries...): of a template's function the linker keeps the first copy that it
+# meets. In a Debug build that would be a test's, which is not optimised, also for libraries that are:
+# scenarios take a third longer with those.
+function(muster_link_first name)
+    if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+        list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+        list(JOIN files "," files)
+        target_link_options(${name} PRIVATE "-Wl,--whole-archive,${files},--no-whole-archive")
+    endif()
+endfunction()
+
 # muster_fuzz(NAME source LIBS targets...): a fuzz target, `LLVMFuzzerTestOneInput` in one source,
 # and its corpus in corpus/NAME/ beside it. With MUSTER_FUZZ it is a libFuzzer program, `fuzz_NAME`;
 # otherwise an ordinary test that replays the corpus, so that no crash that was once found comes back.

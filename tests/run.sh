@@ -76,7 +76,7 @@ quick=()
 [ -f build/dev/CMakeCache.txt ] || quick=(-DMUSTER_UNITY=ON -DCMAKE_CXX_COMPILER=clang++)
 check configure 120 cmake --preset dev "${quick[@]}"
 if check build $((30 * minutes)) cmake --build --preset dev; then
-    stage unit $((10 * minutes)) bash tests/support/ctest.sh dev
+    stage unit $((20 * minutes)) bash tests/support/ctest.sh dev
 fi
 if check release $((15 * minutes)) bash -c \
     'cmake --preset release && cmake --build --preset release --target musterd muster'; then

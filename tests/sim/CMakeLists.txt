@@ -34,10 +34,13 @@ muster_test(sim_tests
     storm_test.cpp
     LIBS muster_sim_vocabulary
     APART rules_test storm_test queries_test ring_test seal_test detection_test machine_test
-        memory_test gossip_test scenarios_test)
+        memory_test gossip_test scenarios_test events_test join_test leave_test)
 
 # Whole nodes that elect a leader.
 muster_test(leader_sim_tests leader_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary)
+foreach(name sim_tests leader_sim_tests)
+    muster_link_first(${name} muster_swim muster_cluster muster_election muster_node muster_sim)
+endforeach()
 
 # Storms by the thousand, without a test framework: tests/sim/run.sh and tests/mutants/run.sh.
 add_executable(storms storms.cpp)

@@ -6,3 +6,4 @@ muster_test(election_tests
     schedules_more_test.cpp
     schedules_test.cpp
     LIBS muster_election)
+muster_link_first(election_tests muster_election)
