@@ -46,12 +46,13 @@ void say(const pollfd& to, const std::string& bytes) {
         throw std::runtime_error("the other end has closed, or does not read");
 }
 
-long ask(std::vector<pollfd> all, const std::string& question, long size, Clock::duration time) {
+ssize_t ask(std::vector<pollfd> all, const std::string& question, ssize_t size,
+            Clock::duration time) {
     std::vector<char> space(static_cast<std::size_t>(2 * size));
-    std::vector<long> owed(all.size(), size);
+    std::vector<ssize_t> owed(all.size(), size);
     for (const pollfd& each : all)
         say(each, question);
-    long answers = 0;
+    ssize_t answers = 0;
     for (const auto end = Clock::now() + time; Clock::now() < end;) {
         wait(all);
         for (std::size_t i = 0; i < all.size(); ++i) {
@@ -70,7 +71,7 @@ long ask(std::vector<pollfd> all, const std::string& question, long size, Clock:
     return answers;
 }
 
-void answer(std::vector<pollfd> all, long size) {
+void answer(std::vector<pollfd> all, ssize_t size) {
     const std::string bytes(static_cast<std::size_t>(size), '.');
     std::vector<char> space(4096);
     for (;;) {
@@ -117,7 +118,7 @@ int main(int argc, char** argv) try {
     const std::vector<std::string> words(argv, argv + argc);
     if (words.size() > 4 && words[1] == "ask") {
         const std::string question(std::istreambuf_iterator<char>(std::cin), {});
-        std::printf("%ld\n", ask(connections(std::span(words).subspan(4)), question,
+        std::printf("%zd\n", ask(connections(std::span(words).subspan(4)), question,
                                  std::stol(words[2]), std::chrono::seconds(std::stol(words[3]))));
     } else if (words.size() > 3 && words[1] == "answer") {
         answer(connections(std::span(words).subspan(3)), std::stol(words[2]));
