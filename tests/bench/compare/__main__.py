@@ -17,6 +17,7 @@ from .plot import plot
 
 BOUNDS = {"at_most": "at most {}", "at_least": "at least {}", "ours_at_most": "ours at most {}"}
 FAR_OFF = 3         # in the short form only a ratio beyond its bound by this factor fails
+MOST_STOLEN = 0.1   # with more, serf's idle CPU was seen to double, and a hundred serfs to take minutes for their join
 
 
 def machine() -> str:
@@ -27,6 +28,13 @@ def machine() -> str:
     memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGESIZE") / 2**30
     return (f"{len(os.sched_getaffinity(0))} {virtual}processors ({cpu.get('model name', platform.machine())}), "
             f"{memory:.0f} GiB, Linux {platform.release().partition('-')[0]}")
+
+
+def ticks() -> tuple:
+    """(those in which the host of a virtual machine ran somebody else, all) of its processors, so far: proc(5)."""
+    with open("/proc/stat") as file:
+        spent = [int(word) for word in file.readline().split()[1:9]]
+    return spent[-1], sum(spent)
 
 
 def samples_of(value) -> list:
@@ -41,11 +49,14 @@ def at(samples, where) -> float:
 
 
 def run(name, scale, kind) -> dict:
-    """One kind's figures."""
-    began, own = time.monotonic(), time.process_time()
+    """One kind's figures, and the share of the processors' time that was `stolen` meanwhile."""
+    began, own, before = time.monotonic(), time.process_time(), ticks()
     figures = EXPERIMENTS[name].run(kind, scale)
+    stolen, spent = (now - then for now, then in zip(ticks(), before))
+    figures["stolen"] = stolen / max(spent, 1)
     print(f"    {name}, {kind}: {time.monotonic() - began:.0f} s, "
-          f"the harness itself {100 * (time.process_time() - own) / (time.monotonic() - began):.0f}% of a core", file=sys.stderr)
+          f"the harness itself {100 * (time.process_time() - own) / (time.monotonic() - began):.0f}% of a core, "
+          f"{figures['stolen']:.0%} of the machine stolen", file=sys.stderr)
     return figures
 
 
@@ -100,6 +111,7 @@ def compared(experiment, row, found) -> dict:
     if row.most is not None:
         result["ours_at_most"] = row.most
     result["steady"] = row.steady
+    result["stolen"] = round(max(share for kind in experiment.kinds for share, in found[kind]["stolen"]), 3)
     return result
 
 
@@ -123,16 +135,21 @@ def bound(line) -> str:
     return next((text.format(line[key]) for key, text in BOUNDS.items() if key in line), "")
 
 
+def verdict(line) -> str:
+    """What was measured on half a machine is neither within its bound nor beyond it."""
+    return f"void, {line['stolen']:.0%} stolen" if line["stolen"] > MOST_STOLEN else "missed" if beyond(line) else ""
+
+
 def shown(line) -> str:
     theirs = spread(line, "serf") or spread(line, "theirs")
     return (f"{line['title']:78} {spread(line, 'ours'):>28} {theirs:>28} {line['unit']:12} {number(line['ratio']):>7}  "
-            f"{bound(line)}{'  MISSED' if beyond(line) else ''}").rstrip()
+            f"{bound(line)}  {verdict(line).upper()}").rstrip()
 
 
 def markdown(lines) -> str:
     rows = [("median (least to most)", "musterd", "serf, or etcd", "unit", "ratio", "bound"), ("---",) * 6]
     rows += [(line["title"], spread(line, "ours"), spread(line, "serf") or spread(line, "theirs"), line["unit"], number(line["ratio"]),
-              bound(line) + (": **missed**" if beyond(line) else "")) for line in lines]
+              bound(line) + (verdict(line) and f" **{verdict(line)}**")) for line in lines]
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
 
 
@@ -178,7 +195,7 @@ def main() -> int:
         with open(options.markdown, "w") as file:
             file.write(markdown(lines))
     counted = [line for line in lines if bound(line) and (line["steady"] or not options.short)]
-    missed = [line["experiment"] for line in counted if beyond(line, FAR_OFF if options.short else 1)]
+    missed = [line for line in counted if (beyond(line, FAR_OFF) if options.short else verdict(line))]
     print(f"{len(counted) - len(missed)} passed, {len(missed)} failed")
     return 1 if missed else 0
 

@@ -7,11 +7,13 @@ import contextlib
 import ctypes
 import json
 import os
+import signal
 import subprocess
 import time
 
 FIRST_GROUP = 20000
 HEADERS = 28    # of a datagram: IP's and UDP's
+PR_SET_PDEATHSIG = 1    # prctl.h
 
 
 @contextlib.contextmanager
@@ -22,6 +24,9 @@ def as_agent(number):
         yield
     finally:
         os.setegid(0)
+        # With another group the kernel forgets that we are to end with who started us, and all agents with us.
+        if os.getpid() == 1:
+            ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
 def own_network():
