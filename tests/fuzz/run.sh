@@ -77,9 +77,9 @@ fuzz() {
         $1 == "processor:" { print name ": " inputs " inputs, " edges " edges, in " $2 + $3 " s of a processor" }' "$log"
 }
 
-# keep PROGRAM: not those that only go round a loop more often.
+# keep PROGRAM: as few as do, and not those that only go round a loop more often.
 keep() {
-    libfuzzer "$1" -merge=1 -use_counters=0 "$corpus" "$grown" || return
+    libfuzzer "$1" -set_cover_merge=1 -use_counters=0 "$corpus" "$grown" || return
     echo "$name: $(grep -o '[0-9]* new files' "$log" | tail -n 1) in $corpus"
 }
 
