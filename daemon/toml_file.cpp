@@ -12,9 +12,11 @@
 #undef TOML_UNREACHABLE
 #define TOML_UNREACHABLE __builtin_unreachable()
 // And it assumes that a table's name begins as a key does, as in `[/` it does not, before it goes
-// on to say so.
+// on to say so. All that it asserts besides stays asserted.
 #undef TOML_ASSERT_ASSUME
-#define TOML_ASSERT_ASSUME(claim) static_assert(true)
+#define TOML_ASSERT_ASSUME(claim)                      \
+    TOML_ASSERT((claim) || std::string_view(#claim) == \
+                               "is_bare_key_character(*cp) || is_string_delimiter(*cp)")
 #include <toml++/toml.h>
 
 #include <algorithm>

@@ -166,16 +166,12 @@ Result<RequestHeader> decode_header(const Value& record, bool seq_required) {
 }
 
 std::optional<RequestHeader> read_plain_header(BytesView object) {
-    const auto skip = [&](BytesView bytes) {
-        const bool is_next = object.starts_with(bytes);
-        object.remove_prefix(is_next ? bytes.size() : 0);
-        return is_next;
-    };
     swim::MsgpackHead head;
     const auto field = [&](BytesView key, swim::MsgpackKind kind) {
-        if (!skip(key) || !swim::read_head(object, head) || head.kind != kind)
+        if (!object.starts_with(key) || !swim::read_head(object.substr(key.size()), head) ||
+            head.kind != kind)
             return false;
-        object.remove_prefix(head.size);
+        object.remove_prefix(key.size() + head.size);
         return true;
     };
     // A map of two, and its keys as strings of seven and of three bytes.

@@ -17,7 +17,7 @@ from .plot import plot
 
 BOUNDS = {"at_most": "at most {}", "at_least": "at least {}", "ours_at_most": "ours at most {}"}
 FAR_OFF = 3         # in the short form only a ratio beyond its bound by this factor fails
-MOST_STOLEN = 0.1   # with more, serf's idle CPU was seen to double, and a hundred serfs to take minutes for their join
+MOST_STOLEN = 0.1   # with more, a hundred serfs were seen to take minutes for their join
 
 
 def machine() -> str:
@@ -190,7 +190,7 @@ def main() -> int:
                     file.writelines(json.dumps(line) + "\n" for line in lines)
     if options.plot:
         with open(options.plot, "w") as file:
-            file.write(plot(lines, where))
+            file.write(plot(lines, where, verdict))
     if options.markdown:
         with open(options.markdown, "w") as file:
             file.write(markdown(lines))

@@ -11,7 +11,8 @@ def across(ratio) -> float:
     return LEFT + share * (WIDTH - LEFT - 70)
 
 
-def plot(lines, machine) -> str:
+def plot(lines, machine, verdict) -> str:
+    """`verdict(line)`: what is wrong with it, if anything, as the table says."""
     lines = [line for line in lines if line["ratio"]]
     height = TOP + ROW * len(lines) + 10
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="12">',
@@ -25,10 +26,9 @@ def plot(lines, machine) -> str:
     for number, line in enumerate(lines):
         y, x, one = TOP + ROW * number, across(line["ratio"]), across(1)
         bound = line.get("at_most", line.get("at_least"))
-        within = bound is None or (line["ratio"] <= bound if "at_most" in line else line["ratio"] >= bound)
         parts.append(f'<text x="{LEFT - 8}" y="{y + 15}" text-anchor="end">{html.escape(line["title"])}</text>'
                      f'<rect x="{min(x, one):.1f}" y="{y + 4}" width="{abs(x - one):.1f}" height="{ROW - 8}" '
-                     f'fill="{"#2a7f62" if within else "#b3402a"}"/>'
+                     f'fill="{"#b3402a" if verdict(line) else "#2a7f62"}"/>'
                      f'<text x="{max(x, one) + 5:.1f}" y="{y + 15}">{line["ratio"]:.2g}</text>')
         if bound is not None:
             parts.append(f'<line x1="{across(bound):.1f}" x2="{across(bound):.1f}" y1="{y + 1}" y2="{y + ROW - 1}" stroke="black" stroke-width="2"/>')
