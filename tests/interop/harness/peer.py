@@ -1,7 +1,8 @@
 """A peer that speaks just enough memberlist to be a member: a thread that answers, and a record of what came.
 
 It is told what to say by tests, byte by byte. It answers pings (while `answering`), on packets and streams, and
-push/pulls with its own state; it neither probes nor gossips by itself.
+push/pulls with its own state; it neither probes nor gossips by itself. A probe whose packet it has ignored stays
+unanswered on the stream that follows, even if it is `answering` again by then: a serf would warn of a broken network.
 """
 import select
 import socket
@@ -46,6 +47,11 @@ def observe(agent) -> dict:
     return {packing.text(state["Name"]): state for state in answer[2]}
 
 
+def probe_of(ping: dict) -> tuple:
+    """What the ping in a packet and the ping on a stream have in common when they belong to one probe."""
+    return ping.get("SourceNode"), ping["SeqNo"]
+
+
 class Packet:
     """One datagram that came: when, from whom, its bytes, its wrappers, its messages."""
 
@@ -61,6 +67,7 @@ class Peer:
         self.meta = b"\xff" + packing.encode({"role": "peer"}, old=True)
         self.answering = True
         self.packets, self.broken, self.streams = [], [], []
+        self._ignored = set()       # probes: who asked, and its sequence number
         self._came = threading.Condition()
         self._seq = int.from_bytes(ip.encode()[-2:], "big") << 8
         self.udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -102,7 +109,9 @@ class Peer:
             self.broken.append((source[0], data, error))
             return
         for kind, fields, _ in packet.messages:
-            if kind == PING and self.answering and fields.get("Node") in (self.name.encode(), b"", None):
+            if kind == PING and not self.answering:
+                self._ignored.add(probe_of(fields))
+            elif kind == PING and fields.get("Node") in (self.name.encode(), b"", None):
                 to = (socket.inet_ntoa(fields["SourceAddr"][-4:]), fields["SourcePort"])
                 self.udp.sendto(wire.message(ACK, SeqNo=fields["SeqNo"], Payload=None), to)
         with self._came:
@@ -120,7 +129,7 @@ class Peer:
                     self._came.notify_all()
                 if not self.answering:
                     return
-                if kind == PING:
+                if kind == PING and probe_of(fields) not in self._ignored:
                     connection.sendall(wire.message(ACK, SeqNo=fields["SeqNo"], Payload=None))
                 if kind == PUSH_PULL:
                     connection.sendall(wire.push_pull([self.state()], join=fields["Join"]))
