@@ -266,16 +266,19 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     if (verdict == Verdict::Ignore) {
         return;
     }
-    message_.clear();
-    encode(suspect, message_);
+    const auto pass_on = [&] {
+        message_.clear();
+        encode(suspect, message_);
+        sender_.broadcast(member->name, message_, 0, out);
+    };
     if (verdict == Verdict::Confirm) {
         if (member->suspicion->confirm(suspect.from)) {
             table_.retimed(*member);
-            sender_.broadcast(member->name, message_, 0, out);
+            pass_on();
         }
         return;
     }
-    sender_.broadcast(member->name, message_, 0, out);
+    pass_on();
     member->incarnation = suspect.incarnation;
     table_.set_state(*member, State::Suspect, now);
     // With too few members to confirm, nobody is waited for (section 8.5).

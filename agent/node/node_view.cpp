@@ -208,13 +208,18 @@ void Node::check() const {
     if (parts_->rings) {
         parts_->rings->check(parts_->last_input);
     }
+    // Whoever is held is known to be; below, the other way round.
+    for (const cluster::Holds::Hold& hold : parts_->cluster.holds().list(parts_->last_input)) {
+        const cluster::Member* reported = parts_->cluster.members().find(hold.name);
+        MUSTER_ASSERT(reported == nullptr || reported->held);
+    }
     for (const auto& member : parts_->swim.table().entries()) {
         const cluster::Member* reported = parts_->cluster.members().find(member->name);
         MUSTER_ASSERT(reported != nullptr || member->is_gone() ||
                       parts_->cluster.awaits(member->name));
+        MUSTER_ASSERT(reported == nullptr || !reported->held ||
+                      parts_->cluster.holds().held(member->name));
         // Whoever lives on the wire is reported so, or held; whoever does not, is not.
-        MUSTER_ASSERT(reported == nullptr ||
-                      reported->held == parts_->cluster.holds().held(member->name));
         if (reported != nullptr && member->name != parts_->config.swim.name) {
             const bool here = reported->status == cluster::Status::Alive ||
                               reported->status == cluster::Status::Leaving;

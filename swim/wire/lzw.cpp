@@ -17,126 +17,118 @@ namespace {
 
 constexpr unsigned clear_code = 256;
 constexpr unsigned end_code = 257;
-constexpr unsigned first_width = 9;
 constexpr unsigned last_width = 12;
 constexpr unsigned table_end = 1U << last_width;
+constexpr unsigned first_code = end_code + 1;
+constexpr std::size_t codes_max = table_end - first_code;  // Go clears one before the table is full
 
-// Appends codes to a string, in room that is made at once and given back at the end.
+// Of the code that follows so many since the table was cleared.
+unsigned width_after(std::size_t codes) {
+    return static_cast<unsigned>(std::bit_width(end_code + codes));
+}
+
+// Writes codes, the lowest bit first, and up to `slack` bytes beyond them.
 class BitWriter {
 public:
-    BitWriter(Bytes& out, std::size_t room) : out_(out), size_(out.size()) {
-        out_.resize(size_ + room);
-    }
+    static constexpr std::size_t slack = 4;
 
-    void put(unsigned code, unsigned width) {
-        bits_ |= std::uint64_t{code} << count_;
+    explicit BitWriter(char* first) : at_(first) {}
+
+    void put(std::uint32_t code, unsigned width) {
+        bits_ |= code << count_;
         count_ += width;
-        if (count_ >= 32) {
-            char* const at = &out_[size_ + 3] - 3;
-            for (unsigned i = 0; i < 4; ++i) {
-                at[i] = static_cast<char>(bits_ >> 8 * i);
-            }
-            size_ += 4;
-            bits_ >>= 32U;
-            count_ -= 32;
+#pragma GCC unroll 4
+        for (unsigned i = 0; i < slack; ++i) {
+            at_[i] = static_cast<char>(bits_ >> 8 * i);
         }
+        at_ += count_ / 8;
+        bits_ >>= count_ / 8 * 8;
+        count_ %= 8;
     }
 
-    void flush() {
-        for (; count_ > 0; count_ -= std::min(count_, 8U), bits_ >>= 8U) {
-            out_[size_++] = static_cast<char>(bits_);
-        }
-        out_.resize(size_);
-    }
+    const char* end() const { return at_ + (count_ > 0 ? 1 : 0); }
 
 private:
-    Bytes& out_;
-    std::size_t size_;  // of it, so far
-    std::uint64_t bits_ = 0;
+    char* at_;  // the byte that is not full yet
+    std::uint32_t bits_ = 0;
     unsigned count_ = 0;
 };
 
-// Which code stands for (prefix code, next byte). On the stack, of which only as much is touched as
-// the input can fill: for a gossip packet clearing it costs less than keeping a table between
-// packets would.
-class PairTable {
+// The codes from one clearing of the table to the next. On the stack, of which only as much is
+// touched as the input can fill: for a gossip packet clearing it costs less than keeping a table
+// between packets would.
+class Codes {
 public:
-    // Every byte of input adds one pair at most, and never more than the codes there are.
-    explicit PairTable(std::size_t input_size)
-        : mask_(std::bit_ceil(2 * std::clamp<std::size_t>(input_size, 16, table_end)) - 1) {
-        clear();
-    }
+    // Takes from the front of `plain`, until it is empty or there are codes_max.
+    // REQUIRES: !plain.empty()
+    explicit Codes(BytesView& plain);
 
-    void clear() { std::fill_n(slots_.begin(), mask_ + 1, 0U); }
-
-    // The pair's code; 0 if it has none, and then add() gives it one.
-    unsigned find(unsigned prefix, std::uint8_t next) {
-        const std::uint32_t pair = prefix << 8U | next;
-        // Each code is the next one's prefix, so the way from one to the other is kept short: the
-        // product does not wait for it. Pairs with the same byte never share a slot in a full
-        // table.
-        const std::uint32_t spread = next * 0x9E3779B1U >> 16U;
-        for (at_ = (prefix ^ spread) & mask_; slots_[at_] != 0; at_ = (at_ + 1) & mask_) {
-            if (slots_[at_] >> last_width == pair) {
-                return slots_[at_] & (table_end - 1);
-            }
-        }
-        missing_ = pair;
-        return 0;
-    }
-
-    // REQUIRES: the last find() answered 0
-    void add(unsigned code) { slots_[at_] = missing_ << last_width | code; }
+    std::size_t size() const { return size_; }
+    std::uint32_t operator[](std::size_t i) const { return pairs_[first_code + i] >> 8U; }
 
 private:
-    std::array<std::uint32_t, 2 * table_end> slots_;  // pair << 12 | code; 0: free
-    std::size_t mask_;
-    std::size_t at_ = 0;
-    std::uint32_t missing_ = 0;
+    // By code, what it stands for: prefix << 8 | next byte. Each that is written defines one, and
+    // is its prefix.
+    std::array<std::uint32_t, table_end> pairs_;
+    std::array<std::uint16_t, 4 * table_end> slots_;  // codes, by the hash of their pair; 0: free
+    std::size_t size_ = 0;
 };
+
+// Whether a pair is new is as good as chance, so that is no branch. And as each code is the next
+// one's prefix, the way from one to the other is kept short: a load, a maximum, an exclusive or.
+Codes::Codes(BytesView& plain) {
+    const std::size_t mask =
+        std::min(slots_.size(), std::bit_ceil(first_code + 4 * plain.size())) - 1;
+    std::fill_n(slots_.begin(), mask + 1, 0);
+    pairs_[0] = 0;
+    std::size_t defined = first_code;  // by the next pair that is new
+    std::size_t prefix = octet(plain.front());
+    const auto* byte = plain.begin() + 1;
+    for (; byte != plain.end() && defined < table_end; ++byte) {
+        const std::size_t next = octet(*byte);
+        const std::size_t pair = prefix << 8U | next;
+        std::size_t at = prefix ^ (next * 0x9E3779B1U >> 16U & mask);
+        std::size_t code = slots_[at];
+        while ((pairs_[code] ^ pair) * code != 0) [[unlikely]] {  // taken, by another
+            at = (at + 1) & mask;
+            code = slots_[at];
+        }
+        // Of a comparison with 0 the compiler would make a branch again.
+        const std::size_t if_new = (code - 1) >> last_width;  // ones, or none
+        pairs_[defined] = static_cast<std::uint32_t>(pair);
+        slots_[at] = static_cast<std::uint16_t>(code | (defined & if_new));
+        defined += if_new & 1U;
+        prefix = std::max(code, next);  // a code is above every byte
+    }
+    if (defined < table_end) {
+        pairs_[defined++] = static_cast<std::uint32_t>(prefix << 8U);
+    } else {
+        --byte;  // it made the last pair new, and begins the next table
+    }
+    size_ = defined - first_code;
+    plain = {byte, plain.end()};
+}
 
 }  // namespace
 
 void lzw_compress(BytesView plain, Bytes& out) {
-    BitWriter bits(out, lzw_bound(plain.size()));
-    unsigned width = first_width;
-    unsigned last_code = end_code;
-    bits.put(clear_code, width);
-    if (!plain.empty()) {
-        PairTable table(plain.size());
-        // Writes a code and counts the one that it defines. False: that one was the last (Go clears
-        // one code before the table is full), so everything starts anew.
-        const auto emit = [&](unsigned code) {
-            bits.put(code, width);
-            ++last_code;
-            if (last_code == 1U << width) {
-                ++width;
-            }
-            if (last_code < table_end - 1) {
-                return true;
-            }
-            bits.put(clear_code, width);
-            width = first_width;
-            last_code = end_code;
-            table.clear();
-            return false;
-        };
-        unsigned prefix = octet(plain[0]);
-        for (const char c : plain.substr(1)) {
-            const std::uint8_t next = octet(c);
-            if (const unsigned code = table.find(prefix, next); code != 0) {
-                prefix = code;
-                continue;
-            }
-            if (emit(prefix)) {
-                table.add(last_code);
-            }
-            prefix = next;
+    const std::size_t before = out.size();
+    out.resize(before + lzw_bound(plain.size()));
+    BitWriter bits(out.data() + before);
+    bits.put(clear_code, width_after(0));
+    std::size_t written = 0;  // since the table was cleared
+    while (!plain.empty()) {
+        const Codes codes(plain);
+        for (written = 0; written < codes.size(); ++written) {
+            bits.put(codes[written], width_after(written));
         }
-        emit(prefix);
+        if (written == codes_max) {
+            bits.put(clear_code, last_width);
+            written = 0;
+        }
     }
-    bits.put(end_code, width);
-    bits.flush();
+    bits.put(end_code, width_after(written));
+    out.resize(static_cast<std::size_t>(bits.end() - out.data()));
 }
 
 namespace {

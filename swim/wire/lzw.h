@@ -2,7 +2,7 @@
 // bits. Not the TIFF variant, not compress(1)'s. No C or C++ library has it
 // (docs/protocol/memberlist.md section 6).
 //
-// Both directions keep their tables on the stack (32 KiB at most) and nothing between calls, so
+// Both directions keep their tables on the stack (48 KiB at most) and nothing between calls, so
 // they may be called from any thread. A kilobyte of hostile bytes can hold a megabyte: hence the
 // limit.
 #pragma once
