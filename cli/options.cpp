@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <cstdint>
 #include <sstream>
 
 #include "agent/api/messages/moment.h"
@@ -242,40 +243,38 @@ const CLI::App& innermost(const CLI::App& app) {
     return commands.empty() ? app : innermost(*commands.front());
 }
 
-}  // namespace
+// In the order of the help.
+constexpr void (*groups[])(CLI::App&, Raw&) = {
+    add_members,
+    add_join_and_leave,
+    add_wait,
+    [](CLI::App& app, Raw& raw) { raw.cluster.add_to(app); },
+    [](CLI::App& app, Raw& raw) { raw.ring.add_to(app); },
+    [](CLI::App& app, Raw& raw) { raw.watch.add_to(app); },
+    [](CLI::App& app, Raw& raw) { raw.hooks.add_to(app); },
+    [](CLI::App& app, Raw& raw) { raw.leader.add_to(app); },
+    add_others};
 
-std::pair<std::string, std::string> split_pair(const std::string& option, const std::string& text,
-                                               const char* form) {
-    const std::size_t equals = text.find('=');
-    if (equals == std::string::npos || equals == 0)
-        throw CLI::ValidationError(option, "'" + text + "' is not of the form " + form);
-    return {text.substr(0, equals), text.substr(equals + 1)};
+bool names_a_command(const std::vector<std::string>& arguments, const CLI::App& app) {
+    const auto is_named = [&](const CLI::App* command) {
+        return std::count(arguments.begin(), arguments.end(), command->get_name()) > 0;
+    };
+    return !app.get_subcommands(is_named).empty();
 }
 
-std::string is_empty(const std::string& text) {
-    return text.empty() ? "it is empty (is a variable not set?)" : "";
-}
+enum class Commands : std::uint8_t { UntilNamed, All };
 
-std::string not_a_moment(const std::string& text) {
-    const Result<api::PastMoment> moment = api::parse_moment(text, wall_now());
-    return moment ? "" : moment.error().text;
-}
-
-std::variant<Options, Usage> parse_options(const std::vector<std::string>& arguments) {
+std::variant<Options, Usage> parse(const std::vector<std::string>& arguments, Commands declared) {
     CLI::App app("Ask and tell a muster agent, or a serf agent with --rpc-addr.", "muster");
     Raw raw;
     bool version = false;
     app.add_flag("-v,--version", version, "same as the command `version`");
     add_common(app, raw);
-    add_members(app, raw);
-    add_join_and_leave(app, raw);
-    add_wait(app, raw);
-    raw.cluster.add_to(app);
-    raw.ring.add_to(app);
-    raw.watch.add_to(app);
-    raw.hooks.add_to(app);
-    raw.leader.add_to(app);
-    add_others(app, raw);
+    for (const auto add_group : groups) {
+        add_group(app, raw);
+        if (declared == Commands::UntilNamed && names_a_command(arguments, app))
+            break;
+    }
     app.fallthrough();
     app.require_subcommand(0, 1);
     app.footer(
@@ -314,6 +313,32 @@ std::variant<Options, Usage> parse_options(const std::vector<std::string>& argum
     }
     raw.options.json = raw.format == "json";
     return raw.options;
+}
+
+}  // namespace
+
+std::pair<std::string, std::string> split_pair(const std::string& option, const std::string& text,
+                                               const char* form) {
+    const std::size_t equals = text.find('=');
+    if (equals == std::string::npos || equals == 0)
+        throw CLI::ValidationError(option, "'" + text + "' is not of the form " + form);
+    return {text.substr(0, equals), text.substr(equals + 1)};
+}
+
+std::string is_empty(const std::string& text) {
+    return text.empty() ? "it is empty (is a variable not set?)" : "";
+}
+
+std::string not_a_moment(const std::string& text) {
+    const Result<api::PastMoment> moment = api::parse_moment(text, wall_now());
+    return moment ? "" : moment.error().text;
+}
+
+// To declare all commands takes longer than to ask the agent. With fewer, a line means the same or
+// is refused; help and errors are of all.
+std::variant<Options, Usage> parse_options(const std::vector<std::string>& arguments) {
+    std::variant<Options, Usage> parsed = parse(arguments, Commands::UntilNamed);
+    return std::holds_alternative<Options>(parsed) ? parsed : parse(arguments, Commands::All);
 }
 
 }  // namespace muster::cli

@@ -46,7 +46,9 @@ public:
         count_ %= 8;
     }
 
-    const char* end() const { return at_ + (count_ > 0 ? 1 : 0); }
+    const char* end() const {
+        return at_ + (count_ > 0 ? 1 : 0);
+    }
 
 private:
     char* at_;  // the byte that is not full yet
@@ -89,7 +91,7 @@ Codes::Codes(BytesView& plain) {
         const std::size_t pair = prefix << 8U | next;
         std::size_t at = prefix ^ (next * 0x9E3779B1U >> 16U & mask);
         std::size_t code = slots_[at];
-        while ((pairs_[code] ^ pair) * code != 0) [[unlikely]] {  // taken, by another
+        while ((pairs_[code] ^ pair) * code != 0) {  // taken, by another
             at = (at + 1) & mask;
             code = slots_[at];
         }

@@ -46,6 +46,16 @@ TEST_CASE("common options are accepted before and after the command") {
     CHECK(rpc.rpc_auth == "t");
 }
 
+TEST_CASE("a value that is the name of a command is not taken for the command") {
+    CHECK(command<ExplainOptions>({"explain", "members"}).member == "members");
+    CHECK(command<ForceLeaveOptions>({"force-leave", "doctor"}).name == "doctor");
+    const Options options = parsed({"--api", "members", "info"});
+    CHECK(options.api == "members");
+    CHECK(std::holds_alternative<InfoOptions>(options.command));
+    CHECK(usage({"members", "info"}).status == ExitStatus::Usage);
+    CHECK_THAT(usage({"--api", "members", "--help"}).text, Contains("doctor"));
+}
+
 TEST_CASE("members takes its filters") {
     const auto options =
         command<MembersOptions>({"members", "--status", "alive|failed", "--name", "n.*", "--tag",
