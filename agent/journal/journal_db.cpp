@@ -38,7 +38,7 @@ constexpr char settings[] =
     "PRAGMA mmap_size = 0;"
     "PRAGMA trusted_schema = OFF;";
 
-std::optional<DbFault> open_database(Database& db, const std::string& path) {
+std::optional<DbFault> open_database(Database& db, const std::string& path, bool is_checked) {
     if (auto fault = db.open(path.empty() ? ":memory:" : path, Database::Mode::Write))
         return fault;
     sqlite3_db_config(db.get(), SQLITE_DBCONFIG_LOOKASIDE, nullptr, 0, 0);
@@ -50,6 +50,9 @@ std::optional<DbFault> open_database(Database& db, const std::string& path) {
         return fault;
     if (!db.run(settings))
         return db.fault();
+    // A damaged file may take what is appended, and never give it back.
+    if (auto fault = is_checked ? std::nullopt : store::check_pages(db))
+        return fault;
     return migrate(db, version);
 }
 
@@ -117,8 +120,9 @@ std::optional<DbFault> JournalDb::connect() {
         return std::nullopt;
     auto connection = std::make_unique<Connection>();
     Counters& counters = connection->counters;
-    if (auto fault = open_database(connection->db, path_))
+    if (auto fault = open_database(connection->db, path_, is_checked_))
         return fault;
+    is_checked_ = true;  // not again after each write that fails: it is long work
     if (auto fault = read_counters(connection->db, counters))
         return fault;
     if (counters.next == 1 && next_ > 1) {

@@ -72,8 +72,8 @@ class JournalDb {
 public:
     struct Opened;
 
-    // Opens `path`, or makes it; empty: in memory, gone with this. The error is of a file that a
-    // newer musterd has written.
+    // Opens `path` and checks all of it, or makes it; empty: in memory, gone with this. The error
+    // is of a file that a newer musterd has written.
     static Result<Opened> open(const std::string& path, const history::Retention& retention);
     ~JournalDb();
     JournalDb(const JournalDb&) = delete;
@@ -117,6 +117,7 @@ private:
     const history::Retention retention_;
     std::unique_ptr<Connection> connection_;  // null: not open, append() tries again
     bool has_failed_ = false;                 // to write
+    bool is_checked_ = false;                 // its pages were found sound
     std::uint64_t next_ = 1;                  // the number that came next when it was open last
 };
 

@@ -235,9 +235,12 @@ bool find_expired(Database& db, const history::Extent& kept, std::int64_t now, D
 std::optional<DbFault> read_counters(Database& db, Counters& counters) {
     Statement row(
         db.get(),
-        "SELECT next, (SELECT max(seq) FROM checkpoints), name FROM journal WHERE id = 1");
+        "SELECT next, (SELECT max(seq) FROM checkpoints), name, (SELECT max(seq) FROM changes)"
+        " FROM journal WHERE id = 1");
     if (!row.step())
         return row.failed() ? db.fault() : DbFault{DbFault::Kind::Damaged, "a row is missing"};
+    if (row.number(0) <= std::max<std::int64_t>(row.number(3), 0))
+        return DbFault{DbFault::Kind::Damaged, "the number that comes next is not a new one"};
     counters.next = from_column(row.number(0));
     counters.since_checkpoint = counters.next - 1 - from_column(row.number(1));
     counters.id = row.bytes(2);

@@ -205,6 +205,17 @@ std::optional<DbFault> read_version(const Database& db, std::int64_t known, std:
     return std::nullopt;
 }
 
+std::optional<DbFault> check_pages(const Database& db) {
+    Statement check(db.get(), "PRAGMA quick_check(1)");
+    if (!check.step())
+        return db.fault();
+    const BytesView found = check.bytes(0);
+    if (found == "ok")
+        return std::nullopt;
+    // A line before it names the database.
+    return DbFault{DbFault::Kind::Damaged, std::string(found.substr(found.rfind('\n') + 1))};
+}
+
 std::string set_aside(const std::string& path) {
     std::string kept = path + ".damaged-" + std::to_string(std::time(nullptr));
     for (const char* const suffix : {"", "-wal", "-journal"})

@@ -121,6 +121,9 @@ private:
 // musterd has written.
 std::optional<DbFault> read_version(const Database& db, std::int64_t known, std::int64_t& version);
 
+// Reads all of the file: a fault if a page is not sound, which a write to others does not notice.
+std::optional<DbFault> check_pages(const Database& db);
+
 // Renames a damaged file, and its log, which holds part of the same damage; the new name.
 std::string set_aside(const std::string& path);
 

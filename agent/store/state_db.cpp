@@ -25,15 +25,6 @@ constexpr char settings[] =
     "PRAGMA cache_size = -256;"
     "PRAGMA trusted_schema = OFF;";
 
-std::optional<DbFault> check(const Database& db) {
-    Statement check(db.get(), "PRAGMA quick_check(1)");
-    if (!check.step())
-        return db.fault();
-    if (check.bytes(0) != "ok")
-        return DbFault{DbFault::Kind::Damaged, std::string(check.bytes(0))};
-    return std::nullopt;
-}
-
 // A file that cannot be opened for writing is `fault`; of Mode::Read nothing is changed.
 std::optional<DbFault> open_database(Database& db, const std::string& path, Database::Mode mode) {
     if (auto fault = db.open(path, mode))
@@ -43,7 +34,7 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, Data
         return fault;
     if (mode == Database::Mode::Write && !db.run(settings))
         return db.fault();
-    if (auto fault = check(db))
+    if (auto fault = check_pages(db))
         return fault;
     return mode == Database::Mode::Write ? migrate(db, static_cast<int>(version)) : std::nullopt;
 }

@@ -333,6 +333,36 @@ TEST_CASE("a damaged journal is set aside, a newer one refused, and one that can
     CHECK(nowhere->db->extent()->newest == 1);
 }
 
+TEST_CASE("a journal that could be written but not read again is set aside at the start") {
+    const store::Directory directory;
+    const std::string path = directory.file("journal.db");
+    append(*open(path), {join("n1", 10), join("n2", 20)});
+    std::string reason;
+    SECTION("its changes are numbered beyond its count") {
+        sqlite3* raw = nullptr;
+        REQUIRE(sqlite3_open(path.c_str(), &raw) == SQLITE_OK);
+        CHECK(sqlite3_exec(raw, "UPDATE changes SET seq = seq + 90", nullptr, nullptr, nullptr) ==
+              SQLITE_OK);
+        sqlite3_close(raw);
+        reason = "is not a new one";
+    }
+    SECTION("the first of them is overwritten") {
+        // Of the second page, which is theirs, the end.
+        std::fstream file(path, std::ios::in | std::ios::out);
+        REQUIRE(file.seekp(2 * 4096 - 100).write(std::string(100, 'a').data(), 100).good());
+        reason = "is damaged";
+    }
+    const Result<JournalDb::Opened> opened = JournalDb::open(path, {});
+    REQUIRE(opened.has_value());
+    REQUIRE(opened->notes.size() == 1);
+    CHECK_THAT(opened->notes[0], Catch::Contains(reason) && !Catch::Contains("\n"));
+    CHECK(directory.count("journal.db.damaged-") == 1);
+    append(*opened->db, {join("n3", 30)});
+    const Page read = page(*opened->db, {});
+    REQUIRE(read.changes.size() == 1);
+    CHECK(read.changes[0].subject == "n3");
+}
+
 TEST_CASE("who asks for what is not there yet gets nothing, and goes on from where it asked") {
     const auto db = open("");
     append(*db, {join("n1", 10), join("n2", 20)});
