@@ -39,6 +39,10 @@ int drop_clean_segments(dl_phdr_info* object, std::size_t /*size*/, void* /*unus
 
 void be_small() {
     mallopt(M_ARENA_MAX, 1);  // NOLINT(concurrency-mt-unsafe): there is one thread yet
+    // glibc begins with this; unless it is set, glibc raises it to the largest block ever freed and
+    // keeps up to twice as much: one large exchange of state would be paid for from then on.
+    constexpr int given_back_from = 128 * 1024;
+    mallopt(M_MMAP_THRESHOLD, given_back_from);  // NOLINT(concurrency-mt-unsafe): the same
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     // Room for getaddrinfo with any name service module.

@@ -5,7 +5,8 @@
 
 namespace muster {
 
-// Once, before the first thread: one arena for all threads, small stacks.
+// Once, before the first thread: one arena for all threads, small stacks, and a large block goes
+// back to the kernel when it is freed.
 void be_small();
 
 // Not for an agent: the next `bytes` of the heap are huge pages, where the kernel has some, and are

@@ -22,8 +22,8 @@ def an_agent_that_works_without_end_does_not_grow(run):
     """Events, queries, tags, clients that come and go, members that die and return; half an hour under --long.
 
     Everything bounded is full within the first half: ring buffers of 512 events and queries, tables, the journal's cache.
-    An exchange of state takes half a megabyte for a moment, of which the heap keeps some for a while, and by itself there is
-    one in 15 s: there are many here, so that each stretch of time has its share of them.
+    An exchange of state takes half a megabyte for a moment, which must be given back, and by itself there is one in 15 s:
+    there are many here, so that each stretch of time has its share of them.
     The mean of the last quarter may not be above that of the middle by more than 25 %, of half an hour by more than 10 %.
     Not the peak: that tells whether one of the samples happened to fall into an exchange.
     """
