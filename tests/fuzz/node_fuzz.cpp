@@ -247,6 +247,9 @@ private:
         next.memory = memory_;
         apply(node_.remember(now_, /*whole=*/true), next.memory);
         memory_ = next.memory;
+        // The clock that is remembered stands before an event that was held back: of later ones
+        // only the journal knows.
+        next.memory.told = journal_;
         next.swim.advertise = script.endpoint();
         if (script.byte() % 8 == 0) {
             next.swim.name = "n9";
@@ -322,9 +325,10 @@ private:
                 check_stream(reply.bytes);
             }
         }
-        // One life is told of a user event once.
+        // A user event is told once, in whichever life.
         for (const cluster::HeardEvent& event : effects.user_events) {
             MUSTER_ASSERT(told_.emplace(event.ltime, event.name, event.payload).second);
+            journal_.push_back(event);
         }
         for (const election::Answer& answer : effects.leadership_answers) {
             MUSTER_ASSERT(unanswered_.erase(answer.request) == 1);
@@ -356,6 +360,7 @@ private:
     std::uint32_t incarnation_ = 0;
     std::uint32_t asked_ = 0;
     std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
+    std::vector<cluster::HeardEvent> journal_;  // the same, in their order
     RequestId request_ = 0;
     std::set<RequestId> unanswered_;  // of those about the leader
     std::uint64_t inbound_ = 0;
