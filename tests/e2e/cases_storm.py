@@ -179,6 +179,9 @@ def storm(run, kinds):
         cluster.converge(deadline=90)
     except AssertionError as error:
         raise AssertionError(f"after {raging.history}: {error}") from None
+    for agent in cluster.of("serf"):
+        # Each seed that answers makes it deaf to the events that the seed has heard (docs/protocol/serf.md section 6).
+        wait_until(agent.has_joined, 60, f"the end of the join of {agent}")
     streams = [agent.events("user:calm") for agent in agents]
     for agent in agents:
         agent.rpc.ask("event", {"Name": "calm", "Payload": agent.name.encode(), "Coalesce": False})

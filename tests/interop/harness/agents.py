@@ -183,6 +183,10 @@ class SerfAgent(Agent):
         """From its next start on."""
         self.joins = ("-retry-interval=1s", "-retry-join")
 
+    def has_joined(self) -> bool:
+        """Whether the join of its last start has ended well. It may list everybody long before: seeds are asked one by one."""
+        return "agent: joined:" in self.log().rpartition("Serf agent starting")[2]
+
     def command(self, seeds):
         *pace, join = self.joins
         return [BINARIES["serf"], "agent", f"-node={self.name}", f"-bind={host_port(self.bind)}",
