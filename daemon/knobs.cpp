@@ -134,7 +134,7 @@ std::vector<Option> swim_knobs() {
                                      "the more suspect a member, the sooner it has failed"),
         knob<&C::broadcast_at_once>("broadcast_at_once", "send news without waiting for a round"),
         knob<&C::exchange_floods>("exchange_floods",
-                                  "more news than gossip can carry: exchange state soon"),
+                                  "more news than gossip can carry: pass it on directly"),
         knob<&C::accuse_first>("accuse_first", "tell a suspect before the others"),
         knob<&C::second_opinion>("second_opinion",
                                  "no death on one member's word, while others are heard"),

@@ -11,6 +11,7 @@ add_library(muster_swim STATIC
     formulas.cpp
     gossip.cpp
     hash.cpp
+    introductions.cpp
     member_table.cpp
     membership.cpp
     membership_moves.cpp

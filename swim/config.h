@@ -68,7 +68,7 @@ struct Config {
 
     // detection.md's additions, each with its reference behaviour when switched off.
     bool broadcast_at_once = true;
-    bool exchange_floods = true;  // what is too much for gossip is learned by exchanges of state
+    bool exchange_floods = true;  // what is too much for gossip is exchanged, or told directly
     bool accuse_first = true;
     // While others are heard, nobody is declared dead whom only one member accuses.
     bool second_opinion = true;

@@ -386,21 +386,21 @@ void Membership::correct(std::uint32_t accused, BytesView accuser, Output& out) 
         member == nullptr || member == self_ || !member->is_live()) {
         return;
     }
-    encode_alive(self());
+    encode_alive(self(), message_);
     const BytesView parts[] = {message_};
     sender_.send(member->endpoint, parts, Sender::Fill::Bare, member->understands_crc(), out);
 }
 
-void Membership::encode_alive(const Member& member) {
-    message_.clear();
+void encode_alive(const Member& member, Bytes& message) {
+    message.clear();
     const auto vsn = member.versions.to_bytes();
     encode(Alive{member.incarnation, member.name, member.endpoint.ip(), member.endpoint.port(),
                  member.meta, BytesView(vsn.data(), vsn.size())},
-           message_);
+           message);
 }
 
 void Membership::broadcast_alive(const Member& member, std::uint64_t ticket, Output& out) {
-    encode_alive(member);
+    encode_alive(member, message_);
     sender_.broadcast(member.name, message_, ticket, out);
 }
 

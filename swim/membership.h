@@ -36,6 +36,9 @@ struct Origin {
     BytesView peer;
 };
 
+// Makes `message` the statement that the member is alive, as its entry has it.
+void encode_alive(const Member& member, Bytes& message);
+
 class Membership {
 public:
     Membership(const Config& config, MemberTable& table, Sender& sender, Awareness& awareness,
@@ -125,7 +128,6 @@ private:
     void correct(std::uint32_t accused, BytesView accuser, Output& out);
     void remind(const Member& member, Output& out);
     void tell_of_its_end(const Member& member, Output& out);
-    void encode_alive(const Member& member);
     void broadcast_alive(const Member& member, std::uint64_t ticket, Output& out);
     void broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& out);
     void tell_each(std::size_t most, Output& out);

@@ -168,7 +168,7 @@ void Membership::tell(TimePoint now, const Stragglers::Statement& statement, Out
             encode(Dead{statement.incarnation, config_.name, config_.name}, message_);
             break;
         default:
-            encode_alive(self());
+            encode_alive(self(), message_);
             break;
     }
     const BytesView parts[] = {message_};

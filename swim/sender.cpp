@@ -86,7 +86,6 @@ void Sender::send_user(const Endpoint& to, BytesView payload, Output& out) {
     emit(to, /*crc=*/false, out);
 }
 
-// What a packet of gossip holds: messages, and compound_part_overhead for each.
 std::size_t Sender::gossip_budget() const {
     return config_.packet_budget - compound_header_size - config_.packet_overhead;
 }

@@ -43,7 +43,7 @@ public:
 
     enum class Fill : std::uint8_t { Piggyback, Bare };
     // Sends messages to one member: as they are, or filled up with broadcasts.
-    // REQUIRES: one or two messages, each complete.
+    // REQUIRES: at least one message, each complete; no more than a compound holds.
     void send(const Endpoint& to, std::span<const BytesView> messages, Fill fill, bool crc,
               Output& out);
 
@@ -57,6 +57,8 @@ public:
     bool gossip_again(const Endpoint& to, bool crc, Output& out);
     void end_extra_round();
 
+    // Bytes that a packet of gossip holds: messages, and compound_part_overhead for each.
+    std::size_t gossip_budget() const;
     bool idle() const;
     bool has_news() const;
     // All that waits would fit into one packet.
@@ -74,7 +76,6 @@ public:
 private:
     void push(BroadcastQueue& queue, BytesView subject, BytesView message, std::uint64_t ticket,
               Output& out) const;
-    std::size_t gossip_budget() const;
     bool gossip(const Endpoint& to, bool crc, BroadcastQueue::Round round,
                 BroadcastQueue::Recipient recipient, Output& out);
     void collect(BroadcastQueue::Recipient recipient, std::size_t budget,

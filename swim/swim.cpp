@@ -28,6 +28,7 @@ Swim::Swim(const Config& config, const LocalState& local, Random random)
       relays_(config_, membership_, sender_, counters_),
       gossip_(config_, table_, sender_, random_),
       exchanges_(config_, table_, membership_, local_, random_, counters_),
+      introductions_(config_, table_, sender_),
       relocation_({config_.probe_timeout / 2, move_patience}),
       stragglers_(config_.probe_timeout) {
     MUSTER_ASSERT(!config_.name.empty());
@@ -130,7 +131,7 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
                           const StreamMessage& message, Output& out) {
     if (id.inbound) {
         if (const auto* remote = std::get_if<PushPull>(&message)) {
-            exchanges_.request(now, id, from, *remote, out);
+            answer_exchange(now, id, from, *remote, out);
         } else if (const auto* ping = std::get_if<Ping>(&message)) {
             answer_stream(id, *ping, out);
         } else {
@@ -155,6 +156,16 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
         stream_failed(now, id, "the peer answered with a message that is no answer", out);
     }
     settle(now, out);
+}
+
+void Swim::answer_exchange(TimePoint now, StreamId id, const Endpoint& from, const PushPull& remote,
+                           Output& out) {
+    const std::size_t before = table_.live();
+    exchanges_.request(now, id, from, remote, out);
+    if (config_.exchange_floods && remote.join && remote.nodes.size() == 1 &&
+        table_.live() > before) {
+        introductions_.joined(now, remote.nodes.front().name);
+    }
 }
 
 void Swim::answer_stream(StreamId id, const Ping& ping, Output& out) {
@@ -240,6 +251,7 @@ void Swim::tick(TimePoint now, Output& out) {
     relays_.tick(now, out);
     membership_.expire_suspicions(now, out);
     exchanges_.tick(now, out);
+    introductions_.tick(now, out);
     settle(now, out);
     gossip_.tick(now, out);
     promised_ = never;
@@ -250,7 +262,8 @@ TimePoint Swim::next_deadline() const {
     TimePoint next = std::min({prober_.next_deadline(), accuser_.next_deadline(),
                                relays_.next_deadline(), gossip_.next_deadline(),
                                exchanges_.next_deadline(), membership_.next_suspicion_deadline()});
-    return std::min({next, relocation_.next_deadline(), stragglers_.next_deadline()});
+    return std::min({next, introductions_.next_deadline(), relocation_.next_deadline(),
+                     stragglers_.next_deadline()});
 }
 
 StreamId Swim::exchange(TimePoint now, const Endpoint& peer, bool join, Output& out) {

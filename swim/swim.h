@@ -4,6 +4,7 @@
 //     membership   what statements do to the table         prober     who is silent
 //     sender       packets and their broadcasts            relays     pings for others
 //     gossip       when broadcasts leave                   exchanges  push/pull
+//     introductions  who came after whom, when many join through us
 //
 // Pure: time, packets and stream messages in; effects are appended to an Output. This class routes
 // and keeps the deadline; every rule is in a part. Not thread-safe.
@@ -18,6 +19,7 @@
 #include "swim/counters.h"
 #include "swim/exchanges.h"
 #include "swim/gossip.h"
+#include "swim/introductions.h"
 #include "swim/local_state.h"
 #include "swim/member_table.h"
 #include "swim/membership.h"
@@ -97,6 +99,8 @@ private:
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
     void notice_stranger(TimePoint now, BytesView name);
     void answer(const Endpoint& from, const Ping& ping, Output& out);
+    void answer_exchange(TimePoint now, StreamId id, const Endpoint& from, const PushPull& remote,
+                         Output& out);
     void answer_stream(StreamId id, const Ping& ping, Output& out);
     void notice_stall(TimePoint now);
     void settle(TimePoint now, Output& out);
@@ -116,6 +120,7 @@ private:
     Relays relays_;
     Gossip gossip_;
     Exchanges exchanges_;
+    Introductions introductions_;
     PacketReader reader_;
 
     Relocation relocation_;

@@ -31,6 +31,22 @@ TEST_CASE("members that join in either direction, in a chain or all at once all 
     }
 }
 
+TEST_CASE("a hundred that join one seed together know each other before gossip has told them") {
+    const auto seed = GENERATE(from_range(seeds(2)));
+    constexpr HostId count = 100;
+    Sim sim{seed};
+    sim.boot(sim.add());
+    for (HostId host = 1; host < count; ++host) {
+        sim.boot(sim.add());
+        sim.join(host, {0});
+        sim.run_for(2ms);
+    }
+    sim.run_for(200ms);
+    for (HostId host = 0; host < count; ++host) {
+        CHECK(sim.count(host, MemberEvent::Kind::Join) == count);
+    }
+}
+
 TEST_CASE("a join ends with how many members were reached, and why the others were not") {
     Sim sim{1};
     sim.start(3);

@@ -24,6 +24,7 @@ muster_test(swim_state_tests
     exchanges_test.cpp
     formulas_test.cpp
     gossip_test.cpp
+    introductions_test.cpp
     member_table_test.cpp
     membership_test.cpp
     precedence_test.cpp
