@@ -120,11 +120,14 @@ def alone(kind, scale):
 # ---- coming and going ----
 
 @experiment(Row("all", "100 join at once, until all list all", "s", 0.35), Row("cpu", "100 join at once, CPU of all", "s", 0.15),
+            Row("after", "the same with the 5 s after, in which their gossip ends", "s"),
             Row("start", "floor: 100 musterds only start, and join nobody, CPU of all", "s", against="cpu"), rounds=5)
 def join(kind, scale):
     with Fleet(kind, scale(100, 30)) as fleet:
         _, all_know = fleet.gather()
         figures = {"all": all_know, "cpu": fleet.cpu()}
+        time.sleep(5)
+        figures["after"] = fleet.cpu()
     if kind == "muster":
         with Fleet(kind, scale(100, 30)) as fleet:
             for agent in fleet.agents:
@@ -345,15 +348,20 @@ def heal(kind, scale):
     half = scale(25, 8)
     with Fleet(kind, 2 * half) as fleet:
         fleet.gather()
+        fleet.settle()
         samples = []
         for _ in range(scale(10, 1)):
-            fleet.settle()
+            fleet.look()
+            cut = time.monotonic()
             traffic.cut(range(half), range(half, 2 * half), lambda number: fleet.agents[number].ip)
             time.sleep(scale(60, 30))
+            fleet.look()
             traffic.heal()
             began = time.monotonic()
-            fleet.settle()
-            samples.append(seconds_since(began))
+            fleet.until_none_is_missed(cut, 300)
+            fleet.settle()      # by what they answer, too; who has failed only now is waited for
+            fleet.look()
+            samples.append(fleet.until_none_is_missed(cut, 300) - began)
         return {"heal": samples}
 
 

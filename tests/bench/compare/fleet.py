@@ -84,6 +84,23 @@ class Fleet:
                              f"all saying that {subject} is {event}")
         return min(moments.values()), max(moments.values())
 
+    def until_none_is_missed(self, since, seconds):
+        """When the last of those whom somebody has said to have failed since then was back with it."""
+        missed, heard, last = set(), len(self.told) - len(self.since(since)), None
+
+        def none():
+            nonlocal heard, last
+            new, heard = self.told[heard:], len(self.told)
+            for moment, observer, event, name in new:
+                if event == "failed":
+                    missed.add((observer, name))
+                elif event == "alive":
+                    missed.discard((observer, name))
+                    last = moment
+            return not missed and last
+
+        return self.until(none, seconds, "some failing, and all being back")
+
     # ---- what is done to them ----
 
     def gather(self, seconds=300):
