@@ -232,8 +232,9 @@ def leave(kind, scale):
 def answering(clients, rate) -> tuple:
     who = f"{clients} client{'s' * (clients > 1)}"
     return (Row(f"rate {clients}", f"full list of 50 over the RPC, {who}", "answers/s", rate, more=True),
+            Row(f"ceiling {clients}", f"floor: a program that only sends those bytes, {who}", "answers/s", against=f"rate {clients}"),
             Row(f"cpu {clients}", f"the agent's CPU for one answer, {who}", "us", 0.1),
-            Row(f"floor {clients}", f"floor: a program that only sends those bytes, {who}", "us", against=f"cpu {clients}"))
+            Row(f"floor {clients}", f"floor: that program's CPU for one answer, {who}", "us", against=f"cpu {clients}"))
 
 
 @experiment(*answering(1, 3), *answering(8, 6))
@@ -246,7 +247,8 @@ def members(kind, scale):
         for clients in (1, 8):
             figures[f"rate {clients}"], figures[f"cpu {clients}"] = round_trips.of_agent(agent, clients, seconds)
             if kind == "muster":
-                _, figures[f"floor {clients}"] = round_trips.of_floor(round_trips.answer_size(agent), clients, seconds)
+                size = round_trips.answer_size(agent)
+                figures[f"ceiling {clients}"], figures[f"floor {clients}"] = round_trips.of_floor(size, clients, seconds)
         return figures
 
 
