@@ -5,8 +5,8 @@
 #
 # In namespaces of its own (needs root): what is counted there is the agents' own, and they end with it. Absolute figures say something
 # of this machine only; ratios of one run hold elsewhere too. --short: a small form of each, whose status is 1 only if a
-# ratio is far from its bound; without it every bound counts, and a row during which the host of a virtual machine took more
-# than a tenth of its processors away is void.
+# ratio is far from its bound; without it every bound counts, and a turn during which the host of a virtual machine took more
+# than a tenth of its processors away is taken again, four times at most; then its rows are void.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cd "$here/../.."

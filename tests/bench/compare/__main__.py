@@ -18,6 +18,7 @@ from .plot import plot
 BOUNDS = {"at_most": "at most {}", "at_least": "at least {}", "ours_at_most": "ours at most {}"}
 FAR_OFF = 3         # in the short form only a ratio beyond its bound by this factor fails
 MOST_STOLEN = 0.1   # with more, a hundred serfs were seen to take minutes for their join
+MOST_TURNS = 5      # for one round of a short experiment on a whole machine
 
 
 def machine() -> str:
@@ -60,6 +61,15 @@ def run(name, scale, kind) -> dict:
     return figures
 
 
+def run_undisturbed(experiment, scale, kind) -> dict:
+    """A turn during which too much was stolen is taken again, whatever its figures are, unless that takes long."""
+    for _ in range(scale(MOST_TURNS if experiment.rounds > 1 else 1, 1)):
+        figures = run(experiment.name, scale, kind)
+        if figures["stolen"] <= MOST_STOLEN:
+            break
+    return figures
+
+
 def run_at_once(name, scale, kinds) -> list:
     """Each kind in a network of its own."""
     with ProcessPoolExecutor(len(kinds), multiprocessing.get_context("fork"), traffic.own_network) as processes:
@@ -71,7 +81,7 @@ def measured(experiment, scale, rounds, known=()) -> dict:
     found = {kind: {} for kind in experiment.kinds if kind not in known}
     for number in range(rounds or scale(experiment.rounds, 1)):
         kinds = list(found)[::-1 if number % 2 else 1]
-        each = run_at_once(experiment.name, scale, kinds) if experiment.waits else [run(experiment.name, scale, kind) for kind in kinds]
+        each = run_at_once(experiment.name, scale, kinds) if experiment.waits else [run_undisturbed(experiment, scale, kind) for kind in kinds]
         for kind, figures in zip(kinds, each):
             for figure, value in figures.items():
                 found[kind].setdefault(figure, []).append(samples_of(value))
