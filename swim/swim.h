@@ -1,10 +1,10 @@
 // SWIM with Lifeguard, as memberlist speaks it: one member's whole gossip layer, composed of its
 // parts.
 //
-//     membership   what statements do to the table         prober     who is silent
-//     sender       packets and their broadcasts            relays     pings for others
-//     gossip       when broadcasts leave                   exchanges  push/pull
-//     introductions  who came after whom, when many join through us
+//     membership     what statements do to the table       prober     who is silent
+//     sender         packets and their broadcasts          relays     pings for others
+//     gossip         when broadcasts leave                 exchanges  push/pull
+//     introductions  newcomers are told of each other
 //
 // Pure: time, packets and stream messages in; effects are appended to an Output. This class routes
 // and keeps the deadline; every rule is in a part. Not thread-safe.
