@@ -1,0 +1,52 @@
+"""Checks that every item of the released public surface still exists and has the same type. Additions are allowed."""
+from harness.cases import case
+from harness.waiting import check
+from surface.areas import collect
+from surface.items import incompatibilities, read_released
+
+
+def check_area(run, area):
+    found = incompatibilities(read_released(area), collect(area, run))
+    check(not found, f"{len(found)} items of released/{area}.txt are incompatible:\n    " + "\n    ".join(found))
+
+
+# The runner starts the cases with the largest budget first, so the slow cases overlap.
+
+@case(budget=120)
+def public_surface_cli_exit_codes_and_json_fields(run):
+    check_area(run, "cli")
+
+
+@case(budget=120)
+def public_surface_rpc_commands_and_fields(run):
+    check_area(run, "rpc")
+
+
+@case(budget=120)
+def public_surface_http_routes_and_metrics(run):
+    check_area(run, "http")
+
+
+@case(budget=120)
+def public_surface_hook_variables_and_input(run):
+    check_area(run, "hooks")
+
+
+@case()
+def public_surface_commands_and_flags(run):
+    check_area(run, "flags")
+
+
+@case()
+def public_surface_configuration_keys_and_variables(run):
+    check_area(run, "config")
+
+
+@case()
+def public_surface_daemon_exit_codes_and_json_fields(run):
+    check_area(run, "daemon")
+
+
+@case()
+def public_surface_client_libraries(run):
+    check_area(run, "clients")

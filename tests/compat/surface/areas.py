@@ -1,0 +1,14 @@
+"""The areas of the public surface. Each is recorded in released/AREA.txt."""
+from harness.cases import Run
+
+from . import cli, clients, config, daemon, flags, hooks, rpc, web
+from .items import Surface
+
+AREAS = {"cli": cli.collect, "clients": clients.collect, "config": config.collect, "daemon": daemon.collect,
+         "flags": flags.collect, "hooks": hooks.collect, "http": web.collect, "rpc": rpc.collect}
+
+
+def collect(area: str, run: Run) -> dict[str, str]:
+    surface = Surface()
+    AREAS[area](run, surface)
+    return surface.items()

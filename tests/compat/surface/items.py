@@ -1,0 +1,77 @@
+"""A set of `name -> type` items: how it is collected, stored and compared with the release."""
+import collections
+import pathlib
+from typing import Any
+
+RELEASED = pathlib.Path(__file__).resolve().parent.parent / "released"
+
+# The type of a field that was present but always null. Any type is compatible with it.
+ANY = "any"
+TYPES = {type(None): ANY, bool: "boolean", int: "integer", float: "number", str: "string", bytes: "binary",
+         list: "list", dict: "object"}
+
+# Maps whose keys are data, not field names. Their entries are recorded as `.*`.
+MAPS = {"tags", "tags_base64", "tags_before", "tags_before_base64", "keys", "primary_keys", "errors", "Tags",
+        "TagsBase64", "TagsBefore", "TagsBeforeBase64", "Keys", "PrimaryKeys", "Messages", "event_handlers",
+        "ring_changes", "ring_fingerprints", "ring_members"}
+# Fields that select the variant of a record. Each variant is recorded separately, as `<value>`.
+VARIANTS = ("event", "Event", "type", "Type", "step")
+# Fields that are present only if gossip happens to pass through the member whose name is not UTF-8.
+BY_CHANCE = ("from_base64", "by_base64", "FromBase64", "ByBase64")
+
+
+class Surface:
+    """The items of one area. An item that is observed several times keeps every type it had."""
+
+    def __init__(self) -> None:
+        self._types: dict[str, set[str]] = collections.defaultdict(set)
+
+    def add(self, name: str, kind: object) -> None:
+        self._types[name].add(str(kind))
+
+    def add_value(self, name: str, value: Any) -> None:
+        """Adds a decoded JSON or msgpack value and, recursively, its fields and list elements."""
+        self.add(name, TYPES[type(value)])
+        if isinstance(value, list):
+            for element in value:
+                self.add_value(f"{name}[]", element)
+        elif isinstance(value, dict):
+            is_map = name.rpartition(".")[2] in MAPS
+            variant = "".join(f"<{value[key]}>" for key in VARIANTS if isinstance(value.get(key), str))
+            if "Subject" in value and variant:
+                # A history record of the RPC has the same fields for every event.
+                self.add(name + variant, "variant")
+                variant = ""
+            for key, field in value.items():
+                if key not in BY_CHANCE:
+                    self.add_value(f"{name}.*" if is_map else f"{name}{variant}.{key}", field)
+
+    def items(self) -> dict[str, str]:
+        result = {}
+        for name, types in self._types.items():
+            known = types - {ANY} - ({"integer"} if "number" in types else set())
+            result[name] = " | ".join(sorted(known)) or ANY
+        return result
+
+
+def read_released(area: str) -> dict[str, str]:
+    lines = (RELEASED / f"{area}.txt").read_text(encoding="utf-8").splitlines()
+    return dict(line.split("\t") for line in lines if not line.startswith("#"))
+
+
+def write_released(area: str, items: dict[str, str]) -> None:
+    lines = ["# Recorded from the release by record_surface.py. Each line is NAME, a tab, and TYPE."]
+    lines += [f"{name}\t{kind}" for name, kind in sorted(items.items())]
+    (RELEASED / f"{area}.txt").write_text("\n".join(lines) + "\n", encoding="utf-8")
+
+
+def incompatibilities(released: dict[str, str], current: dict[str, str]) -> list[str]:
+    """Returns one line for each released item that is missing or has another type. Additions are ignored."""
+    found = []
+    for name, kind in released.items():
+        now = current.get(name)
+        if now is None:
+            found.append(f"missing: {name} ({kind})")
+        elif kind not in (now, ANY) and (kind, now) != ("number", "integer"):
+            found.append(f"changed: {name} was {kind}, is now {'always null' if now == ANY else now}")
+    return found
