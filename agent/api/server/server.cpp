@@ -8,6 +8,7 @@
 #include <asio/local/stream_protocol.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
+#include <list>
 #include <memory>
 #include <set>
 #include <utility>
@@ -91,7 +92,9 @@ struct Server::Parts final : SessionOwner, Subscriber {
     asio::steady_timer unix_pause;
     asio::steady_timer tcp_pause;
     UnixListener unix_listener;
-    std::set<std::shared_ptr<Session>> sessions;
+    // Oldest first. Of two clients with equally much unread, left_unread() then drops the older
+    // one, not the one that has only just been sent its reply.
+    std::list<std::shared_ptr<Session>> sessions;
     bool subscribed = false;
     // Handlers hold a weak one: what comes after stop() finds nothing.
     std::shared_ptr<Parts*> self = std::make_shared<Parts*>(this);
@@ -219,7 +222,7 @@ void Server::Parts::begin(Session::Socket socket, bool is_local) {
 void Server::Parts::begin(Session::Socket socket, Access access, Session::Client client) {
     const auto session =
         std::make_shared<Session>(std::move(socket), *this, premises(), std::move(access), client);
-    sessions.insert(session);
+    sessions.push_back(session);
     stats.connections = sessions.size();
     session->start();
 }
@@ -248,7 +251,7 @@ void Server::Parts::left_unread() {
 }
 
 void Server::Parts::ended(const std::shared_ptr<Session>& session, const char* reason) {
-    sessions.erase(session);
+    sessions.remove(session);
     stats.connections = sessions.size();
     if (reason == nullptr)
         return;

@@ -120,6 +120,25 @@ TEST_CASE("clients that do not read fill no memory: who has the most unread is d
     CHECK(world.ask(good, members_line).size() > 1'000'000);
 }
 
+TEST_CASE("Server: of two clients with equally much unread, the older one is dropped") {
+    Limits limits;
+    limits.held_bytes = 4'000'000;
+    World world(limits);
+    world.add_members(20'000);
+    world.start();
+    const std::string request = "{\"Command\":\"members-filtered\",\"Status\":\"alive\"}\n";
+    auto older = std::make_unique<Peer>(world.config.path);
+    older->send(request);
+    // Several rounds, so that new sessions also reuse the memory of old ones.
+    for (std::uint64_t round = 1; round <= 4; ++round) {
+        auto newer = std::make_unique<Peer>(world.config.path);
+        newer->send(request);
+        world.until([&] { return world.refused("unread") == round; });
+        REQUIRE(older->is_closed());
+        older = std::move(newer);
+    }
+}
+
 TEST_CASE("a client that has read a long reply may be silent ever after") {
     Limits limits;
     limits.stalled_write = 500ms;
