@@ -15,7 +15,7 @@ endif()
 option(MUSTER_TESTS "Build the tests" ON)
 option(MUSTER_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(MUSTER_WERROR "Treat warnings as errors" ON)
-option(MUSTER_UNITY "Compile several sources of a library as one: a build from nothing takes less than half" OFF)
+option(MUSTER_UNITY "Compile sources and tests in batches, which halves the time of a first build" OFF)
 set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 
 if(MUSTER_FUZZ AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
@@ -44,6 +44,8 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 add_library(muster_options INTERFACE)
 target_include_directories(muster_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(muster_options INTERFACE
+    # Keeps the checkout's path out of __FILE__, so that ccache can share unity builds between clones.
+    -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
     -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow
     # g++ 12 warns of moved variants at -O2 whose active member cannot be the one it names; the
     # sanitizers watch for the real thing.
@@ -177,8 +179,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
         target_compile_options(${target} PRIVATE -Os)
     endforeach()
 endif()
-# What the simulator runs by the thousand: without it the sanitizers take three times as long.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+# Simulations under the sanitizers take three times as long unless these libraries are optimised.
+# The ThreadSanitizer build is exempt because its tests run no simulations.
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT MUSTER_SANITIZE STREQUAL "thread")
     foreach(target muster_swim muster_cluster muster_election muster_ring muster_effects muster_node muster_sim)
         target_compile_options(${target} PRIVATE -O1)
     endforeach()

@@ -1,28 +1,72 @@
 find_package(Catch2 2 REQUIRED)
 
-# Catch2's main takes long to compile: once, for all.
+# mold links the three dozen test programs several times faster than the default linker. The
+# installed programs do not use it.
+find_program(MUSTER_MOLD mold)
+if(MUSTER_MOLD)
+    add_link_options(-fuse-ld=mold)
+endif()
+
+# Test code is not optimised, even in a release build: it takes far longer to compile than to run.
+add_library(muster_test_options INTERFACE)
+target_link_libraries(muster_test_options INTERFACE muster_options)
+target_compile_options(muster_test_options INTERFACE -O0 -U_FORTIFY_SOURCE)
+
+# Catch2's main is slow to compile, so all test programs share one copy.
 add_library(muster_test_main STATIC support/main.cpp)
-target_link_libraries(muster_test_main PUBLIC muster_options Catch2::Catch2)
+target_link_libraries(muster_test_main PUBLIC muster_options Catch2::Catch2 PRIVATE muster_test_options)
 target_compile_definitions(muster_test_main PRIVATE
     MUSTER_TEST_VECTORS="${CMAKE_CURRENT_SOURCE_DIR}/vectors")
 
-# A failure under a sanitizer ends the test, with a stack.
+# A sanitizer finding fails the test and prints a stack trace.
 set(MUSTER_TEST_ENVIRONMENT
     ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1
     UBSAN_OPTIONS=print_stacktrace=1)
 
-# muster_test(NAME sources... LIBS targets... [APART sources...] [THREADED]): one test program, run by
-# ctest. A program without a single test case fails, and a case without an assertion. APART: the cases of these sources (without
-# .cpp) are tests of ctest's own, so that a long program keeps more than one core busy. THREADED: it
-# starts threads, so the tsan check runs it.
+# muster_batch(NAME VARIABLE): replaces the *_test.cpp files in the list VARIABLE with generated
+# sources that each include up to 12 of them. See support/batch.sh.
+add_custom_target(test_batches)  # generates the sources without compiling them, for clang-tidy
+function(muster_batch name variable)
+    set(script ${PROJECT_SOURCE_DIR}/tests/support/batch.sh)
+    set(sources ${${variable}})
+    set(waiting ${sources})
+    list(FILTER sources EXCLUDE REGEX "_test\\.cpp$")
+    list(FILTER waiting INCLUDE REGEX "_test\\.cpp$")
+    list(TRANSFORM waiting PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+    set(batches)
+    set(number 0)
+    while(waiting)
+        list(SUBLIST waiting 0 12 files)
+        list(REMOVE_ITEM waiting ${files})
+        set(batch ${CMAKE_CURRENT_BINARY_DIR}/${name}_batch${number}.cpp)
+        add_custom_command(OUTPUT ${batch} COMMAND bash ${script} ${batch} ${files}
+            DEPENDS ${script} ${files} VERBATIM)
+        list(APPEND batches ${batch})
+        math(EXPR number "${number} + 1")
+    endwhile()
+    add_custom_target(${name}_batches DEPENDS ${batches})
+    add_dependencies(test_batches ${name}_batches)
+    set(${variable} ${sources} ${batches} PARENT_SCOPE)
+endfunction()
+
+# muster_test(NAME sources... LIBS targets... [APART files...] [THREADED]): one Catch2 program,
+# registered with ctest. A program without test cases fails, and so does a case without assertions.
+#
+# APART     The cases of each of these files (named without .cpp) become a separate ctest entry, so
+#           that a slow program can use several cores.
+# THREADED  The program starts threads, so the tsan suite runs it too.
 add_custom_target(threaded_tests)
 function(muster_test name)
     if(MUSTER_FUZZ)
         return()
     endif()
     cmake_parse_arguments(PARSE_ARGV 1 ARG "THREADED" "" "LIBS;APART")
-    add_executable(${name} ${ARG_UNPARSED_ARGUMENTS})
-    target_link_libraries(${name} PRIVATE muster_test_main ${ARG_LIBS})
+    set(sources ${ARG_UNPARSED_ARGUMENTS})
+    if(MUSTER_UNITY)
+        muster_batch(${name} sources)
+    endif()
+    add_executable(${name} ${sources})
+    target_link_libraries(${name} PRIVATE muster_test_main muster_test_options ${ARG_LIBS})
     set(tests ${name})
     set(rest)
     foreach(source ${ARG_APART})
@@ -42,20 +86,20 @@ function(muster_test name)
     endif()
 endfunction()
 
-# muster_link_first(NAME libraries...): of a template's function the linker keeps the first copy that it
-# meets. In a Debug build that would be a test's, which is not optimised, also for libraries that are:
-# scenarios take a third longer with those.
+# muster_link_first(NAME libraries...): links these libraries ahead of the program's own objects.
+# The linker keeps the first copy of each template function. Without this, the optimised libraries
+# would call the tests' unoptimised copies, and simulations would take a third longer.
 function(muster_link_first name)
-    if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+    if(TARGET ${name})
         list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
         list(JOIN files "," files)
         target_link_options(${name} PRIVATE "-Wl,--whole-archive,${files},--no-whole-archive")
     endif()
 endfunction()
 
-# muster_fuzz(NAME source LIBS targets...): a fuzz target, `LLVMFuzzerTestOneInput` in one source,
-# and its corpus in corpus/NAME/ beside it. With MUSTER_FUZZ it is a libFuzzer program, `fuzz_NAME`;
-# otherwise an ordinary test that replays the corpus, so that no crash that was once found comes back.
+# muster_fuzz(NAME source LIBS targets...): a fuzz target whose source defines
+# LLVMFuzzerTestOneInput, with its corpus in corpus/NAME/. With MUSTER_FUZZ, `fuzz_NAME` is a
+# libFuzzer program. Otherwise it is an ordinary test that replays the corpus.
 add_custom_target(fuzz_targets)
 function(muster_fuzz name source)
     cmake_parse_arguments(PARSE_ARGV 2 ARG "" "" "LIBS")
@@ -67,24 +111,21 @@ function(muster_fuzz name source)
         add_dependencies(fuzz_targets fuzz_${name})
         add_test(NAME fuzz_${name} COMMAND fuzz_${name} -runs=0 ${corpus})
     else()
-        target_sources(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/fuzz/replay.cpp)
+        target_link_libraries(fuzz_${name} PRIVATE muster_corpus_replay muster_test_options)
         add_test(NAME corpus_${name} COMMAND fuzz_${name} ${corpus})
         set_tests_properties(corpus_${name} PROPERTIES ENVIRONMENT "${MUSTER_TEST_ENVIRONMENT}")
     endif()
 endfunction()
 
-file(GLOB areas CONFIGURE_DEPENDS LIST_DIRECTORIES true ${CMAKE_CURRENT_SOURCE_DIR}/unit/*)
+file(GLOB areas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/*/CMakeLists.txt)
 foreach(area ${areas})
-    if(EXISTS ${area}/CMakeLists.txt)
-        add_subdirectory(${area})
-    endif()
+    cmake_path(GET area PARENT_PATH folder)
+    add_subdirectory(${folder})
 endforeach()
 add_subdirectory(fuzz)
-if(MUSTER_FUZZ)
-    return()
+if(NOT MUSTER_FUZZ)
+    add_subdirectory(sim)
+    add_subdirectory(experiments)
+    add_subdirectory(bench)
+    add_subdirectory(lint)
 endif()
-foreach(area sim experiments bench lint)
-    if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/CMakeLists.txt)
-        add_subdirectory(${area})
-    endif()
-endforeach()

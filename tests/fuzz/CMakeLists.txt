@@ -1,5 +1,8 @@
-# One muster_fuzz() for each decoder, and for the node: see tests/CMakeLists.txt. Only what has a
-# source is a target.
+# The main() of the programs that replay a corpus without libFuzzer.
+add_library(muster_corpus_replay OBJECT EXCLUDE_FROM_ALL replay.cpp)
+target_link_libraries(muster_corpus_replay PRIVATE muster_test_options)
+
+# One fuzz target for each decoder, and one for the node. See tests/CMakeLists.txt.
 muster_fuzz(api api_fuzz.cpp LIBS muster_fake_backend)
 muster_fuzz(config config_fuzz.cpp LIBS muster_daemon)
 muster_fuzz(election election_fuzz.cpp LIBS muster_election)

@@ -10,8 +10,9 @@ muster_test(sim_parts_tests
 # Whole nodes in the simulated world. MUSTER_SIM_SEEDS=N runs more seeds of each scenario.
 add_library(muster_storm STATIC aftermath.cpp leaders.cpp storm.cpp storm_run.cpp)
 target_link_libraries(muster_storm PUBLIC muster_sim)
+set_target_properties(muster_storm PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 add_library(muster_sim_vocabulary STATIC sim.cpp)
-target_link_libraries(muster_sim_vocabulary PUBLIC muster_storm muster_test_main)
+target_link_libraries(muster_sim_vocabulary PUBLIC muster_storm muster_test_main PRIVATE muster_test_options)
 muster_test(sim_tests
     coordinates_test.cpp
     detection_test.cpp

@@ -10,12 +10,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr TimePoint begin{};
+constexpr TimePoint boot{};
 
 TEST_CASE("a clock without drift shows the world's time, from elsewhere") {
     const Clock clock(5h);
-    CHECK(clock.local(begin + 7s) == begin + 5h + 7s);
-    CHECK(clock.world(begin + 5h + 7s) == begin + 7s);
+    CHECK(clock.local(boot + 7s) == boot + 5h + 7s);
+    CHECK(clock.world(boot + 5h + 7s) == boot + 7s);
     CHECK(clock.world(never) == never);
 }
 
@@ -29,16 +29,16 @@ TEST_CASE("a drift adds up to the nanosecond, in both directions") {
         {1, 1000s + 1us},
     }));
     Clock clock(0s);
-    clock.set_drift(begin, drift);
-    CHECK(clock.local(begin + 1000s) == begin + shown);
+    clock.set_drift(boot, drift);
+    CHECK(clock.local(boot + 1000s) == boot + shown);
 }
 
 TEST_CASE("whoever wakes when a clock says so has not come early, and not a nanosecond late") {
     Random random(3);
     for (int i = 0; i < 2000; ++i) {
         Clock clock(random.below(Duration(1000h)));
-        clock.set_drift(begin, static_cast<DriftPpb>(random.below(2 * drift_max)) - drift_max);
-        const TimePoint now = begin + random.below(Duration(100h));
+        clock.set_drift(boot, static_cast<DriftPpb>(random.below(2 * drift_max)) - drift_max);
+        const TimePoint now = boot + random.below(Duration(100h));
         const TimePoint deadline = clock.local(now) + random.below(Duration(10s));
         const TimePoint wake = clock.world(deadline);
         INFO("drift " << clock.drift());
@@ -50,7 +50,7 @@ TEST_CASE("whoever wakes when a clock says so has not come early, and not a nano
 TEST_CASE("a change of rate and a leap move nothing that was shown before, and nothing back") {
     Random random(4);
     Clock clock(1h);
-    TimePoint now = begin;
+    TimePoint now = boot;
     TimePoint last = clock.local(now);
     for (int i = 0; i < 1000; ++i) {
         now += random.below(Duration(10s));

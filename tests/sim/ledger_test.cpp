@@ -10,9 +10,9 @@ using namespace std::chrono_literals;
 using cluster::Status;
 using Kind = MemberEvent::Kind;
 
-constexpr TimePoint begin{};
+constexpr TimePoint at_start{};
 
-Endpoint endpoint(unsigned last) {
+Endpoint address(unsigned last) {
     return *Endpoint::parse("10.0.0." + std::to_string(last) + ":7946", 0);
 }
 
@@ -32,7 +32,7 @@ struct Speaker {
         event.kind = kind;
         event.index = ++index;
         event.name = name;
-        event.endpoint = endpoint(1);
+        event.endpoint = address(1);
         event.from = from;
         event.to = to;
         event.incarnation = incarnation;
@@ -76,7 +76,7 @@ struct Speaker {
         return all;
     }
 
-    TimePoint now = begin + 1s;
+    TimePoint now = at_start + 1s;
     std::uint64_t index = 0;
     std::vector<MemberView> list;
     Ledger ledger{{.reaped_after = 30s, .queue_max = 10}};
@@ -122,7 +122,7 @@ TEST_CASE("an incarnation that goes back is noticed, unless the member was reape
         CHECK(node.complaints() == Said{"n1: its incarnation went back from 5 to 4"});
     }
     SECTION("at another address") {
-        node.member("n1").endpoint = endpoint(9);
+        node.member("n1").endpoint = address(9);
         node.look();
         CHECK(node.complaints().empty());
     }
@@ -147,7 +147,7 @@ TEST_CASE("a member that a join's partner holds out departs when it is first see
         MemberView& held = node.member("n2");
         held.status = Status::Failed;
         held.incarnation = 4;
-        held.endpoint = endpoint(2);
+        held.endpoint = address(2);
         held.held_until = node.now + 10min;
         node.look();
         REQUIRE(node.complaints().empty());

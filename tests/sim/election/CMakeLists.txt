@@ -8,5 +8,5 @@ muster_test(election_sim_tests
     storm_test.cpp
     LIBS muster_election_sim
     APART founding_test storm_test explore_test)
-target_compile_options(muster_election_sim PRIVATE $<$<CONFIG:Debug>:-O1>)
+target_compile_options(muster_election_sim PRIVATE -O1)
 muster_link_first(election_sim_tests muster_election muster_election_sim)

@@ -35,7 +35,7 @@ std::vector<std::uint64_t> seeds(unsigned ordinarily) {
 
 std::string replay(std::uint64_t seed, const std::string& test) {
     return "replay: MUSTER_SIM_SEED=" + std::to_string(seed) +
-           " build/dev/tests/sim/election/election_sim_tests \"" + test + "\"";
+           " build/release/tests/sim/election/election_sim_tests \"" + test + "\"";
 }
 
 Weather weather(std::uint64_t seed) {

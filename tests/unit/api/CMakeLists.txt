@@ -1,6 +1,6 @@
 # A backend whose answers a test writes down: for the tests of the API, and of whatever asks one.
 add_library(muster_fake_backend STATIC fake_backend.cpp)
-target_link_libraries(muster_fake_backend PUBLIC muster_api)
+target_link_libraries(muster_fake_backend PUBLIC muster_api PRIVATE muster_test_options)
 
 muster_test(api_tests
     address_test.cpp
@@ -38,6 +38,3 @@ muster_test(api_tests
     vectors.cpp
     world.cpp
     LIBS muster_fake_backend muster_api_client muster_asio muster_json muster_hook_rules)
-
-# GCC 12 takes `text + "..."` for a copy onto itself when it optimizes (its bug 105651).
-set_source_files_properties(talk.cpp PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>")

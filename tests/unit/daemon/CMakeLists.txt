@@ -15,8 +15,9 @@ muster_test(daemon_tests
     ring_tables_test.cpp
     shown_test.cpp
     LIBS muster_daemon muster_rehearse muster_json)
-set_source_files_properties(manual_test.cpp PROPERTIES
-    COMPILE_DEFINITIONS "MUSTER_MANUAL=\"${PROJECT_SOURCE_DIR}/docs/muster.toml.5\"")
+if(TARGET daemon_tests)
+    target_compile_definitions(daemon_tests PRIVATE MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/docs/muster.toml.5")
+endif()
 
 # The whole program, on the example that is shipped.
 add_test(NAME rehearse_example COMMAND musterd rehearse

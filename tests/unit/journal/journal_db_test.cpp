@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "agent/cluster/tags.h"
+#include "tests/unit/journal/outbox_steps.h"
 #include "tests/unit/store/directory.h"
 
 namespace muster::journal {
@@ -35,7 +36,7 @@ Change of_member(Kind kind, Standing to, const Bytes& name, std::int64_t wall_ns
     return change;
 }
 
-Change join(const Bytes& name, std::int64_t wall_ns) {
+Change member_join(const Bytes& name, std::int64_t wall_ns) {
     return of_member(Kind::MemberJoin, Standing::Alive, name, wall_ns);
 }
 
@@ -43,14 +44,7 @@ Change fail(const Bytes& name, std::int64_t wall_ns) {
     return of_member(Kind::MemberFailed, Standing::Failed, name, wall_ns);
 }
 
-std::unique_ptr<JournalDb> open(const std::string& path, const history::Retention& keep = {}) {
-    Result<JournalDb::Opened> opened = JournalDb::open(path, keep);
-    REQUIRE(opened.has_value());
-    REQUIRE_FALSE(opened->failure);
-    return std::move(opened->db);
-}
-
-void append(JournalDb& db, std::vector<Change> changes) {
+void append_changes(JournalDb& db, std::vector<Change> changes) {
     const Result<Put> put = db.append({std::move(changes)});
     INFO((put ? "" : put.error().text));
     REQUIRE(put);
@@ -70,13 +64,13 @@ TEST_CASE("a journal that is named anew begins there for who follows it, and kee
     const std::string path = directory.file("journal.db");
     {
         const auto db = open(path);
-        append(*db, {join("n1", 10), join("n2", 11)});
+        append_changes(*db, {member_join("n1", 10), member_join("n2", 11)});
         CHECK(page(*db, {}).begins == 1);
         const std::string before = db->id();
         REQUIRE_FALSE(db->rename());
         CHECK(db->id() != before);
         CHECK(page(*db, {}).begins == 3);
-        append(*db, {fail("n1", 20)});
+        append_changes(*db, {fail("n1", 20)});
     }
     const auto db = open(path);
     const Page all = page(*db, {});
@@ -88,8 +82,8 @@ TEST_CASE("a journal that is named anew begins there for who follows it, and kee
 TEST_CASE("the newest of a member are read without those before them, in their order") {
     const store::Directory directory;
     const auto db = open(directory.file("journal.db"));
-    append(*db, {join("n1", 10), join("n2", 11), fail("n1", 20), join("n1", 30), fail("n2", 31),
-                 fail("n1", 40)});
+    append_changes(*db, {member_join("n1", 10), member_join("n2", 11), fail("n1", 20),
+                         member_join("n1", 30), fail("n2", 31), fail("n1", 40)});
     Question question;
     question.member = "n1";
     question.limit = 2;
@@ -105,7 +99,7 @@ TEST_CASE("the newest of a member are read without those before them, in their o
 TEST_CASE("what was written is read again, all of it, after another start") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
-    append(*open(path), {join("n1", 10), fail("n1", 20)});
+    append_changes(*open(path), {member_join("n1", 10), fail("n1", 20)});
     const auto db = open(path);
     const Page all = page(*db, {});
     REQUIRE(all.changes.size() == 2);
@@ -129,17 +123,17 @@ TEST_CASE("what was written is read again, all of it, after another start") {
     CHECK(change.others == said.others);
     CHECK(change.by == said.by);
     CHECK(change.health == 1);
-    append(*db, {join("n1", 30)});
+    append_changes(*db, {member_join("n1", 30)});
     CHECK(page(*db, {}).changes.back().seq == 3);
 }
 
 TEST_CASE("a member that is as it was before a restart is no news, and its absence is") {
     const auto db = open("");
-    append(*db, {join("n1", 10), join("n2", 11)});
-    append(*db, {join("n1", 20)});
+    append_changes(*db, {member_join("n1", 10), member_join("n2", 11)});
+    append_changes(*db, {member_join("n1", 20)});
     CHECK(page(*db, {}).newest == 2);
     history::View view;
-    history::apply(join("n1", 20), view);
+    history::apply(member_join("n1", 20), view);
     CHECK(db->append({{}, Batch::Whole{view, Bytes(history::cause_restart), 30, 40}}));
     const Page all = page(*db, {});
     REQUIRE(all.changes.size() == 3);
@@ -159,7 +153,7 @@ TEST_CASE("a ring that is as it was before a restart is no news, and another one
         change.wall_ns = wall;
         change.number_before = before;
         change.number = after;
-        append(*db, {change});
+        append_changes(*db, {change});
         std::vector<Change> changes =
             page(*db, {.from = 0, .since_ns = {}, .member = "default"}).changes;
         return changes;
@@ -172,7 +166,7 @@ TEST_CASE("a ring that is as it was before a restart is no news, and another one
     CHECK(changes[1].number_before == 11);
     // Also when the history has forgotten that it was so.
     for (; wall < 6000; wall += 2)
-        append(*db, {join("n1", wall), fail("n1", wall + 1)});
+        append_changes(*db, {member_join("n1", wall), fail("n1", wall + 1)});
     CHECK(uses(nobody, 12).empty());
     const auto later = uses(nobody, 13);
     REQUIRE(later.size() == 1);
@@ -184,10 +178,10 @@ TEST_CASE("the history is asked by member, by number, by time, and in pages") {
     std::vector<Change> changes;
     changes.reserve(40);
     for (std::int64_t i = 0; i < 20; ++i) {
-        changes.push_back(join(i % 2 == 0 ? "even" : "odd", 100 * i));
+        changes.push_back(member_join(i % 2 == 0 ? "even" : "odd", 100 * i));
         changes.push_back(fail(i % 2 == 0 ? "even" : "odd", 100 * i + 50));
     }
-    append(*db, changes);
+    append_changes(*db, changes);
     CHECK(page(*db, {.from = 0, .since_ns = {}, .member = "odd"}).changes.size() == 20);
     CHECK(page(*db, {.from = 31, .since_ns = {}, .member = {}}).changes.size() == 10);
     const Page late = page(*db, {.from = 0, .since_ns = 1850, .member = {}});
@@ -209,10 +203,10 @@ TEST_CASE("every view of the past is what the changes up to it lead to, across c
         chance = chance * 6364136223846793005ULL + 1442695040888963407ULL;
         const Bytes name = "n" + std::to_string(chance >> 60U);
         const bool fails = view.contains(name) && view[name].standing == Standing::Alive;
-        const Change change = fails ? fail(name, i) : join(name, i);
+        const Change change = fails ? fail(name, i) : member_join(name, i);
         history::apply(change, view);
         views.push_back(view);
-        append(*db, {change});
+        append_changes(*db, {change});
     }
     for (std::uint64_t seq = 0; seq <= 2500; seq += 77) {
         const Result<PastView> past = db->view_at({.seq = seq});
@@ -226,14 +220,14 @@ TEST_CASE("every view of the past is what the changes up to it lead to, across c
 
 TEST_CASE("how it was before the history began is not known") {
     const auto db = open("");
-    append(*db, {join("n1", 1000), join("n2", 2000)});
+    append_changes(*db, {member_join("n1", 1000), member_join("n2", 2000)});
     CHECK(db->view_at({.seq = {}, .wall_ns = 999})->absence ==
           "the history begins at 1970-01-01 00:00:00 UTC");
     CHECK(db->view_at({.seq = {}, .wall_ns = 1000})->members.size() == 1);
     // One that was cut: what it begins with has been so for a while.
     const auto cut = open("", {.keep = std::chrono::nanoseconds(2000), .max_size = 64ULL << 20U});
     for (std::int64_t i = 0; i < 3000; ++i)
-        append(*cut, {join("n1", 2 * i), fail("n1", 2 * i + 1)});
+        append_changes(*cut, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
     const std::int64_t oldest = page(*cut, {}).changes.front().wall_ns;
     CHECK(cut->view_at({.seq = {}, .wall_ns = oldest - 1}).has_value());
     CHECK_FALSE(cut->view_at({.seq = {}, .wall_ns = 5})->absence.empty());
@@ -242,7 +236,7 @@ TEST_CASE("how it was before the history began is not known") {
 TEST_CASE("what is too old or too much goes, and what stays can be asked") {
     const auto db = open("", {.keep = std::chrono::nanoseconds(2000), .max_size = 64ULL << 20U});
     for (std::int64_t i = 0; i < 3000; ++i)
-        append(*db, {join("n1", 2 * i), fail("n1", 2 * i + 1)});
+        append_changes(*db, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
     const Page kept = page(*db, {});
     CHECK(kept.oldest > 2500);
     CHECK(kept.newest == 6000);
@@ -252,7 +246,7 @@ TEST_CASE("what is too old or too much goes, and what stays can be asked") {
               std::to_string(kept.oldest - 1));
     const auto small = open("", {.keep = std::chrono::hours(1), .max_size = 256ULL << 10U});
     for (std::int64_t i = 0; i < 3000; ++i)
-        append(*small, {join("n1", 2 * i), fail("n1", 2 * i + 1)});
+        append_changes(*small, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
     CHECK(small->extent()->size < 512ULL << 10U);
     CHECK(small->extent()->newest == 6000);
 }
@@ -263,7 +257,7 @@ TEST_CASE(
     constexpr std::int64_t now = 100000;
     for (std::int64_t i = 0; i < 1000; ++i) {
         const std::int64_t wall = i >= 500 && i < 600 ? i : now + 2 * i;
-        append(*db, {join("n1", wall), fail("n1", wall + 1)});
+        append_changes(*db, {member_join("n1", wall), fail("n1", wall + 1)});
     }
     CHECK(page(*db, {}).oldest == 1);
 }
@@ -276,7 +270,7 @@ TEST_CASE("a clock that is ahead makes nothing old, unless it has been so for a 
     const auto oldest_after_start = [&](std::int64_t day) {
         constexpr std::int64_t a_day = 86'400'000'000'000;
         const auto db = open(path);
-        append(*db, {join("n" + std::to_string(++starts), (20'000 + day) * a_day)});
+        append_changes(*db, {member_join("n" + std::to_string(++starts), (20'000 + day) * a_day)});
         return page(*db, {}).oldest;
     };
     for (std::int64_t day = 1; day <= 20; ++day)
@@ -290,7 +284,8 @@ TEST_CASE("a clock that is ahead makes nothing old, unless it has been so for a 
 TEST_CASE("changes of a kind that a later musterd has written are passed over, and no others") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
-    append(*open(path), {join("n1", 1), join("n2", 2), join("n3", 3), join("n4", 4)});
+    append_changes(*open(path), {member_join("n1", 1), member_join("n2", 2), member_join("n3", 3),
+                                 member_join("n4", 4)});
     sqlite3* raw = nullptr;
     REQUIRE(sqlite3_open(path.c_str(), &raw) == SQLITE_OK);
     CHECK(sqlite3_exec(raw, "UPDATE changes SET kind = 99 WHERE seq = 2", nullptr, nullptr,
@@ -327,16 +322,16 @@ TEST_CASE("a damaged journal is set aside, a newer one refused, and one that can
         JournalDb::open(directory.file("none/journal.db"), {});
     REQUIRE(nowhere.has_value());
     CHECK(nowhere->failure.has_value());
-    CHECK_FALSE(nowhere->db->append({{join("n1", 1)}}));
+    CHECK_FALSE(nowhere->db->append({{member_join("n1", 1)}}));
     std::filesystem::create_directory(directory.file("none"));
-    CHECK(nowhere->db->append({{join("n1", 1)}}));
+    CHECK(nowhere->db->append({{member_join("n1", 1)}}));
     CHECK(nowhere->db->extent()->newest == 1);
 }
 
 TEST_CASE("a journal that could be written but not read again is set aside at the start") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
-    append(*open(path), {join("n1", 10), join("n2", 20)});
+    append_changes(*open(path), {member_join("n1", 10), member_join("n2", 20)});
     std::string reason;
     SECTION("its changes are numbered beyond its count") {
         sqlite3* raw = nullptr;
@@ -357,7 +352,7 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
     REQUIRE(opened->notes.size() == 1);
     CHECK_THAT(opened->notes[0], Catch::Contains(reason) && !Catch::Contains("\n"));
     CHECK(directory.count("journal.db.damaged-") == 1);
-    append(*opened->db, {join("n3", 30)});
+    append_changes(*opened->db, {member_join("n3", 30)});
     const Page read = page(*opened->db, {});
     REQUIRE(read.changes.size() == 1);
     CHECK(read.changes[0].subject == "n3");
@@ -365,7 +360,7 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
 
 TEST_CASE("who asks for what is not there yet gets nothing, and goes on from where it asked") {
     const auto db = open("");
-    append(*db, {join("n1", 10), join("n2", 20)});
+    append_changes(*db, {member_join("n1", 10), member_join("n2", 20)});
     for (const std::uint64_t from :
          {std::uint64_t{3}, std::uint64_t{7}, std::numeric_limits<std::uint64_t>::max()}) {
         Question question;
@@ -380,7 +375,7 @@ TEST_CASE("who asks for what is not there yet gets nothing, and goes on from whe
 
 TEST_CASE("any moment may be asked for") {
     const auto db = open("");
-    append(*db, {join("n1", 10), join("n2", 20)});
+    append_changes(*db, {member_join("n1", 10), member_join("n2", 20)});
     const auto [since, found] = GENERATE(table<std::int64_t, std::size_t>({
         {std::numeric_limits<std::int64_t>::min(), 2},
         {-1, 2},

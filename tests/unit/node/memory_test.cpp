@@ -277,9 +277,9 @@ TEST_CASE("a node wants to be remembered as soon as it lives, and after what mat
 }
 
 TEST_CASE("a person is told not to force who is there, or whom nobody knows, to leave") {
-    NodeConfig config = ::config();
-    config.cluster.reconnect_timeout = 1h;
-    Life life(config);
+    NodeConfig forgetful = config();
+    forgetful.cluster.reconnect_timeout = 1h;
+    Life life(forgetful);
     CHECK(life.node.force_leave_refusal("n3") == "no member is called n3 (see `muster members`)");
     life.hear_alive("n3", 3);
     CHECK(life.node.force_leave_refusal("n3") ==

@@ -224,10 +224,10 @@ TEST_CASE("the exit status is the process's, or 128 and the signal") {
 }
 
 TEST_CASE("how a child failed is said as a shell means it") {
-    CHECK(failure_of({.status = 0}).empty());
-    CHECK(failure_of({.status = 3}) == "exit status 3");
-    CHECK(failure_of({.status = 128 + SIGKILL}) == "ended by signal 9");
-    CHECK(failure_of({.status = 255}) == "exit status 255");
+    CHECK(failure_of({.status = 0, .output = {}}).empty());
+    CHECK(failure_of({.status = 3, .output = {}}) == "exit status 3");
+    CHECK(failure_of({.status = 128 + SIGKILL, .output = {}}) == "ended by signal 9");
+    CHECK(failure_of({.status = 255, .output = {}}) == "exit status 255");
 }
 
 TEST_CASE("a megabyte of input goes through, and of the output the end is kept") {

@@ -44,7 +44,7 @@ State state(election::Term term) {
     return state;
 }
 
-ElectionFile::Opened open(const Directory& directory, BytesView name = "n1") {
+ElectionFile::Opened open_election_file(const Directory& directory, BytesView name = "n1") {
     return ElectionFile::open(directory.file("election.state"), name);
 }
 
@@ -60,7 +60,7 @@ void damage(const Directory& directory, std::size_t at, std::size_t size) {
 TEST_CASE("a new election file has all its room, and says nothing") {
     const Directory directory;
     CHECK_FALSE(ElectionFile::exists(directory.file("election.state")));
-    const auto opened = open(directory);
+    const auto opened = open_election_file(directory);
     CHECK_FALSE(opened.failure);
     CHECK_FALSE(opened.found.slot);
     CHECK(opened.found.complaint.empty());
@@ -72,7 +72,7 @@ TEST_CASE("a new election file has all its room, and says nothing") {
 
 TEST_CASE("a write has reached the disk when it ends") {
     const Directory directory;
-    const auto opened = open(directory);
+    const auto opened = open_election_file(directory);
     int flags = 0;
     for (const auto& each : std::filesystem::directory_iterator("/proc/self/fd")) {
         std::error_code gone;
@@ -84,8 +84,8 @@ TEST_CASE("a write has reached the disk when it ends") {
 
 TEST_CASE("what was written is there after a restart, in both slots") {
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(1, election::encode_slot(state(4), 9)));
-    const auto again = open(directory);
+    REQUIRE_FALSE(open_election_file(directory).file->write(1, election::encode_slot(state(4), 9)));
+    const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.twice);
     CHECK(again.found.slot->counter == 9);
@@ -96,9 +96,9 @@ TEST_CASE("one slot that is torn or rotten hides nothing, and is said (F22)") {
     const std::size_t bad = GENERATE(0U, 1U);
     const std::size_t where = GENERATE(0U, 20U, 100U, 4095U);
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, bad * slot_size + where, 1);
-    const auto again = open(directory);
+    const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(4));
     CHECK_FALSE(again.found.twice);
@@ -109,10 +109,10 @@ TEST_CASE("one slot that is torn or rotten hides nothing, and is said (F22)") {
 TEST_CASE("one slot that cannot be read costs the other one nothing") {
     const std::size_t bad = GENERATE(0U, 1U);
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     for (int starts = 0; starts < 2; ++starts) {
         unreadable_at = static_cast<off_t>(bad * slot_size);
-        const auto again = open(directory);
+        const auto again = open_election_file(directory);
         unreadable_at = -1;
         REQUIRE(again.found.slot);
         CHECK(again.found.slot->state == state(4));
@@ -123,10 +123,10 @@ TEST_CASE("one slot that cannot be read costs the other one nothing") {
 
 TEST_CASE("two bad slots make another voter, loudly") {
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, 50, 1);
     damage(directory, slot_size + 50, 1);
-    const auto again = open(directory);
+    const auto again = open_election_file(directory);
     CHECK_FALSE(again.found.slot);
     CHECK(again.found.complaint.find("another voter") != std::string::npos);
     CHECK_FALSE(again.failure);
@@ -134,8 +134,8 @@ TEST_CASE("two bad slots make another voter, loudly") {
 
 TEST_CASE("the file of another node makes another voter") {
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(0, election::encode_slot(state(4), 9)));
-    const auto again = open(directory, "n2");
+    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
+    const auto again = open_election_file(directory, "n2");
     CHECK_FALSE(again.found.slot);
     CHECK(again.found.complaint.find("that of the node \"n1\"") != std::string::npos);
 }
@@ -145,7 +145,7 @@ TEST_CASE("a crash in the middle of a write leaves the state before it, or the o
     const std::size_t first = GENERATE(0U, 1U);
     const std::size_t written = GENERATE(0U, 1U, 30U, 4095U, 4096U, 4097U, 4130U, 8191U, 8192U);
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const Bytes next = election::encode_slot(state(5), 10);
     {
         std::fstream file(directory.file("election.state"),
@@ -157,7 +157,7 @@ TEST_CASE("a crash in the middle of a write leaves the state before it, or the o
         }
         REQUIRE(file.good());
     }
-    const auto again = open(directory);
+    const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     const bool whole = again.found.slot->state == state(5);
     CHECK((whole || again.found.slot->state == state(4)));
@@ -168,12 +168,12 @@ TEST_CASE("a crash in the middle of a write leaves the state before it, or the o
 
 TEST_CASE("a voter killed while it writes restarts with what it had, or with more") {
     const Directory directory;
-    REQUIRE_FALSE(open(directory).file->write(0, election::encode_slot(state(1), 1)));
+    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(1), 1)));
     int progress[2];
     REQUIRE(pipe(progress) == 0);
     const pid_t child = fork();
     if (child == 0) {
-        auto opened = open(directory);
+        auto opened = open_election_file(directory);
         for (unsigned char term = 2;; ++term) {
             if (opened.file->write(0, election::encode_slot(state(term), term)))
                 _exit(1);
@@ -191,17 +191,17 @@ TEST_CASE("a voter killed while it writes restarts with what it had, or with mor
     CHECK(WIFSIGNALED(status));
     close(progress[0]);
     close(progress[1]);
-    const auto again = open(directory);
+    const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state.term >= stored);
 }
 
 TEST_CASE("a full disk can vote: the room was taken when the file was made") {
     const Directory directory;
-    const auto opened = open(directory);
+    const auto opened = open_election_file(directory);
     const FullDisk full(2 * slot_size);
     CHECK_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
-    const auto again = open(directory);
+    const auto again = open_election_file(directory);
     CHECK_FALSE(again.failure);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(4));
@@ -209,7 +209,7 @@ TEST_CASE("a full disk can vote: the room was taken when the file was made") {
 
 TEST_CASE("a write that failed is not tried again, even if the disk would take it") {
     const Directory directory;
-    const auto opened = open(directory);
+    const auto opened = open_election_file(directory);
     REQUIRE_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
     {
         const FullDisk full(slot_size);  // the second slot is beyond
@@ -218,7 +218,7 @@ TEST_CASE("a write that failed is not tried again, even if the disk would take i
         CHECK(error->text.starts_with("cannot write " + directory.file("election.state") + ": "));
     }
     CHECK(opened.file->write(0, election::encode_slot(state(6), 11)));
-    const auto again = open(directory);
+    const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(5));  // on one slot: never acknowledged, and not lost
     CHECK_FALSE(again.found.twice);
@@ -236,7 +236,7 @@ TEST_CASE("where no file can be made, no write is answered as stored") {
 TEST_CASE("a file whose making was cut short is filled up") {
     const Directory directory;
     std::ofstream(directory.file("election.state")) << std::string(5000, '\0');
-    const auto opened = open(directory);
+    const auto opened = open_election_file(directory);
     CHECK_FALSE(opened.failure);
     CHECK(opened.found.complaint.empty());
     const FullDisk full(2 * slot_size);

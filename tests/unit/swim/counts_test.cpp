@@ -1,6 +1,6 @@
 // What is counted for people: how probes end, how long they take, and messages by kind.
-#include "script.h"
 #include "swim/swim.h"
+#include "tests/unit/swim/script.h"
 
 using namespace muster;
 using namespace muster::swim;

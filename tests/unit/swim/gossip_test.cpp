@@ -2,8 +2,8 @@
 // (docs/protocol/memberlist.md section 9; docs/detection.md "Broadcast at once").
 #include <set>
 
-#include "script.h"
 #include "swim/swim.h"
+#include "tests/unit/swim/script.h"
 
 using namespace muster;
 using namespace muster::swim;

@@ -3,7 +3,7 @@
 #include <map>
 #include <numeric>
 
-#include "script.h"
+#include "tests/unit/swim/script.h"
 
 using namespace muster;
 using namespace muster::swim;

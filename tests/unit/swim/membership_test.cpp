@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "script.h"
+#include "tests/unit/swim/script.h"
 
 using namespace muster;
 using namespace muster::swim;
