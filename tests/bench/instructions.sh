@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/support/packages.sh
-install_packages build test
+install_packages build unit bench
 { cmake --preset release && cmake --build --preset release --target node_bench; } >&2
 bench=build/release/tests/bench/node_bench
 if [ $# = 0 ]; then

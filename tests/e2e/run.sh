@@ -3,7 +3,7 @@
 #
 #     tests/e2e/run.sh [PATTERN...] [--long] [--times N] [--sanitized] [--list] [--jobs N] [--keep]
 #
-# The harness is that of tests/interop; so are the programs, the packages (tests/interop/packages), and the options.
+# The harness is that of tests/interop; so are the programs and the options.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 SERF=${SERF:-$("$here/../support/unpack.sh" serf)/serf}

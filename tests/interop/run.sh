@@ -5,7 +5,7 @@
 #
 # CHURN_SECONDS=1800 makes the hail of changes in the cases "after churn ..." last so long.
 # The programs are build/release/daemon/musterd and build/release/cli/muster, or MUSTERD and MUSTER. Serf's package is
-# unpacked into build/serf. Packages that this needs are in the file `packages` beside this one.
+# unpacked into build/serf. `bash tests/run.sh interop` also builds the programs and installs missing packages.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 SERF=${SERF:-$("$here/../support/unpack.sh" serf)/serf}

@@ -1,25 +1,23 @@
-# Rules that a test enforces. Each lint is an entry of ctest with its own name, and each is shown
-# something bad by lint_selftest.
-foreach(lint words layers sizes toplevel links dependencies api mutants)
-    add_test(NAME lint_${lint} COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${lint}.sh)
+# Rules that a test enforces. selftest.sh checks that each lint fails on a bad tree.
+#
+# Lints of the sources have the label `lint`. They do not depend on the build type, so
+# tests/run.sh runs them only once.
+function(muster_lint name)
+    add_test(NAME lint_${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    # A lint exits with 77 if its tool is not installed.
+    set_tests_properties(lint_${name} PROPERTIES LABELS lint SKIP_RETURN_CODE 77)
+endfunction()
+muster_lint(selftest bash tests/lint/selftest.sh ${CMAKE_CXX_COMPILER})
+muster_lint(runner python3 -B -m unittest discover -s tests/runner -t tests -p *_test.py)
+foreach(lint shell words layers sizes toplevel links dependencies api mutants manuals)
+    muster_lint(${lint} bash tests/lint/${lint}.sh)
 endforeach()
-add_test(NAME lint_selftest COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/selftest.sh ${CMAKE_CXX_COMPILER})
 
-# The libraries that decide. Later ones are taken in as they appear.
-set(archives)
-foreach(target muster_swim muster_cluster muster_election muster_ring muster_history
-        muster_effects muster_api_text muster_hook_rules muster_node muster_sim)
-    if(TARGET ${target})
-        list(APPEND archives $<TARGET_FILE:${target}>)
-    endif()
-endforeach()
+# The pure libraries must not refer to clocks, sockets, threads or files.
+set(archives muster_swim muster_cluster muster_election muster_ring muster_history muster_effects
+    muster_api_text muster_hook_rules muster_node muster_sim)
+list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
 add_test(NAME lint_purity COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/purity.sh ${archives})
-
-foreach(script shell manuals)
-    add_test(NAME lint_${script} COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${script}.sh)
-    # Without its tool it says so, and is not counted as passed.
-    set_tests_properties(lint_${script} PROPERTIES SKIP_RETURN_CODE 77)
-endforeach()
 
 # What the programs say of themselves, against the manual and the example.
 add_test(NAME lint_flags COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/flags.sh

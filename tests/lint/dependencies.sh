@@ -5,7 +5,7 @@ source "$(dirname "$0")/lint.sh"
 source tests/support/packages.sh
 
 page=docs/dependencies.md
-mapfile -t wanted < <(printf '%s\n' "${packages_build[@]}" "${packages_test[@]}" "${packages_check[@]}" | sort -u)
+mapfile -t wanted < <(packages_in "${!package_sets[@]}")
 mapfile -t told < <(grep -oP '^\| \K.*?(?= \|)' "$page" | grep -oP '`\K[a-z0-9.+-]+(?=`)' | sort -u)
 for name in $(comm -23 <(printf '%s\n' "${wanted[@]}") <(printf '%s\n' "${told[@]}")); do
     complain dependency "$page" 1 "$name is not there" "say what it is for"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Every planted fault (tests/mutants) still applies: only a sample of them is built each time, and
-# one that does not apply is found by whoever happens to draw it.
+# Checks that every planted fault in tests/mutants still applies. Only `tests/run.sh --deep` builds
+# them, so a stale patch would otherwise go unnoticed for a long time.
 source "$(dirname "$0")/lint.sh"
 
 mapfile -t patches < <(find tests/mutants -name '*.patch' 2>/dev/null | sort)

@@ -1,6 +1,6 @@
 #!/bin/bash
-# selftest.sh CXX: each lint is shown something bad, and must say so; a lint that cannot fail guards
-# nothing. Also: the scripts that add up results, and that every exception is still needed.
+# selftest.sh CXX: runs each lint on a tree with known violations and checks that it reports them.
+# Also checks that every exception in allow.txt is still needed.
 set -u
 cxx=${1:-c++}
 lints=$(cd "$(dirname "$0")" && pwd)
@@ -8,7 +8,6 @@ repository=$(cd "$lints/../.." && pwd)
 tree=$(mktemp -d "${TMPDIR:-/tmp}/muster-lint.XXXXXX")
 trap 'rm -rf "$tree"' EXIT
 export MUSTER_LINT_ALLOW=/dev/null
-unset MUSTER_FAILURES  # what fails here on purpose is no failure of the run around it
 passed=0
 failed=0
 
@@ -196,42 +195,6 @@ archive needs 'namespace muster { int g(); } int f() { return muster::g(); }'
 archive gives 'namespace muster { int g() { return 1; } } extern "C" void* memcpy(void*, const void*, unsigned long); void* h(void* a, const void* b, unsigned long n) { return memcpy(a, b, n); }'
 expect "what a sister defines is pure" 'of 2 archives, all pure' \
     "$(bash "$lints/purity.sh" "$tree/libneeds.a" "$tree/libgives.a")"
-
-# ---- the sum of the stages ----
-clean
-sum() { # sum LINES: what finish says after these stages
-    (cd "$repository" && bash -c "source tests/support/stages.sh; $1; finish") 2>&1
-    echo "status $?"
-}
-expect "counts add up" '^7 passed, 1 failed$' \
-    "$(sum 'stage a 9 echo 3 passed, 0 failed; stage b 9 echo 4 passed, 1 failed, 2 skipped')"
-expect "a stage without a count fails" '^0 passed, 1 failed$' "$(sum 'stage a 9 echo hello')"
-expect "a stage that overruns fails" '^0 passed, 1 failed$' "$(sum 'stage a 1 sleep 5')"
-expect "a status against its line fails" '^3 passed, 1 failed$' \
-    "$(sum 'stage a 9 bash -c "echo 3 passed, 0 failed; exit 3"')"
-expect "a failed check fails" '^1 passed, 1 failed$' "$(sum 'check a 9 true; check b 9 false')"
-expect "a stage beside others counts" '^7 passed, 1 failed$' \
-    "$(sum 'beside a 9 bash -c "sleep 0.2; echo 3 passed, 1 failed; exit 1"; stage b 9 echo 4 passed, 0 failed; joined a')"
-expect "so does its status" '^3 passed, 1 failed$' \
-    "$(sum 'beside a 9 bash -c "echo 3 passed, 0 failed; exit 3"; joined a')"
-expect "one that overruns beside others fails" '^4 passed, 1 failed$' \
-    "$(sum 'beside a 1 sleep 5; stage b 9 echo 4 passed, 0 failed; joined a')"
-expect "the status tells" '^status 1$' "$(sum 'check b 9 false')"
-expect "the status tells of success too" '^status 0$' "$(sum 'check b 9 true')"
-expect "the common deadline holds" '^0 passed, 1 failed$' \
-    "$(sum 'MUSTER_DEADLINE=$(($(date +%s) + 1)); stage a 60 sleep 30')"
-for how in 'stage a 60 sleep 59.5' 'beside a 60 sleep 59.5; stage b 60 sleep 58.5'; do
-    (cd "$repository" && exec bash -c "source tests/support/stages.sh; $how" >/dev/null) &
-    script=$!
-    until pgrep -f '^sleep 59\.5$' >/dev/null; do sleep 0.1; done
-    kill "$script"
-    wait "$script" 2>/dev/null
-    for _ in $(seq 100); do
-        pgrep -f '^sleep 5[89]\.5$' >/dev/null || break
-        sleep 0.1
-    done
-    expect "an interrupted script ends its stages: $how" '^none$' "$(pgrep -f '^sleep 5[89]\.5$' || echo none)"
-done
 
 # ---- exceptions that are no longer needed ----
 said=$(for lint in words layers sizes toplevel links; do bash "$lints/$lint.sh" "$repository"; done)

@@ -3,7 +3,7 @@
 #
 #     tests/page/run.sh [PATTERN...] [--list] [--jobs N] [--keep]
 #
-# The harness is that of tests/interop; so are the programs and the options. Packages: tests/page/packages, and tests/interop/packages.
+# The harness is that of tests/interop; so are the programs and the options.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 SERF=${SERF:-$("$here/../support/unpack.sh" serf)/serf}

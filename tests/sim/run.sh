@@ -1,60 +1,52 @@
 #!/bin/bash
-# run.sh [--deep]: storms by the hundred, by ten thousand with --deep, in the release build; and one
-# seed, one transcript: two runs of a seed, and the Debug build with the sanitizers against the
-# release build, must print the same hashes. Last line: `N passed, N failed`.
+# Runs storms (random fault schedules) in the simulator. tests/run.sh builds the programs first.
+#
+#   run.sh [SEED | FIRST..LAST]   these seeds (1..600); also checks that a seed repeats exactly
+#   run.sh --compare-builds       checks that the release and sanitizer builds give the same transcripts
+#   run.sh --deep                 12,000 seeds, and 2,000 of each of the election's own storms
+#
+# The last line is `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
-seeds=600
-elections=2000
-[ "${1:-}" != --deep ] || seeds=12000
-
 passed=0
 failed=0
-# verdict STATUS WHAT
-verdict() {
-    if [ "$1" = 0 ]; then
-        echo "ok: $2"
+
+# check DESCRIPTION COMMAND...
+check() {
+    if "${@:2}"; then
+        echo "ok: $1"
         passed=$((passed + 1))
     else
-        echo "FAILED: $2"
+        echo "FAILED: $1"
         failed=$((failed + 1))
     fi
 }
 
-for preset in dev release; do
-    if ! { cmake --preset "$preset" && cmake --build --preset "$preset" --target storms; } \
-        >"build/storms-$preset.log" 2>&1; then
-        tail -n 20 "build/storms-$preset.log"
-        echo "the storms do not build: cmake --build --preset $preset --target storms"
-        echo "0 passed, 1 failed"
-        exit 1
-    fi
-    rm -f "build/storms-$preset.log"
-done
-
-# A storm that is broken prints no hash alone, and the seeds below say so in full.
-hashes() {
-    "build/$1/tests/sim/storms" --hashes --seeds 1..12
+# same_transcripts BUILD BUILD
+same_transcripts() {
+    local first
+    first=$("build/$1/tests/sim/storms" --hashes --seeds 1..12) &&
+        [ "$(wc -l <<<"$first")" -ge 12 ] &&
+        diff - <("build/$2/tests/sim/storms" --hashes --seeds 1..12) <<<"$first"
 }
-first=$(hashes release)
-again=$(hashes release)
-debug=$(hashes dev)
-[ "$(wc -l <<<"$first")" -ge 12 ] && [ "$first" = "$again" ]
-verdict $? "twelve seeds have the same transcripts in two runs"
-diff <(echo "$first") <(echo "$debug")
-verdict $? "twelve seeds have the same transcripts in Debug with sanitizers and in Release"
 
-began=$SECONDS
-build/release/tests/sim/storms --seeds "1..$seeds" --jobs "$(nproc)"
-verdict $? "$seeds storms, and what comes after each, in $((SECONDS - began)) s"
+storms() {
+    check "the storms of seeds $1" build/release/tests/sim/storms --seeds "$1" --jobs "$(nproc)"
+}
 
-# The voters alone, closer and with worse weather: hundreds of seeds of each of their storms.
-if [ "${1:-}" = --deep ]; then
-    began=$SECONDS
-    cmake --build --preset release --target election_sim_tests >/dev/null &&
-        MUSTER_SIM_SEEDS=$elections build/release/tests/sim/election/election_sim_tests --filenames-as-tags '[#storm_test]'
-    verdict $? "$elections of each of the election's storms, in $((SECONDS - began)) s"
-fi
-
+case ${1:-} in
+    --compare-builds)
+        check "12 seeds give the same transcripts in the release and sanitizer builds" same_transcripts release dev
+        ;;
+    --deep)
+        storms 1..12000
+        check "2,000 seeds of each election storm" env MUSTER_SIM_SEEDS=2000 \
+            build/release/tests/sim/election/election_sim_tests --filenames-as-tags '[#storm_test]'
+        ;;
+    *)
+        check "12 seeds give the same transcripts in two runs" same_transcripts release release
+        storms "${1:-1..600}"
+        ;;
+esac
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

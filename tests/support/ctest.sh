@@ -1,44 +1,83 @@
 #!/bin/bash
-# ctest.sh PRESET [ctest arguments]: runs a preset's tests and ends with `N passed, N failed`,
-# counting test cases: those of Catch2 as each program sums them up, and one for each test that is
-# not Catch2's. A program that died half-way counts as one failure.
+# ctest.sh PRESET -L|-LE LABEL [PATTERN]: runs a preset's tests with (-L) or without (-LE) a label.
+#
+# PATTERN selects the ctest entries whose name contains it. If there are none, it selects the
+# Catch2 cases whose name contains it.
+#
+# The last line is `N passed, N failed, N skipped`. It counts each Catch2 case, and one for each
+# other ctest entry. A program that crashes counts as one failure.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 preset=$1
-shift
+selection=(--preset "$1" "$2" "$3")
+pattern=${4:-}
 junit="$PWD/build/$preset/junit.xml"
-rm -f "$junit"
-# Whole outputs, or a long passing test would lose its last line.
-ctest --preset "$preset" --output-junit "$junit" --test-output-size-passed 4000000 \
-    --test-output-size-failed 4000000 "$@"
-status=$?
-if [ ! -s "$junit" ]; then
-    echo "ctest wrote no result for preset $preset (status $status)"
-    exit 1
-fi
-awk -v status="$status" '
-    # One <testcase> each; its output is inside, and Catch2 ends with one of two lines.
-    /<testcase /  { inside = 1; ok = /status="run"/; cases = 0; failed = 0; seen = 0 }
+
+# Reads JUnit XML in which each <testcase> holds a program's output, and prints the totals.
+count() {
+    awk -v status="$1" '
+    /<testcase / {
+        inside = 1; ok = /status="run"/; cases = 0; failed = 0; is_catch2 = 0; was_skipped = 0
+        split($0, attributes, "\""); name = attributes[2]
+    }
+    inside && /<skipped message="SKIP_RETURN_CODE/ { was_skipped = 1 }
     inside && match($0, /All tests passed \([0-9]+ assertions? in [0-9]+ test cases?\)/) {
         text = substr($0, RSTART, RLENGTH); sub(/.* in /, "", text)
-        cases += text + 0; seen = 1
+        cases += text + 0; is_catch2 = 1
     }
     inside && match($0, /test cases:[^|]*\|.*/) {
-        n = split(substr($0, RSTART, RLENGTH), part, "|"); seen = 1
+        n = split(substr($0, RSTART, RLENGTH), part, "|"); is_catch2 = 1
         for (i = 2; i <= n; i++) {
-            if (part[i] ~ /passed/) cases += part[i] + 0
-            if (part[i] ~ /failed/ && part[i] !~ /as expected/) failed += part[i] + 0
-            if (part[i] ~ /as expected/) cases += part[i] + 0
+            if (part[i] ~ /passed|as expected/) cases += part[i] + 0
+            else if (part[i] ~ /failed/) failed += part[i] + 0
         }
     }
     /<\/testcase>/ {
         inside = 0
-        if (ok) { passes += seen ? cases : 1 }
+        if (was_skipped) { skips++; print "skipped " name ": its tool is not installed" }
+        else if (ok) { passes += is_catch2 ? cases : 1 }
         else { passes += cases; failures += failed > 0 ? failed : 1 }
     }
     END {
-        if (status != 0 && failures == 0) failures = 1
-        if (passes + failures == 0) failures = 1
-        printf "%d passed, %d failed\n", passes, failures
+        if (failures == 0 && (status != 0 || passes == 0)) failures = 1
+        printf "%d passed, %d failed%s\n", passes, failures, skips ? ", " skips " skipped" : ""
         exit failures > 0
-    }' "$junit"
+    }'
+}
+
+run_entries() {
+    local status
+    rm -f "$junit"
+    # Keep whole outputs, or a passing program with a long output would lose its last line.
+    ctest "${selection[@]}" --parallel "$(nproc)" --output-junit "$junit" --test-output-size-passed 4000000 \
+        --test-output-size-failed 4000000 "$@"
+    status=$?
+    count "$status" <"$junit"
+}
+
+run_cases() {
+    local filter program output outcome results=
+    # Catch2 gives commas, brackets and backslashes a meaning in filters.
+    filter="*$(sed 's/[][,\\]/\\&/g' <<<"$pattern")*"
+    for program in $(ctest "${selection[@]}" --show-only=json-v1 | grep -o '/[^"]*/[a-z_]*_tests"' | tr -d '"' |
+        sed "s|^$PWD/||" | sort -u); do
+        [ -n "$("$program" --list-test-names-only "$filter" 2>/dev/null)" ] || continue
+        outcome=run
+        output=$("$program" --durations yes "$filter" 2>&1) || outcome=fail
+        printf '%s\n%s\n' "$program" "$output"
+        results+="<testcase name=\"$program\" status=\"$outcome\">"$'\n'"$output"$'\n</testcase>\n'
+    done
+    if [ -z "$results" ]; then
+        echo "No test program or case matches '$pattern'. \`ctest --preset $preset -N\` lists the programs."
+        return 1
+    fi
+    count 0 <<<"$results"
+}
+
+if [ -z "$pattern" ]; then
+    run_entries
+elif [[ $pattern =~ ^[a-z0-9_]+$ ]] && ctest "${selection[@]}" -N -R "$pattern" | grep -q 'Test  *#'; then
+    run_entries -R "$pattern"
+else
+    run_cases
+fi

@@ -1,36 +1,56 @@
-# Installs the Debian packages that this repository is built and tested with: sourced, then
+# The Debian packages that build and test muster, and functions that install them. Source this file:
 #
-#   install_packages build            # what the two programs need
-#   install_packages build test       # and what the tests need
-#   install_packages build test check # and what the fuzz, tidy and format checks need
+#   install_packages build unit     # installs what is missing of these sets
+#   missing_packages build unit     # prints what is missing
 #
-# Only what is missing is installed, as root or through sudo; with nothing missing nothing is run,
-# and no privilege is asked for. It prints what it does, and an error that says what to do by hand.
-# The lists below name a dependency's package once; what a folder of tests needs of its own stands in
-# its file `packages`, one a line.
+# Installing needs root or sudo. If nothing is missing, no privilege is requested.
+# docs/dependencies.md gives the reason for each package.
 
-packages_build=(
-    g++ cmake ninja-build
-    libasio-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
-    libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev
-    libevent-dev
+declare -gA package_sets=(
+    [build]="g++ cmake ninja-build
+             libasio-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
+             libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev"
+    [runner]="python3"
+    [speed]="ccache mold iproute2"
+    [unit]="binutils catch2"
+    [git]="git"
+    [lint]="git mandoc shellcheck"
+    [clang]="clang libclang-rt-14-dev"
+    [format]="clang-format"
+    [tidy]="clang-tidy"
+    [python]="flake8 mypy"
+    [harness]="procps util-linux"
+    [faults]="iproute2 nftables"
+    [e2e]="tmux python3-jsonschema python3-yaml"
+    [monitoring]="python3-yaml"
+    [docs]="curl jq socat sqlite3"
+    [install]="pkgconf"
+    [package]="debootstrap dpkg-dev fish lintian man-db zsh"
+    [systemd]="debootstrap dpkg-dev systemd-container"
+    [page]="chromium chromium-driver fonts-dejavu-core python3-selenium"
+    [javascript]="nodejs npm"
+    [bench]="libbenchmark-dev valgrind"
 )
-packages_test=(catch2 ccache binutils procps)
-mapfile -t -O "${#packages_test[@]}" packages_test < <(
-    cat "$(dirname "${BASH_SOURCE[0]}")"/../*/packages 2>/dev/null | grep -v '^[[:space:]]*\(#\|$\)')
-packages_check=(clang libclang-rt-14-dev clang-tidy clang-format mandoc shellcheck git)
 
-# The names among "$@" that are not installed.
+# packages_in SET...: prints the packages of these sets, each once.
+packages_in() {
+    local set
+    for set in "$@"; do
+        xargs -n 1 <<<"${package_sets[$set]:?there is no package set $set}"
+    done | sort -u
+}
+
+# missing_packages SET...: prints the packages of these sets that are not installed.
 missing_packages() {
     local name
-    for name in "$@"; do
+    for name in $(packages_in "$@"); do
         if [ "$(dpkg-query -W -f '${db:Status-Status}' "$name" 2>/dev/null)" != installed ]; then
             echo "$name"
         fi
     done
 }
 
-# How to become root: nothing, or sudo; fails when there is no way.
+# Prints the command prefix that gives root: nothing, or sudo. Fails if there is none.
 root_prefix() {
     if [ "$(id -u)" = 0 ]; then
         return 0
@@ -51,7 +71,7 @@ packages_fail() {
     return 1
 }
 
-# apt_get ARGS...: through "${as_root[@]}", saying one line for every 25 packages unpacked.
+# apt_get ARGS...: runs apt-get through "${as_root[@]}". Prints a line for every 25 packages unpacked.
 apt_get() {
     "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive LC_ALL=C apt-get -y -q \
         -o DPkg::Lock::Timeout=300 -o Acquire::Retries=3 -o Dpkg::Use-Pty=0 "$@" \
@@ -62,17 +82,13 @@ apt_get() {
 
 # install_packages SET...
 install_packages() {
-    local wanted=() set missing prefix as_root=() apt_log started=$SECONDS
-    for set in "$@"; do
-        local -n names="packages_$set"
-        wanted+=("${names[@]}")
-    done
+    local missing prefix as_root=() apt_log started=$SECONDS
     if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
         packages_fail "this is not Debian (no dpkg-query, or no apt-get)" "unknown" \
-            "install what is called here: ${wanted[*]}; then build with cmake --preset release"
+            "install the equivalents of: $(packages_in "$@" | xargs); then build with cmake --preset release"
         return 1
     fi
-    mapfile -t missing < <(missing_packages "${wanted[@]}")
+    mapfile -t missing < <(missing_packages "$@")
     if [ "${#missing[@]}" = 0 ]; then
         return 0
     fi
@@ -86,7 +102,7 @@ install_packages() {
     echo "installing ${#missing[@]} packages, and what they need: ${missing[*]}"
     if ! apt_get update || ! apt_get install --no-install-recommends "${missing[@]}"; then
         tail -n 15 "$apt_log" >&2
-        packages_fail "apt-get failed (all that it said: $apt_log)" "${missing[*]}" \
+        packages_fail "apt-get failed (its output is in $apt_log)" "${missing[*]}" \
             "is a Debian 12 mirror reachable? then try again"
         return 1
     fi

@@ -1,14 +1,27 @@
 #!/usr/bin/env bash
-# unpack.sh PACKAGE: unpacks a Debian package into build/PACKAGE, unless it is there, and prints the folder of its
-# programs. Never installed: serf, etcd-server and prometheus would start a service, the first one on our port.
+# unpack.sh PACKAGE: unpacks a Debian package into build/PACKAGE, unless it is already there, and
+# prints the folder of its programs. Installing serf, etcd-server or prometheus would start a
+# service, and Serf's would take muster's port.
+#
+# Exits with 77 (skipped) if the download fails and only root could refresh the package lists.
 set -euo pipefail
 package=$1
-directory=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/build/$package
-if [[ ! -d $directory/usr/bin ]]; then
-    mkdir -p "$directory"
-    cd "$directory"
-    apt-get download "$package" >&2 ||
-        { echo "cannot download Debian's package $package (apt-get update first?)" >&2; exit 1; }
-    dpkg -x "$package"_*.deb .
+build=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/build
+if [[ ! -d $build/$package/usr/bin ]]; then
+    mkdir -p "$build"
+    work=$(mktemp -d "$build/$package.XXXXXX")
+    trap 'rm -rf "$work"' EXIT
+    cd "$work"
+    if ! apt-get download "$package" >&2; then
+        if [ "$(id -u)" != 0 ]; then
+            echo "cannot download Debian's $package; run as root: apt-get update" >&2
+            exit 77
+        fi
+        { apt-get -o DPkg::Lock::Timeout=300 update && apt-get download "$package"; } >&2
+    fi
+    # Renamed last, so that an interrupted run leaves no half-unpacked package.
+    dpkg -x "$package"_*.deb files
+    rm -rf "${build:?}/$package"
+    mv files "$build/$package"
 fi
-echo "$directory/usr/bin"
+echo "$build/$package/usr/bin"

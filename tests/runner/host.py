@@ -1,0 +1,48 @@
+"""What the runner needs from the machine: a clean environment, privileges and packages."""
+import os
+import re
+import subprocess
+from collections.abc import Iterable, Mapping
+
+from .step import ROOT, Step
+
+SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+# Variables that every step inherits. All others are dropped, so that a user's MUSTERD, CXXFLAGS or
+# PYTHONPATH cannot change what is tested.
+INHERITED = re.compile(r"HOME|CCACHE_DIR|XDG_CACHE_HOME|MUSTER_BASE")
+# Variables that only steps that download inherit. A proxy would break requests to loopback.
+INHERITED_ONLINE = re.compile(
+    r"(https?|no)_proxy|npm_config_\w+|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)|MUSTER_MIRROR", re.IGNORECASE)
+
+
+def environment(step: Step, user: Mapping[str, str]) -> dict[str, str]:
+    """Returns the environment in which `step` runs, given the user's."""
+    kept = {name: value for name, value in user.items()
+            if INHERITED.fullmatch(name) or (step.online and INHERITED_ONLINE.fullmatch(name))}
+    path = ":".join(filter(None, [SYSTEM_PATH, user.get("PATH")]))
+    return kept | {"PATH": path, "LANG": "C.UTF-8", "PYTHONUNBUFFERED": "1"}
+
+
+def can_make_namespaces() -> bool:
+    """Returns whether the runner is root and may create namespaces, which some containers forbid."""
+    if os.geteuid() != 0:
+        return False
+    return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0
+
+
+def _packages_command(function: str, arguments: Iterable[str]) -> list[str]:
+    return ["bash", "-c", f'source tests/support/packages.sh && {function} "$@"', "bash", *arguments]
+
+
+def can_install_packages() -> bool:
+    return subprocess.run(_packages_command("root_prefix", []), cwd=ROOT, stdout=subprocess.DEVNULL).returncode == 0
+
+
+def install_packages(sets: Iterable[str]) -> bool:
+    """Installs what is missing of these package sets. Prints progress and errors."""
+    return subprocess.run(_packages_command("install_packages", sets), cwd=ROOT).returncode == 0
+
+
+def missing_packages(sets: Iterable[str]) -> list[str]:
+    command = _packages_command("missing_packages", sets)
+    return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout.split()

@@ -1,0 +1,147 @@
+"""The table of builds and test suites, and the suites that each mode of tests/run.sh selects.
+
+Where the scheduler has a choice, it starts the earlier step. So the build that others wait for comes first, and long
+suites that mostly wait come before short ones.
+"""
+import shlex
+
+from .step import Load, Step
+
+PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
+HARNESS = ("tests/interop/harness/*",)
+PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
+THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log*", "agent/net/*", "agent/process/*",
+            "agent/store/*", "cli/top/*")
+INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/*.[1578]")
+
+
+def bash(command: str) -> tuple[str, ...]:
+    return ("bash", *shlex.split(command))
+
+
+def build(name: str, summary: str, preset: str, targets: str, packages: tuple[str, ...],
+          needs: tuple[str, ...] = ()) -> Step:
+    return Step(name, summary, bash(f"tests/support/build.sh {preset} {targets}"), Load.BATCH, 30, needs=needs,
+                packages=("build", *packages), is_setup=True, builds_release=preset == "release")
+
+
+def download(name: str, package: str) -> Step:
+    return Step(name, f"unpack Debian's {package}", bash(f"tests/support/unpack.sh {package}"), Load.WAITING, 10,
+                is_setup=True, online=True)
+
+
+def agents(name: str, summary: str, command: str, limit_minutes: float, *, needs: tuple[str, ...] = (),
+           packages: tuple[str, ...] = (), paths: tuple[str, ...] = ()) -> Step:
+    """A suite of real agents, run by the harness in tests/interop."""
+    return Step(name, summary, bash(command), Load.WAITING, limit_minutes, needs=("release", "serf", *needs),
+                packages=("harness", *packages), counts_cases=True, pattern="part of a case's name", paths=paths)
+
+
+def catch2(name: str, summary: str, command: str, needs: str, *, paths: tuple[str, ...] = ()) -> Step:
+    return Step(name, summary, bash(f"tests/support/ctest.sh {command}"), Load.BUSY, 30, needs=(needs,),
+                counts_cases=True, pattern="a program, or part of a case's name", paths=paths)
+
+
+STEPS = (
+    download("serf", "serf"),
+    build("release", "build musterd and muster", "release", "musterd muster", ()),
+    Step("previous", "build the released version", bash("tests/upgrade/build.sh"), Load.BATCH, 30,
+         packages=("build", "git"), is_setup=True),
+    build("release-tests", "build the tests", "release", "all", ("unit",), needs=("release",)),
+    build("release-storms", "build the simulator", "release", "storms", ("unit",), needs=("release",)),
+    build("dev", "build everything with ASan and UBSan", "dev", "all", ("unit", "clang")),
+    build("tsan-threaded", "build the threaded tests with TSan", "tsan", "threaded_tests", ("unit", "clang")),
+    build("tsan-tests", "build everything with TSan", "tsan", "all", ("unit", "clang")),
+
+    # Real processes.
+    Step("compat", "the released version's data and public surface", bash("tests/compat/run.sh"), Load.WAITING, 10,
+         needs=("release",), packages=("harness",), counts_cases=True, pattern="part of a case's name"),
+    Step("e2e-main", "the main end-to-end cases", bash("tests/support/main_cases.sh e2e"), Load.WAITING, 10,
+         needs=("release", "serf"), packages=("harness", "faults"), counts_cases=True),
+    Step("interop-main", "the main cases with real Serf agents", bash("tests/support/main_cases.sh interop"),
+         Load.WAITING, 10, needs=("release", "serf"), packages=("harness",), counts_cases=True),
+    agents("e2e", "musterd end to end, with failing links and disks", "tests/e2e/run.sh", 30,
+           packages=("faults", "e2e"), paths=(*PROGRAMS, *HARNESS, "tests/e2e/*", "docs/examples/*")),
+    agents("interop", "clusters that include real Serf agents", "tests/interop/run.sh", 30, packages=("faults",),
+           paths=(*PROTOCOL, "agent/api/*", "agent/net/*", "daemon/*serf*", "tests/interop/*", "tests/vectors/*")),
+    Step("systemd", "the package under a real systemd, in three containers", bash("tests/systemd/run.sh"),
+         Load.WAITING, 20, needs=("release",), packages=("harness", "faults", "systemd"), counts_cases=True,
+         needs_root=True, online=True, paths=("systemd/*", "daemon/*", "tests/systemd/*")),
+    Step("package", "the Debian package, installed in a fresh Debian 12", bash("tests/package/run.sh"), Load.WAITING,
+         20, needs=("release",), packages=("harness", "package"), counts_cases=True, needs_root=True, online=True,
+         paths=(*INSTALLED, "tests/package/*")),
+    agents("upgrade", "clusters that include the released version", "tests/upgrade/run.sh", 15, needs=("previous",),
+           packages=("faults",), paths=(*PROTOCOL, *HARNESS, "agent/election/*", "agent/journal/*", "agent/store/*",
+                                        "tests/upgrade/*")),
+    agents("page", "the web page in Chromium", "tests/page/run.sh", 15, packages=("faults", "page"),
+           paths=("agent/http/*", *HARNESS, "tests/page/*")),
+    download("prometheus", "prometheus"),
+    agents("monitoring", "metrics, alerts and the dashboard with a real Prometheus", "tests/monitoring/run.sh", 10,
+           needs=("prometheus",), packages=("monitoring",),
+           paths=("agent/http/metrics*", "docs/monitoring/*", *HARNESS, "tests/monitoring/*")),
+    Step("docs", "the commands in the README, the docs and the man pages", bash("tests/docs/run.sh"), Load.WAITING,
+         15, needs=("release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True, needs_root=True,
+         builds_release=True, pattern="a page, or PAGE:LINE",
+         paths=("README.md", "docs/*", "cli/*", "daemon/*", *HARNESS, "tests/docs/*")),
+    Step("install", "the files that cmake --install creates", bash("tests/install/run.sh"), Load.WAITING, 5,
+         needs=("release",), packages=("install",), counts_cases=True,
+         paths=(*INSTALLED, "agent/client/*", "agent/http/page/*", "docs/examples/*", "tests/install/*")),
+
+    # Unit tests and the simulator.
+    catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "release -LE lint", "release-tests"),
+    Step("lint", "the project's own rules: layers, purity, docs, scripts",
+         bash("tests/support/ctest.sh release -L lint"), Load.BUSY, 10, needs=("release",),
+         packages=("unit", "lint"), counts_cases=True, pattern="a lint's name"),
+    Step("storms", "random fault schedules in the simulator", bash("tests/sim/run.sh"), Load.BATCH, 15,
+         needs=("release-storms",), counts_cases=True, pattern="a seed, or FIRST..LAST"),
+    catch2("asan", "the unit suite with ASan and UBSan", "dev -LE lint", "dev"),
+    catch2("tsan", "the unit tests that start threads, with TSan", "tsan -L threaded", "tsan-threaded", paths=THREADED),
+    Step("determinism", "a seed gives the same transcript in the release and sanitizer builds",
+         bash("tests/sim/run.sh --compare-builds"), Load.BATCH, 10, needs=("release-storms", "dev"),
+         counts_cases=True),
+    Step("gate", "the simulator against the Lifeguard paper's figures", bash("tests/experiments/gate.sh"), Load.BATCH,
+         10, needs=("release-storms",), counts_cases=True, builds_release=True,
+         paths=("swim/*", "agent/sim/*", "tests/experiments/*")),
+
+    # Formatter and linters.
+    Step("format", "clang-format", bash(".ci/format"), Load.BATCH, 5, packages=("format",)),
+    Step("python", "flake8 and mypy on Python files", bash("tests/lint/scripts.sh python"), Load.BATCH, 5,
+         packages=("git", "python")),
+    Step("javascript", "ESLint on JavaScript files", bash("tests/lint/scripts.sh javascript"), Load.BATCH, 10,
+         packages=("git",), online=True),
+    Step("tidy", "clang-tidy on changed sources; each header compiled alone", bash(".ci/tidy"), Load.BATCH, 75,
+         packages=("build", "unit", "clang", "tidy", "git"), counts_cases=True),
+
+    # Only under --deep.
+    agents("e2e-long", "the long forms of the e2e cases", "tests/e2e/run.sh --long --except works_without_end", 45,
+           packages=("faults", "e2e")),
+    agents("interop-long", "the long forms of the interop cases", "tests/interop/run.sh --long", 60,
+           packages=("faults",)),
+    agents("e2e-asan", "the e2e cases with ASan and UBSan", "tests/e2e/run.sh --sanitized", 45, needs=("dev",),
+           packages=("faults", "e2e")),
+    Step("soak", "an agent's memory under load for half an hour", bash("tests/e2e/run.sh --long works_without_end"),
+         Load.WAITING, 45, needs=("release", "serf"), packages=("harness",), counts_cases=True),
+    Step("storms-deep", "12,000 storms, and 2,000 of each election storm", bash("tests/sim/run.sh --deep"), Load.BATCH,
+         90, needs=("release-tests",), counts_cases=True),
+    catch2("tsan-all", "the whole unit suite with TSan", "tsan -LE lint", "tsan-tests"),
+    Step("mutants", "every planted fault must fail a test", bash("tests/mutants/run.sh --jobs 2"), Load.BATCH, 240,
+         packages=("build", "unit", "git")),
+    Step("fuzz", "libFuzzer on every target, for 20 minutes in all", bash("tests/fuzz/run.sh 1200"), Load.BUSY, 60,
+         packages=("build", "unit", "clang"), counts_cases=True),
+    Step("tidy-all", "clang-tidy on every source", bash(".ci/tidy --all"), Load.BATCH, 240,
+         packages=("build", "unit", "clang", "tidy", "git"), counts_cases=True),
+
+    # Last, because it waits until nothing else runs.
+    download("etcd", "etcd-server"),
+    Step("bench", "memory, leave time and CLI time as ratios to Serf",
+         bash("tests/bench/run.sh --short idle leave members-process"), Load.ALONE, 10,
+         needs=("release", "serf", "etcd"), packages=("unit", "harness", "faults"), counts_cases=True, needs_root=True,
+         paths=("tests/bench/*",)),
+)
+
+QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
+LINTERS = ("format", "python", "javascript", "tidy")
+# `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
+FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "docs", "install", "lint",
+        "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript", "bench")
+DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants", "fuzz", "tidy-all")
