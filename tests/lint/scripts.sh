@@ -36,7 +36,7 @@ run_eslint() { build/eslint/node_modules/.bin/eslint --config build/eslint/eslin
 check_python() {
     local files sources
     mapfile -t files < <(new_files '*.py')
-    mapfile -t sources < <({ new_files '*.py' ':!tests'; new_files 'tests/runner/*.py' ':!*_test.py'; })
+    mapfile -t sources < <(printf '%s\n' "${files[@]}" | awk '(!/^tests\// || /^tests\/runner\//) && !/_test\.py$/')
     must_report F401 run_flake8 - <<<'import os'
     must_report no-untyped-def run_mypy --command 'def f(x): return x'
     run_flake8 "${files[@]}"
