@@ -182,7 +182,7 @@ endif()
 # Simulations under the sanitizers take three times as long unless these libraries are optimised.
 # The ThreadSanitizer build is exempt because its tests run no simulations.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT MUSTER_SANITIZE STREQUAL "thread")
-    foreach(target muster_swim muster_cluster muster_election muster_ring muster_effects muster_node muster_sim)
+    foreach(target muster_swim muster_cluster muster_election muster_ring muster_node muster_sim)
         target_compile_options(${target} PRIVATE -O1)
     endforeach()
 endif()

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "agent/agent_parts.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster {
 

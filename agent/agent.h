@@ -16,11 +16,11 @@
 #include "agent/history/retention.h"
 #include "agent/hooks/spec.h"
 #include "agent/http/server.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
 #include "agent/node/node.h"
-#include "agent/token_bucket.h"
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
+#include "swim/base/token_bucket.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/seal.h"
 
@@ -30,7 +30,7 @@ namespace muster {
 struct Reading {
     std::vector<hooks::Spec> hooks;
     cluster::Tags tags;
-    api::LogLevel log_level = api::LogLevel::Info;
+    LogLevel log_level = LogLevel::Info;
     std::vector<std::string> needs_restart;  // a phrase each: what else has changed
     std::vector<api::ConfigEntry> entries;   // of it all
 };

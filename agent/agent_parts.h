@@ -12,27 +12,27 @@
 #include <string>
 #include <vector>
 
-#include "agent/advertised.h"
 #include "agent/agent.h"
-#include "agent/checkup.h"
-#include "agent/findings.h"
-#include "agent/hooking.h"
+#include "agent/diagnostics/decrypt_failures.h"
+#include "agent/diagnostics/doctor.h"
+#include "agent/diagnostics/health_window.h"
+#include "agent/diagnostics/loop_lag.h"
+#include "agent/diagnostics/partition_detector.h"
+#include "agent/hooks/runner/dispatcher.h"
 #include "agent/joining.h"
-#include "agent/journaling.h"
-#include "agent/keeping.h"
+#include "agent/journal/journal.h"
 #include "agent/keys.h"
-#include "agent/loop_lag.h"
-#include "agent/missing.h"
+#include "agent/log/rate_limiter.h"
+#include "agent/net/advertise_address.h"
 #include "agent/net/asio_fwd.h"
-#include "agent/net/clock.h"
 #include "agent/net/resolver.h"
 #include "agent/net/streams.h"
 #include "agent/net/timer.h"
 #include "agent/net/udp.h"
-#include "agent/rate_limit.h"
+#include "agent/os/clock.h"
 #include "agent/ring_desk.h"
-#include "agent/undeciphered.h"
-#include "agent/voting.h"
+#include "agent/store/election_store.h"
+#include "agent/store/snapshotter.h"
 #include "swim/wire/seal.h"
 
 namespace muster {
@@ -126,7 +126,7 @@ struct Agent::Parts final : api::Backend, api::HookQuestions, net::StreamUser {
     void replay_delivery(const std::string& hook, std::uint64_t seq) override;
     void drop_delivery(const std::string& hook, std::uint64_t seq) override;
     void test_hook(const std::string& hook,
-                   std::function<void(const Result<api::HookTest>&)> done) override;
+                   std::function<void(const Result<hooks::HookTest>&)> done) override;
     Result<api::Reloaded> reload() override;
     const std::vector<api::ConfigEntry>& configuration() const override { return config.entries; }
     Hooking::Surroundings hook_surroundings();

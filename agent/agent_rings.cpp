@@ -3,8 +3,8 @@
 #include <cstdio>
 
 #include "agent/agent_parts.h"
-#include "agent/api/text/duration.h"
-#include "agent/ring/difference.h"
+#include "agent/format/duration.h"
+#include "agent/ring/diff.h"
 #include "agent/ring/rings.h"
 
 namespace muster {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "agent/agent_parts.h"
-#include "agent/process/descriptor_limit.h"
-#include "agent/process/replace_file.h"
-#include "swim/errno_text.h"
+#include "agent/os/descriptor_limit.h"
+#include "agent/os/replace_file.h"
+#include "swim/base/errno_text.h"
 
 namespace muster {
 

@@ -110,7 +110,7 @@ void Agent::Parts::drop_delivery(const std::string& hook, std::uint64_t seq) {
 }
 
 void Agent::Parts::test_hook(const std::string& hook,
-                             std::function<void(const Result<api::HookTest>&)> done) {
+                             std::function<void(const Result<hooks::HookTest>&)> done) {
     hooking.test(hook, done);
 }
 

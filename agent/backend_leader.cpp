@@ -1,8 +1,8 @@
 // The agent's part in elections: its file, its clients, and what it says about them.
 #include "agent/agent_parts.h"
-#include "agent/cluster/mark.h"
-#include "agent/election/view.h"
-#include "agent/words.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/election/gossip_hints.h"
+#include "agent/events/log_lines.h"
 
 namespace muster {
 

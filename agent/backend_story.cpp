@@ -5,7 +5,7 @@
 
 #include "agent/agent_parts.h"
 #include "agent/cluster/coordinates/coordinate.h"
-#include "agent/words.h"
+#include "agent/events/log_lines.h"
 
 namespace muster {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "agent/api/server/backend.h"
-#include "agent/effects.h"
 #include "agent/net/resolver.h"
+#include "agent/node/effects.h"
 
 namespace muster {
 

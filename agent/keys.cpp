@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "agent/cluster/queries/key_change.h"
-#include "agent/keyring_file.h"
-#include "agent/locked_memory.h"
+#include "agent/os/locked_memory.h"
+#include "agent/store/keyring_file.h"
 
 namespace muster {
 

@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "agent/cluster/application.h"
+#include "agent/cluster/messaging.h"
 #include "agent/net/asio_fwd.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/seal.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "agent/agent_parts.h"
+#include "agent/events/log_lines.h"
 #include "agent/net/nonces.h"
-#include "agent/words.h"
 
 namespace muster {
 

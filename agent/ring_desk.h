@@ -16,7 +16,7 @@
 
 #include "agent/api/server/backend.h"
 #include "agent/ring/ring.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster {
 

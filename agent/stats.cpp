@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "agent/api/text/duration.h"
+#include "agent/format/duration.h"
 #include "agent/ring/rings.h"
 
 namespace muster {

@@ -3,11 +3,11 @@
 
 #include <span>
 
-#include "agent/advertised.h"
 #include "agent/api/server/backend.h"
 #include "agent/api/server/server.h"
+#include "agent/diagnostics/loop_lag.h"
 #include "agent/hooks/spec.h"
-#include "agent/loop_lag.h"
+#include "agent/net/advertise_address.h"
 #include "agent/net/streams.h"
 #include "agent/net/udp.h"
 #include "agent/node/node.h"

@@ -45,7 +45,7 @@ add_library(muster_cli STATIC
     top/words.cpp
     wait.cpp
     watch_caller.cpp)
-target_link_libraries(muster_cli PUBLIC muster_api_client PRIVATE muster_cli11 muster_clock muster_hook_rules muster_nettle muster_process muster_version)
+target_link_libraries(muster_cli PUBLIC muster_api_client PRIVATE muster_cli11 muster_os muster_hooks muster_nettle muster_process muster_version)
 
 add_executable(muster main.cpp)
 target_link_libraries(muster PRIVATE muster_cli)

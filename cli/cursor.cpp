@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "agent/api/messages/fields.h"
-#include "agent/api/text/encoder.h"
-#include "agent/process/descriptor.h"
-#include "agent/process/replace_file.h"
-#include "swim/errno_text.h"
+#include "agent/format/encoder.h"
+#include "agent/os/descriptor.h"
+#include "agent/os/replace_file.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::cli {
 

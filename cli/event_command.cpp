@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/hooks/contract.h"
+#include "agent/hooks/invocation.h"
 
 namespace muster::cli {
 

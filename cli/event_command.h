@@ -11,7 +11,7 @@
 #include "agent/process/child.h"
 #include "cli/asked_to_end.h"
 #include "cli/client.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::cli {
 

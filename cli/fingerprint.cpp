@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::cli {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::cli {
 

@@ -7,9 +7,9 @@
 #include <cerrno>
 #include <system_error>
 
-#include "agent/process/descriptor.h"
-#include "swim/assert.h"
-#include "swim/errno_text.h"
+#include "agent/os/descriptor.h"
+#include "swim/base/assert.h"
+#include "swim/base/errno_text.h"
 #include "swim/wire/keyring.h"
 
 namespace muster::cli {

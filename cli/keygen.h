@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::cli {
 

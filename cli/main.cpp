@@ -4,9 +4,9 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "agent/process/inherited.h"
+#include "agent/os/inherited.h"
 #include "cli/run.h"
-#include "swim/errno_text.h"
+#include "swim/base/errno_text.h"
 
 namespace {
 

@@ -7,9 +7,9 @@
 #include <sstream>
 
 #include "agent/api/messages/moment.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/suggest.h"
-#include "agent/api/text/text.h"
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "agent/format/suggest.h"
 #include "cli/options_cluster.h"
 #include "cli/options_hooks.h"
 #include "cli/options_leader.h"

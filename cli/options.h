@@ -12,7 +12,7 @@
 #include "agent/api/messages/fields.h"
 #include "agent/api/messages/ring_messages.h"
 #include "cli/exit_status.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::cli {
 

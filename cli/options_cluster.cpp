@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "agent/api/text/duration.h"
+#include "agent/format/duration.h"
 #include "cli/options_parts.h"
 
 namespace muster::cli {

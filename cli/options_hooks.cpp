@@ -1,5 +1,5 @@
 #include "cli/options_hooks.h"
-#include "agent/api/text/suggest.h"
+#include "agent/format/suggest.h"
 
 #include <CLI/CLI.hpp>
 

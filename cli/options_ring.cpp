@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "agent/api/messages/ring_messages.h"
-#include "agent/api/text/duration.h"
+#include "agent/format/duration.h"
 #include "cli/options_parts.h"
 
 namespace muster::cli {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "agent/api/messages/watch_messages.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/suggest.h"
-#include "agent/api/text/text.h"
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "agent/format/suggest.h"
 #include "agent/hooks/spec.h"
 #include "cli/options_parts.h"
 

@@ -4,8 +4,8 @@
 #include <cstdio>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
 #include "cli/render.h"
 #include "cli/table.h"
 

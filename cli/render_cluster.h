@@ -8,7 +8,7 @@
 
 #include "agent/api/messages/reply_reader.h"
 #include "cli/rotation.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::cli {
 

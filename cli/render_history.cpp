@@ -1,8 +1,8 @@
 #include "cli/render_history.h"
 
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
-#include "agent/api/text/time_text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
+#include "agent/format/timestamp.h"
 
 namespace muster::cli {
 

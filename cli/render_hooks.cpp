@@ -3,9 +3,9 @@
 #include <chrono>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/text.h"
-#include "agent/api/text/time_text.h"
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "agent/format/timestamp.h"
 #include "cli/render.h"
 #include "cli/table.h"
 

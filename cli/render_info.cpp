@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/render.h"
 #include "cli/table.h"
 

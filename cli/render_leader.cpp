@@ -1,8 +1,8 @@
 #include "cli/render_leader.h"
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
 #include "cli/render.h"
 
 namespace muster::cli {

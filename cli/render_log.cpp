@@ -1,9 +1,9 @@
 #include <string_view>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
-#include "agent/api/text/time_text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
+#include "agent/format/timestamp.h"
 #include "cli/render.h"
 
 namespace muster::cli {

@@ -1,9 +1,9 @@
 #include <vector>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/text.h"
-#include "agent/api/text/time_text.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/escape.h"
+#include "agent/format/timestamp.h"
 #include "cli/render.h"
 #include "cli/table.h"
 

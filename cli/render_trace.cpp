@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdio>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::cli {
 

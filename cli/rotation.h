@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "agent/api/messages/reply_reader.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::cli {
 

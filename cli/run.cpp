@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/render.h"

@@ -7,7 +7,7 @@
 
 #include "agent/api/messages/address.h"
 #include "cli/exit_status.h"
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::cli {
 

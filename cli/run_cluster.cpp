@@ -1,8 +1,8 @@
 // Tags, events, queries, and how far it is from one member to another.
 #include <algorithm>
 
-#include "agent/api/text/text.h"
 #include "agent/cluster/coordinates/coordinate.h"
+#include "agent/format/escape.h"
 #include "cli/render_cluster.h"
 #include "cli/run_parts.h"
 

@@ -13,15 +13,15 @@
 
 #include "agent/api/lease.h"
 #include "agent/api/messages/messages_leader.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/text.h"
-#include "agent/net/clock.h"
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "agent/os/clock.h"
 #include "agent/process/program.h"
 #include "agent/process/supervisor.h"
 #include "cli/asked_to_end.h"
 #include "cli/event_command.h"
 #include "cli/run_parts.h"
-#include "swim/errno_text.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::cli {
 

@@ -4,7 +4,7 @@
 #include "agent/api/messages/history_messages.h"
 #include "agent/api/messages/history_reader.h"
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/render.h"
 #include "cli/render_history.h"
 #include "cli/run_parts.h"

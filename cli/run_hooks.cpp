@@ -3,7 +3,7 @@
 
 #include "agent/api/messages/hook_messages.h"
 #include "agent/api/messages/hook_reader.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/render_hooks.h"
 #include "cli/run_parts.h"
 
@@ -71,7 +71,7 @@ ExitStatus Run::operator()(const HookTestOptions& asked) {
     if (!client)
         return fail(client.error().text);
     const Result<api::ReadHookTest> test = client->ask(
-        Command::HooksTest, api::HookTestRequest{.hook = asked.hook}, api::read_hook_test);
+        Command::HooksTest, hooks::HookTestRequest{.hook = asked.hook}, api::read_hook_test);
     if (!test)
         return fail(test.error().text);
     const bool succeeded = test->why.empty();

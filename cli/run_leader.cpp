@@ -3,7 +3,7 @@
 
 #include "agent/api/messages/messages_leader.h"
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/render_leader.h"
 #include "cli/run_parts.h"
 

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
 #include "cli/fingerprint.h"
 #include "cli/keygen.h"
 #include "cli/render.h"

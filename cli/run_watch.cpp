@@ -8,12 +8,12 @@
 #include <functional>
 #include <utility>
 
-#include "agent/api/messages/change_from.h"
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/text.h"
-#include "agent/hooks/contract.h"
-#include "agent/hooks/desk.h"
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "agent/history/change_record.h"
+#include "agent/hooks/invocation.h"
+#include "agent/hooks/scheduler.h"
 #include "cli/cursor.h"
 #include "cli/event_command.h"
 #include "cli/render_history.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::cli {
 

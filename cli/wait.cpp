@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
+#include "agent/format/duration.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
 #include "cli/render.h"
 
 namespace muster::cli {

@@ -2,8 +2,8 @@
 // its hooks.
 #pragma once
 
-#include "agent/history/view.h"
-#include "agent/hooks/contract.h"
+#include "agent/history/member_snapshot.h"
+#include "agent/hooks/invocation.h"
 #include "cli/client.h"
 
 namespace muster::cli {

@@ -1,30 +1,26 @@
 # Options and configuration: one table, from which flags, variables and keys are made.
 add_library(muster_daemon STATIC
-    check.cpp
-    config_files.cpp
+    config/effective.cpp
+    config/event_handler.cpp
+    config/files.cpp
+    config/flags.cpp
+    config/hook_tables.cpp
+    config/import_serf.cpp
+    config/keyring_source.cpp
+    config/load.cpp
+    config/node_config.cpp
+    config/options.cpp
+    config/origin.cpp
+    config/ring_tables.cpp
+    config/toml_file.cpp
+    config/validate.cpp
     directories.cpp
-    ending.cpp
-    event_handler.cpp
-    flags.cpp
-    hook_tables.cpp
-    import_serf.cpp
-    keyring_source.cpp
-    knobs.cpp
-    load.cpp
-    memory.cpp
-    node_config.cpp
-    notify.cpp
-    options.cpp
-    options_election.cpp
-    options_journal.cpp
-    options_service.cpp
-    place.cpp
-    ring_tables.cpp
-    service_reports.cpp
-    shown.cpp
-    signals.cpp
-    toml_file.cpp)
-target_link_libraries(muster_daemon PUBLIC muster_cluster muster_election muster_history muster_hook_rules muster_log muster_ring PRIVATE muster_keyring_file
+    lifecycle/sd_notify.cpp
+    lifecycle/shutdown_mode.cpp
+    lifecycle/signals.cpp
+    lifecycle/status_reporter.cpp
+    resident_memory.cpp)
+target_link_libraries(muster_daemon PUBLIC muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
     muster_net muster_cli11 muster_json muster_toml)
 
 # The simulated world as a command.
@@ -32,6 +28,6 @@ add_library(muster_rehearse STATIC rehearse.cpp)
 target_link_libraries(muster_rehearse PUBLIC muster_daemon muster_sim
     PRIVATE muster_api_messages)
 
-add_executable(musterd main.cpp service.cpp)
+add_executable(musterd main.cpp lifecycle/systemd.cpp)
 target_link_libraries(musterd PRIVATE muster_agent muster_daemon muster_rehearse)
 muster_program(musterd)

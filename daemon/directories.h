@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster {
 

@@ -9,19 +9,19 @@
 #include <filesystem>
 
 #include "agent/agent.h"
-#include "agent/keyring_file.h"
-#include "agent/process/inherited.h"
-#include "daemon/config_files.h"
+#include "agent/os/inherited.h"
+#include "agent/store/keyring_file.h"
+#include "daemon/config/files.h"
+#include "daemon/config/import_serf.h"
+#include "daemon/config/load.h"
+#include "daemon/config/node_config.h"
 #include "daemon/directories.h"
-#include "daemon/ending.h"
-#include "daemon/import_serf.h"
-#include "daemon/load.h"
-#include "daemon/memory.h"
-#include "daemon/node_config.h"
+#include "daemon/lifecycle/shutdown_mode.h"
+#include "daemon/lifecycle/signals.h"
+#include "daemon/lifecycle/systemd.h"
 #include "daemon/rehearse.h"
-#include "daemon/service.h"
-#include "daemon/signals.h"
-#include "swim/errno_text.h"
+#include "daemon/resident_memory.h"
+#include "swim/base/errno_text.h"
 
 namespace {
 

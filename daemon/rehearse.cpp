@@ -5,10 +5,10 @@
 #include <cstdio>
 #include <ctime>
 
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 #include "agent/sim/scenarios.h"
-#include "daemon/memory.h"
-#include "daemon/node_config.h"
+#include "daemon/config/node_config.h"
+#include "daemon/resident_memory.h"
 
 namespace muster {
 

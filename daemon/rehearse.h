@@ -7,8 +7,8 @@
 #include <string>
 
 #include "agent/sim/report.h"
-#include "daemon/load.h"
-#include "swim/result.h"
+#include "daemon/config/load.h"
+#include "swim/base/result.h"
 
 namespace muster {
 

@@ -1,29 +1,26 @@
-# SWIM and Lifeguard, and memberlist's bytes. Decides: pure. One dependency ciphers; xxHash is a header
-# of its package, inside hash.cpp.
+# SWIM and Lifeguard, memberlist's wire format (wire/), and the types that all code shares (base/). Pure.
 find_path(MUSTER_XXHASH xxhash.h REQUIRED)
 add_library(muster_swim STATIC
-    accuser.cpp
-    assert.cpp
+    address_change.cpp
+    address_change_retries.cpp
+    base/assert.cpp
+    base/endpoint.cpp
+    base/hash.cpp
     broadcast_queue.cpp
     config.cpp
-    endpoint.cpp
-    exchanges.cpp
     formulas.cpp
     gossip.cpp
-    hash.cpp
-    introductions.cpp
+    indirect_probes.cpp
+    join_forwarder.cpp
     member_table.cpp
     membership.cpp
-    membership_moves.cpp
-    merge.cpp
     output.cpp
     precedence.cpp
+    probe_schedule.cpp
     prober.cpp
-    relays.cpp
-    relocation.cpp
+    push_pull.cpp
     sender.cpp
-    slots.cpp
-    stragglers.cpp
+    suspect_notifier.cpp
     suspicion.cpp
     swim.cpp
     wire/cipher.cpp
@@ -33,12 +30,11 @@ add_library(muster_swim STATIC
     wire/lzw.cpp
     wire/message.cpp
     wire/msgpack.cpp
-    wire/msgpack_writer.cpp
     wire/packet.cpp
     wire/seal.cpp
     wire/stream.cpp
     wire/stream_reader.cpp)
-# What only these may do, the lint of purity knows by the names of their objects.
-set_source_files_properties(assert.cpp hash.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(muster_swim PUBLIC muster_options PRIVATE muster_nettle)
 target_include_directories(muster_swim SYSTEM PRIVATE ${MUSTER_XXHASH})
+# The purity lint grants these files exceptions by the names of their objects.
+set_source_files_properties(base/assert.cpp base/hash.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

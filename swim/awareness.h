@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::swim {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/name_index.h"
 
 namespace muster::swim {

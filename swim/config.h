@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/time.h"
 #include "swim/wire/message.h"
 
 namespace muster::swim {
@@ -28,7 +28,7 @@ struct Config {
     // The port that we are bound to: what a port of 0 in a message means.
     std::uint16_t bind_port = 7946;
     // We begin above its incarnation. At another address than now, the others must be told before
-    // they believe us (swim/relocation.h).
+    // they believe us (swim/address_change.h).
     std::optional<FormerLife> former;
     // Versions announced: Serf's agent by default (docs/protocol/serf.md section 4.1).
     Versions versions{1, 5, 2, 2, 5, 5};
@@ -76,7 +76,8 @@ struct Config {
     // Who is behind is told directly: an accuser of an incarnation that we have refuted, and a
     // member that has come back and does not know that we hold it for gone.
     bool correct_stale = true;
-    // All muster agents probe by one schedule, that leaves nobody to chance (swim/slots.h).
+    // All muster agents probe by one schedule, that leaves nobody to chance
+    // (swim/probe_schedule.h).
     bool probe_slots = true;
     // A target whose round trip is known is waited for accordingly, not for all of probe_timeout.
     bool measured_timeout = true;

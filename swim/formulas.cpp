@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::swim {
 

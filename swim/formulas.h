@@ -7,7 +7,7 @@
 
 #include <cstddef>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::swim {
 

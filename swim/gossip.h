@@ -6,9 +6,9 @@
 
 #include <vector>
 
+#include "swim/base/random.h"
 #include "swim/config.h"
 #include "swim/member_table.h"
-#include "swim/random.h"
 #include "swim/sender.h"
 
 namespace muster::swim {

@@ -8,7 +8,7 @@
 #include <limits>
 #include <optional>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::swim {
 

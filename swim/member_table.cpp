@@ -1,6 +1,6 @@
 #include "swim/member_table.h"
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::swim {
 

@@ -13,14 +13,14 @@
 #include <optional>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
 #include "swim/last_heard.h"
 #include "swim/name_index.h"
-#include "swim/random.h"
-#include "swim/relapses.h"
+#include "swim/refutation_rate.h"
 #include "swim/suspicion.h"
-#include "swim/time.h"
 #include "swim/wire/message.h"
 
 namespace muster::swim {
@@ -34,7 +34,7 @@ struct Member {
     bool doubted = false;  // it was alive before a long sleep of ours, and nobody has said so since
     Endpoint endpoint;
     Versions versions;
-    std::uint32_t probed = 0;  // when last, in intervals of our clock (swim/slots.h)
+    std::uint32_t probed = 0;  // when last, in intervals of our clock (swim/probe_schedule.h)
     bool overdue = false;      // our last probe of it brought no direct answer in time
     Bytes meta;
     TimePoint state_change{};

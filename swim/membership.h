@@ -12,14 +12,14 @@
 #include <string>
 #include <utility>
 
+#include "swim/address_change.h"
+#include "swim/address_change_retries.h"
 #include "swim/awareness.h"
+#include "swim/base/random.h"
 #include "swim/config.h"
 #include "swim/member_table.h"
 #include "swim/output.h"
-#include "swim/random.h"
-#include "swim/relocation.h"
 #include "swim/sender.h"
-#include "swim/stragglers.h"
 #include "swim/wire/message.h"
 
 namespace muster::swim {

@@ -14,7 +14,7 @@
 
 #include <tsl/bhopscotch_map.h>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::swim {
 

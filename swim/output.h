@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/time.h"
 #include "swim/wire/message.h"
 
 namespace muster::swim {

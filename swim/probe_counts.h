@@ -7,7 +7,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::swim {
 

@@ -5,24 +5,24 @@
 //     ping -> (probe_timeout) -> indirect pings by relays, and a stream ping -> (interval) ->
 //     suspicion
 //
-// Whom, and when: by slots (swim/slots.h); without them by the order of the list, one after the
-// other, and of the ticks that come while a probe runs at most one is kept. What a relay does for
-// others is swim/relays.h; answering is swim/swim.h.
+// Whom, and when: by slots (swim/probe_schedule.h); without them by the order of the list, one
+// after the other, and of the ticks that come while a probe runs at most one is kept. What a relay
+// does for others is swim/indirect_probes.h; answering is swim/swim.h.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <vector>
 
-#include "swim/accuser.h"
 #include "swim/awareness.h"
 #include "swim/config.h"
-#include "swim/counters.h"
 #include "swim/membership.h"
 #include "swim/output.h"
 #include "swim/probe_counts.h"
+#include "swim/probe_schedule.h"
 #include "swim/sender.h"
-#include "swim/slots.h"
+#include "swim/sequence_numbers.h"
+#include "swim/suspect_notifier.h"
 
 namespace muster::swim {
 

@@ -1,6 +1,6 @@
 #include "swim/sender.h"
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/formulas.h"
 #include "swim/wire/message.h"
 

@@ -10,10 +10,10 @@
 #include <span>
 #include <vector>
 
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
 #include "swim/broadcast_queue.h"
-#include "swim/bytes.h"
 #include "swim/config.h"
-#include "swim/endpoint.h"
 #include "swim/output.h"
 #include "swim/wire/packet.h"
 

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::swim {
 
@@ -48,7 +48,7 @@ public:
     void wait(TimePoint next);
 
     // When the accused is told next, how often it was, and whether we found it silent ourselves:
-    // swim/accuser.h's.
+    // swim/suspect_notifier.h's.
     TimePoint tell_at = never;
     unsigned told = 0;
     bool ours = false;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/codec.h"
 
 namespace muster::swim {

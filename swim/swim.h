@@ -13,24 +13,24 @@
 #include <cstdint>
 #include <memory>
 
-#include "swim/accuser.h"
+#include "swim/address_change.h"
+#include "swim/address_change_retries.h"
 #include "swim/awareness.h"
+#include "swim/base/random.h"
+#include "swim/base/result.h"
 #include "swim/config.h"
-#include "swim/counters.h"
-#include "swim/exchanges.h"
+#include "swim/delegate.h"
 #include "swim/gossip.h"
-#include "swim/introductions.h"
-#include "swim/local_state.h"
+#include "swim/indirect_probes.h"
+#include "swim/join_forwarder.h"
 #include "swim/member_table.h"
 #include "swim/membership.h"
 #include "swim/output.h"
 #include "swim/prober.h"
-#include "swim/random.h"
-#include "swim/relays.h"
-#include "swim/relocation.h"
-#include "swim/result.h"
+#include "swim/push_pull.h"
 #include "swim/sender.h"
-#include "swim/stragglers.h"
+#include "swim/sequence_numbers.h"
+#include "swim/suspect_notifier.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
 
@@ -69,7 +69,7 @@ public:
     void say_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta
     void update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out);
-    // Announces a new address of ours (swim/relocation.h).
+    // Announces a new address of ours (swim/address_change.h).
     void move(TimePoint now, const Endpoint& endpoint, Output& out);
     void broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t ticket, Output& out);
     // One message of the layer above for one member, as one packet.

@@ -16,7 +16,7 @@
 #include <system_error>
 #include <utility>
 
-#include "swim/errno_text.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::api {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/api/text/duration.h"
+#include "agent/format/duration.h"
 
 namespace muster::api {
 

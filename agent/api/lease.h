@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <string>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::api {
 

@@ -2,12 +2,12 @@
 add_library(muster_client STATIC
     agent.cpp
     leadership.cpp
-    line.cpp
     live_ring.cpp
-    progress.cpp
+    reconnecting_client.cpp
     ring_copy.cpp
-    watch.cpp)
-target_link_libraries(muster_client PUBLIC muster_api_client muster_ring PRIVATE muster_clock)
+    watch.cpp
+    watch_cursor.cpp)
+target_link_libraries(muster_client PUBLIC muster_api_client muster_ring PRIVATE muster_os)
 target_include_directories(muster_client INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 install(FILES muster.py DESTINATION lib/python3/dist-packages COMPONENT client)
 install(FILES muster.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT client)
@@ -19,7 +19,7 @@ endif()
 # not use of our own archives is left out, and their third parties with it (but nettle, as the linker
 # decides that before); a static RE2 could not be in it at all.
 add_library(muster_client_shared SHARED $<TARGET_OBJECTS:muster_client>)
-target_link_libraries(muster_client_shared PRIVATE muster_api_client muster_ring muster_clock muster_options)
+target_link_libraries(muster_client_shared PRIVATE muster_api_client muster_ring muster_os muster_options)
 target_link_options(muster_client_shared PRIVATE
     -Wl,--exclude-libs,ALL -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports -Wl,--no-undefined)
 set_target_properties(muster_client_shared PROPERTIES

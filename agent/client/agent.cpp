@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "agent/api/messages/reply_reader_leader.h"
-#include "agent/client/line.h"
+#include "agent/client/reconnecting_client.h"
 
 namespace muster::client {
 

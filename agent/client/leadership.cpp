@@ -8,9 +8,9 @@
 #include "agent/api/lease.h"
 #include "agent/api/messages/messages_leader.h"
 #include "agent/api/messages/reply_reader_leader.h"
-#include "agent/client/line.h"
-#include "agent/client/quiet_thread.h"
-#include "agent/net/clock.h"
+#include "agent/client/block_signals.h"
+#include "agent/client/reconnecting_client.h"
+#include "agent/os/clock.h"
 
 namespace muster::client {
 

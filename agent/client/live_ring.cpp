@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "agent/api/messages/ring_messages.h"
-#include "agent/client/line.h"
-#include "agent/client/quiet_thread.h"
+#include "agent/client/block_signals.h"
+#include "agent/client/reconnecting_client.h"
 #include "agent/client/ring_copy.h"
 
 namespace muster::client {

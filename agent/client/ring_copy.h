@@ -8,7 +8,7 @@
 #include "agent/api/messages/ring_reader.h"
 #include "agent/client/muster/client.h"
 #include "agent/ring/ring.h"
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::client {
 

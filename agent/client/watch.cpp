@@ -1,8 +1,8 @@
-// client::Watch: agent/client/progress.h over a line.
+// client::Watch: agent/client/watch_cursor.h over a line.
 #include <utility>
 
-#include "agent/client/line.h"
-#include "agent/client/progress.h"
+#include "agent/client/reconnecting_client.h"
+#include "agent/client/watch_cursor.h"
 
 namespace muster::client {
 

@@ -13,8 +13,8 @@
 #include <optional>
 
 #include "agent/cluster/lamport.h"
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

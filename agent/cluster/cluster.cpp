@@ -4,7 +4,13 @@
 #include <utility>
 #include <vector>
 
-#include "swim/assert.h"
+#include <optional>
+#include <string>
+#include "agent/cluster/internal_queries.h"
+#include "agent/cluster/queries/key_rounds.h"
+#include "agent/cluster/queries/query_relays.h"
+#include "agent/cluster/user_event.h"
+#include "swim/base/assert.h"
 
 namespace muster::cluster {
 namespace {
@@ -382,6 +388,457 @@ void Cluster::count_members(TimePoint now) {
     const std::size_t alive = members_.count(Status::Alive);
     book_.count(alive);
     seeds_.count(now, alive, book_.size());
+}
+
+// User events and queries on their way through this agent: heard, told, passed on, answered.
+namespace {
+
+const std::string no_name =
+    "expected a name of at most " + std::to_string(swim::max_name) + " bytes";
+
+// A serf that hears such a query panics (docs/protocol/serf.md section 1.4): whoever passes it on
+// ends one after the other.
+bool ends_a_serf(const Query& query) {
+    const std::optional<KeyAction> action = key_action(query.name);
+    const bool reads_a_key = action && *action != KeyAction::List;
+    return (reads_a_key && query.payload.value_or(BytesView()).empty()) ||
+           std::find(query.filters.begin(), query.filters.end(), BytesView()) !=
+               query.filters.end();
+}
+
+}  // namespace
+
+std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, BytesView name,
+                                         BytesView payload, bool coalesce, Output& out) {
+    UserEvent event{coalesce, rumours_.event_time(), name, std::nullopt};
+    if (!payload.empty()) {
+        event.payload = payload;
+    }
+    if (event.ltime == lamport_end) {
+        return Error{"no user event can be sent: the cluster's event clock is at its end"};
+    }
+    Result<Bytes> message = compose(event, config_.user_event_size_limit);
+    if (!message) {
+        return message.error();
+    }
+    rumours_.hear(event);
+    coalescer_.add(now, {event.ltime, Bytes(name), Bytes(payload), coalesce}, out.user_events);
+    out.broadcasts.push_back({Tier::Event, no_broadcast, *std::move(message)});
+    RequestDone done;
+    done.request = request;
+    done.ltime = event.ltime;
+    out.done.push_back(std::move(done));
+    return std::nullopt;
+}
+
+void Cluster::hear_event(TimePoint now, BytesView message, Output& out) {
+    swim::Scratch scratch;
+    const Result<UserEvent> event = decode_user_event(message, scratch);
+    if (!event) {
+        return refuse(swim::Fault::Body, event.error().text, out);
+    }
+    if (!rumours_.hear(*event)) {
+        return;
+    }
+    coalescer_.add(now,
+                   {event->ltime, Bytes(event->name), Bytes(event->payload.value_or(BytesView())),
+                    event->coalesce},
+                   out.user_events);
+    out.broadcasts.push_back({Tier::Event, no_broadcast, Bytes(message)});
+}
+
+void Cluster::merge_events(TimePoint now, const PushPull& state, Output& out) {
+    std::vector<HeardEvent> news;
+    rumours_.merge(state, news);
+    for (HeardEvent& event : news) {
+        coalescer_.add(now, std::move(event), out.user_events);
+    }
+}
+
+void Cluster::hear_query(TimePoint now, const Endpoint& from, BytesView message, Output& out) {
+    swim::Scratch scratch;
+    const Result<Query> query = decode_query(message, scratch);
+    if (!query) {
+        return refuse(swim::Fault::Body, query.error().text, out);
+    }
+    if (query->source.size() > swim::max_name) {
+        return refuse(swim::Fault::Body, "query message, field SourceNode: " + no_name, out);
+    }
+    if (query->name == beacon_query && is_credible(rumours_.query_time(), query->ltime)) {
+        beacon_.hear(now, query->ltime, query->source, query->timeout);
+    }
+    if (!rumours_.hear(*query)) {
+        return;
+    }
+    if ((query->flags & query_is_not_rebroadcast) == 0 && !ends_a_serf(*query)) {
+        out.broadcasts.push_back({Tier::Query, no_broadcast, Bytes(message)});
+    }
+    queries_.hear(now, from, *query, members_, out);
+}
+
+void Cluster::hear_answer(TimePoint now, BytesView message, Output& out) {
+    swim::Scratch scratch;
+    const Result<QueryResponse> response = decode_query_response(message, scratch);
+    if (!response) {
+        return refuse(swim::Fault::Body, response.error().text, out);
+    }
+    if (response->from.size() > swim::max_name) {
+        return refuse(swim::Fault::Body, "query response, field From: " + no_name, out);
+    }
+    queries_.take(now, *response, out);
+}
+
+void Cluster::carry_relayed(BytesView message, Output& out) {
+    swim::Scratch scratch;
+    const Result<Relay> relay = decode_relay(message, scratch);
+    if (!relay) {
+        return refuse(swim::Fault::Body, relay.error().text, out);
+    }
+    std::optional<Direct> direct = carry(*relay);
+    if (!direct) {
+        return refuse(swim::Fault::Body,
+                      "relay message: expected an address with a port, and a message that fits "
+                      "into a packet",
+                      out);
+    }
+    out.directs.push_back(*std::move(direct));
+}
+
+// ---- queries of ours ----
+
+std::optional<Error> Cluster::query(TimePoint now, RequestId request, const QueryRequest& wanted,
+                                    Output& out) {
+    return queries_.ask(now, request, wanted, members_, rumours_, out);
+}
+
+std::optional<Error> Cluster::respond(TimePoint now, QueryHandle handle, BytesView payload,
+                                      Output& out) {
+    return queries_.respond(now, handle, payload, members_, out);
+}
+
+std::optional<Error> Cluster::keys(TimePoint now, RequestId request, KeyAction action,
+                                   BytesView key, Output& out) {
+    return queries_.change_keys(now, request, action, key, members_, rumours_, out);
+}
+
+void Cluster::key_answer(TimePoint now, QueryHandle handle, const KeyAnswer& answer, Output& out) {
+    queries_.key_answer(now, handle, answer, members_, out);
+}
+
+// ---- beacons ----
+
+void Cluster::send_beacon(TimePoint now, Output& out) {
+    if (beacon_.tick(now) && anyone_else_alive()) {
+        queries_.send_beacon(now, beacon_.interval(), members_, rumours_, out);
+    }
+}
+
+// Who is alone because the others have left is behind nobody.
+std::optional<TimePoint> Cluster::beacon_due() const {
+    const std::size_t others = members_.count(Status::Alive) + members_.count(Status::Leaving) +
+                               members_.count(Status::Failed);
+    return others > 1 ? beacon_.due() : std::nullopt;
+}
+
+// ---- our name ----
+
+// Those who have not heard of a move of ours still tell of the address that we had.
+void Cluster::note_own_address(const swim::WireEvent& event, const WireRecord& record) {
+    constexpr std::size_t most = 16;
+    const Member* self = event.name == name_ ? members_.find(name_) : nullptr;
+    if (event.kind != swim::WireEvent::Kind::Update || self == nullptr ||
+        self->endpoint == record.endpoint) {
+        return;
+    }
+    if (former_.size() == most) {
+        former_.erase(former_.begin());
+    }
+    former_.push_back(self->endpoint);
+}
+
+void Cluster::dispute(TimePoint now, const swim::WireEvent& claim, Output& out) {
+    const bool former = std::find(former_.begin(), former_.end(), claim.other) != former_.end();
+    if (claim.name == name_ && config_.name_conflict_resolution && running() && !former) {
+        queries_.dispute(now, claim.other, members_, rumours_, out);
+    }
+}
+
+// What the Serf layer tells the holds, and what it makes of them (docs/detection.md, "Held out"):
+// members that are held have their true status in the table, and are reported failed.
+
+bool Cluster::returns_held(TimePoint now, const swim::WireEvent& event, const WireRecord& record) {
+    if (event.name == name_ || !config_.hold_out) {
+        return false;
+    }
+    const Member* before = members_.find(event.name);
+    const Intent* buffered = intents_.find(event.name);
+    Holds::Return how;
+    how.members = members_.expected();
+    if (before != nullptr) {
+        how.status_ltime = before->status_ltime;
+        how.moved = before->endpoint.plain() != record.endpoint.plain();
+        how.rose = event.incarnation > before->incarnation && before->meta == record.meta;
+    } else if (buffered != nullptr) {
+        how.status_ltime = buffered->ltime;
+    }
+    const bool held = holds_.returned(now, event.name, how);
+    if (holds_.take_heal()) {
+        book_.hasten(now);
+    }
+    return held;
+}
+
+// While it is on the wire. A suspicion that ended without a rise is one no longer either way.
+void Cluster::note_restlessness(TimePoint now, const swim::WireEvent& event,
+                                const WireRecord& record) {
+    using Kind = swim::WireEvent::Kind;
+    const Member* member = event.name == name_ ? nullptr : members_.find(event.name);
+    if (member == nullptr) {
+        return;
+    }
+    switch (event.kind) {
+        case Kind::Suspect:
+            return holds_.suspected(event.name);
+        case Kind::Cleared:
+            return holds_.rose(now, event.name, record.meta != member->meta, members_.expected());
+        case Kind::Update:
+        case Kind::Refreshed:
+            if (event.incarnation > member->incarnation) {
+                holds_.rose(now, event.name,
+                            event.kind == Kind::Update && record.meta != member->meta,
+                            members_.expected());
+            }
+            return;
+        case Kind::Join:
+        case Kind::Leave:
+        case Kind::Conflict:
+            return;
+    }
+}
+
+// It refutes each time, so that on the wire it never fails; but half of what it does is lost.
+void Cluster::hold_relapsing(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
+                             Output& out) {
+    if (!record.relapsing || !config_.hold_out || event.name == name_) {
+        return;
+    }
+    const Member* const member = members_.find(event.name);
+    if (member != nullptr && is_here(member->status) &&
+        holds_.relapsed(now, event.name, latest_intent(*member), members_.expected())) {
+        members_.hold(now, event.name, {swim::CauseKind::Relapsing, {}, {}}, out.events);
+    }
+}
+
+// A new life's join is after it. The clock is further: serfs push it on with each exchange of state
+// for as long as anybody is listed as left, each at its own pace, so that the join of a new life
+// may be behind the clock of who hears it.
+LamportTime Cluster::latest_intent(const Member& member) const {
+    return std::max(latest_intent_, member.status_ltime);
+}
+
+void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, Output& out) {
+    const Member* member = members_.find(name);
+    if (member == nullptr || member->status == Status::Left) {
+        return holds_.forget(name);
+    }
+    if (intent.kind == Intent::Kind::Join && holds_.joined(now, name, intent.ltime)) {
+        members_.release(now, name, out.events);
+    }
+}
+
+void Cluster::forget_erased(std::size_t events_before, const Output& out) {
+    for (std::size_t i = events_before; i < out.events.size(); ++i) {
+        if (out.events[i].kind == MemberEvent::Kind::Reap) {
+            holds_.forget(out.events[i].name);
+        }
+    }
+}
+
+void Cluster::release_held(TimePoint now, Output& out) {
+    std::vector<Bytes> released;
+    holds_.tick(now, released);
+    failures_refuted_ += released.size();
+    for (const Bytes& name : released) {
+        members_.release(now, name, out.events);
+    }
+}
+
+// What cannot be read is reported when it is merged.
+void Cluster::expect_held(TimePoint now, BytesView bytes) {
+    if (bytes.empty()) {
+        return;
+    }
+    swim::Scratch scratch;
+    const Result<PushPull> state = decode_push_pull(bytes, scratch);
+    if (!state) {
+        return;
+    }
+    for (const HeldTime& held : state->held) {
+        const Member* member = members_.find(held.name);
+        const bool is_here = member != nullptr &&
+                             (member->status == Status::Alive || member->status == Status::Leaving);
+        if (held.name.empty() || held.name == name_ || is_here) {
+            continue;
+        }
+        // Not the partner's clock: where many return at once, that is ahead of join intents that
+        // are still on their way (S18).
+        holds_.expect(now, held.name, held.left, status_ltime(*state, held.name));
+    }
+}
+
+// What the Serf layer takes over from an earlier life, and gives to a later one.
+
+void Cluster::recall(TimePoint now, const Clocks& clocks, const std::vector<HeardEvent>& told,
+                     const std::vector<Remembered>& members, bool tried) {
+    clock_.witness(clocks.member);
+    rumours_.restore(clocks.event, clocks.query, told);
+    for (const Remembered& member : members) {
+        const bool left = member.status == Status::Left;
+        // A failed member that is reported no longer is still tried.
+        if (left || now - member.since <= config_.reconnect_timeout) {
+            members_.recall(member);
+        }
+        if (tried && !left) {
+            book_.recall(now, member.name, member.endpoint, member.since);
+        }
+    }
+    count_members(now);
+}
+
+// The leave may have been stamped by another with the time that is the clock's next one.
+void Cluster::arrived(TimePoint now, Output& out) {
+    if (running()) {
+        clock_.increment();
+        announce_join(now, out);
+    }
+}
+
+void Cluster::say_left(TimePoint now, BytesView name, Output& out) {
+    const Leave intent{clock_.time(), name, /*prune=*/false};
+    hear(now, name, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
+    broadcast_leave(intent, out);
+    count_members(now);
+}
+
+std::vector<Bytes> Cluster::take_touched() {
+    std::vector<Bytes> names = members_.take_touched();
+    for (Bytes& name : book_.take_given_up()) {
+        names.push_back(std::move(name));
+    }
+    return names;
+}
+
+std::vector<Bytes> Cluster::gone() const {
+    std::vector<Bytes> names;
+    book_.each([&](const Bytes& name, const Endpoint& /*endpoint*/, TimePoint /*failed*/) {
+        if (members_.find(name) == nullptr) {
+            names.push_back(name);
+        }
+    });
+    return names;
+}
+
+Clocks Cluster::clocks() const {
+    return {before(clock_.time()), before(std::min(rumours_.event_time(), coalescer_.earliest())),
+            before(rumours_.lasting_query_time())};
+}
+
+// The requests that a person or a program makes: joining, leaving, forcing others to leave. Each
+// stamps its intent with the clock's time, and uses that time up by hearing the intent itself.
+
+using Phase = GracefulLeave::Phase;
+
+std::string Cluster::join_refusal() const {
+    return running() ? "" : "Serf can't Join after Leave or Shutdown";
+}
+
+void Cluster::joined(TimePoint now, bool announce, Output& out) {
+    seeds_.joined(now);
+    if (announce && running()) {
+        announce_join(now, out);
+    }
+}
+
+// Also the answer to an intent that says that we leave while we do not: by now the clock is above
+// that intent's time.
+void Cluster::announce_join(TimePoint now, Output& out) {
+    const Join join{clock_.time(), name_};
+    hear(now, name_, {Intent::Kind::Join, join.ltime, /*prune=*/false}, out);
+    Broadcast broadcast;
+    encode(join, broadcast.message);
+    out.broadcasts.push_back(std::move(broadcast));
+}
+
+BroadcastId Cluster::broadcast_leave(const Leave& leave, Output& out) {
+    Broadcast broadcast;
+    broadcast.id = ++last_broadcast_;
+    encode(leave, broadcast.message);
+    out.broadcasts.push_back(std::move(broadcast));
+    return last_broadcast_;
+}
+
+bool Cluster::anyone_else_alive() const {
+    const Member* self = members_.find(name_);
+    const bool self_alive = self != nullptr && self->status == Status::Alive;
+    return members_.count(Status::Alive) > (self_alive ? 1U : 0U);
+}
+
+void Cluster::leave(TimePoint now, RequestId request, Output& out) {
+    if (!running()) {
+        const bool left = leave_.phase() == Phase::Left;
+        finish(request, left ? "" : leave_in_progress, out.done);
+        return;
+    }
+    leave_request_ = request;
+    const Leave intent{clock_.time(), name_, /*prune=*/false};
+    std::optional<BroadcastId> told;
+    if (anyone_else_alive()) {
+        told = broadcast_leave(intent, out);
+    }
+    leave_.start(now, told);
+    hear(now, name_, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
+    tell_phase(Phase::Running, out);
+}
+
+void Cluster::tell_phase(Phase before, Output& out) {
+    if (leave_.phase() == before) {
+        return;
+    }
+    if (leave_.phase() == Phase::LeavingWire) {
+        out.leave_wire = true;
+    }
+    if (leave_.phase() == Phase::Left) {
+        out.left = true;
+        finish(*std::exchange(leave_request_, std::nullopt), "", out.done);
+    }
+}
+
+// Whoever is alive is told even if it is only the member itself, so that it can object.
+void Cluster::force_leave(TimePoint now, RequestId request, BytesView name, bool prune,
+                          Output& out) {
+    if (name.empty()) {
+        return finish(request, "cannot force a member without a name to leave: name one", out.done);
+    }
+    if (name == name_) {
+        return finish(request,
+                      "cannot force " + name_ +
+                          " to leave: it is this agent itself (to leave, use `muster leave`)",
+                      out.done);
+    }
+    // In the reference each exchange may advance the time of who has left, past what this agent has
+    // heard so far; a prune that is not later than that is ignored, and never sent again.
+    constexpr LamportTime exchanges_unheard = 64;
+    if (prune && clock_.time() < lamport_end - 2 * exchanges_unheard)
+        clock_.witness(clock_.time() + exchanges_unheard);
+    const Leave intent{clock_.time(), name, prune};
+    const bool told = anyone_else_alive();
+    hear(now, name, {Intent::Kind::Leave, intent.ltime, prune}, out);
+    count_members(now);
+    if (!told) {
+        finish(request, "", out.done);
+        return;
+    }
+    forced_.add(request, broadcast_leave(intent, out), now + config_.broadcast_timeout);
 }
 
 }  // namespace muster::cluster

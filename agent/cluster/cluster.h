@@ -16,24 +16,24 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/address_book.h"
 #include "agent/cluster/beacon.h"
 #include "agent/cluster/config.h"
+#include "agent/cluster/event_buffers.h"
 #include "agent/cluster/event_coalescer.h"
-#include "agent/cluster/holds.h"
+#include "agent/cluster/flap_damper.h"
 #include "agent/cluster/intents.h"
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/leave.h"
 #include "agent/cluster/members.h"
-#include "agent/cluster/messages.h"
 #include "agent/cluster/output.h"
 #include "agent/cluster/queries/queries.h"
-#include "agent/cluster/remembered.h"
-#include "agent/cluster/rumours.h"
-#include "agent/cluster/seeds.h"
+#include "agent/cluster/reconnect_list.h"
+#include "agent/cluster/seed_schedule.h"
+#include "agent/cluster/snapshot.h"
+#include "agent/cluster/wire/messages.h"
+#include "swim/base/random.h"
+#include "swim/base/result.h"
 #include "swim/output.h"
-#include "swim/random.h"
-#include "swim/result.h"
 
 namespace muster::cluster {
 

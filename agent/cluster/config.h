@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

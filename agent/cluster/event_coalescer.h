@@ -10,9 +10,9 @@
 #include <map>
 #include <vector>
 
-#include "agent/cluster/application.h"
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "agent/cluster/messaging.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

@@ -11,8 +11,8 @@
 
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/status.h"
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "agent/cluster/config.h"
+#include "agent/cluster/events.h"
 #include "agent/cluster/output.h"
-#include "agent/effects.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

@@ -2,8 +2,8 @@
 //
 // Not the wire table: that is swim's, and forgets a dead member after seconds, while a failed one
 // is reported here for a day. Nothing in here changes what is sent (docs/detection.md, "Two layers,
-// never mixed"). A member that is held (agent/cluster/holds.h) has its true status in here, and is
-// reported failed: nothing is told of it until it is released, or leaves.
+// never mixed"). A member that is held (agent/cluster/flap_damper.h) has its true status in here,
+// and is reported failed: nothing is told of it until it is released, or leaves.
 //
 // Invariant: each member has one status; those failed or left, and only they, have a time of
 // departure. index() rises with every change of what is reported. Pure, single-threaded.
@@ -15,15 +15,15 @@
 #include <utility>
 #include <vector>
 
+#include "agent/cluster/events.h"
 #include "agent/cluster/intents.h"
 #include "agent/cluster/lamport.h"
-#include "agent/cluster/remembered.h"
+#include "agent/cluster/snapshot.h"
 #include "agent/cluster/status.h"
-#include "agent/effects.h"
-#include "swim/endpoint.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/time.h"
 #include "swim/name_index.h"
 #include "swim/output.h"
-#include "swim/time.h"
 #include "swim/wire/message.h"
 
 namespace muster::cluster {
@@ -54,7 +54,7 @@ struct WireRecord {
     Endpoint endpoint;
     BytesView meta;
     swim::Versions versions;
-    bool relapsing = false;  // half broken (swim/relapses.h)
+    bool relapsing = false;  // half broken (swim/refutation_rate.h)
 };
 
 class Members {

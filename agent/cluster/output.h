@@ -6,10 +6,10 @@
 #include <optional>
 #include <vector>
 
-#include "agent/cluster/address_book.h"
-#include "agent/cluster/application.h"
-#include "agent/effects.h"
-#include "swim/bytes.h"
+#include "agent/cluster/events.h"
+#include "agent/cluster/messaging.h"
+#include "agent/cluster/reconnect_list.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/packet.h"
 
 namespace muster::cluster {

@@ -1,6 +1,6 @@
 #include "agent/cluster/status.h"
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::cluster {
 

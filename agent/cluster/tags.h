@@ -4,8 +4,8 @@
 
 #include <map>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::cluster {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/cluster/record.h"
+#include "agent/cluster/wire/record_reader.h"
 #include "swim/wire/msgpack.h"
 
 namespace muster::cluster {

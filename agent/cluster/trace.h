@@ -18,9 +18,9 @@
 #include <set>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

@@ -2,9 +2,9 @@
 // Pure. Receivers hold nobody to these limits.
 #pragma once
 
-#include "agent/cluster/queries/query_messages.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/cluster/wire/query_messages.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::cluster {
 

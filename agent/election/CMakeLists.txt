@@ -1,24 +1,21 @@
-# The leader: voters, terms, leases, and the set of voters. Decides: pure (docs/election.md).
+# Leader election: voters, terms and leases (docs/election.md). Pure.
 add_library(muster_election STATIC
     ballot.cpp
+    bootstrap.cpp
     campaign.cpp
-    changes.cpp
     election.cpp
-    election_candidate.cpp
     election_changes.cpp
     election_founding.cpp
-    election_leader.cpp
     election_view.cpp
-    election_voter.cpp
-    fields.cpp
-    founding.cpp
+    field_codec.cpp
+    gossip_hints.cpp
     handover.cpp
+    hard_state.cpp
     knowledge.cpp
-    ledger.cpp
+    leader_lease.cpp
     messages.cpp
     once.cpp
     record.cpp
-    state.cpp
-    tenure.cpp
-    view.cpp)
+    voter_change.cpp
+    write_gate.cpp)
 target_link_libraries(muster_election PUBLIC muster_swim)

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "agent/election/timing.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::election {
 

@@ -12,9 +12,9 @@
 // but by the release of its own term.
 #pragma once
 
+#include "agent/election/hard_state.h"
 #include "agent/election/messages.h"
-#include "agent/election/state.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

@@ -20,8 +20,8 @@
 #include "agent/election/ballot.h"
 #include "agent/election/digest.h"
 #include "agent/election/record.h"
-#include "swim/random.h"
-#include "swim/time.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

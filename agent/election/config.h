@@ -8,7 +8,7 @@
 
 #include "agent/election/ids.h"
 #include "agent/election/timing.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::election {
 

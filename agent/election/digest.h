@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "agent/election/state.h"
-#include "swim/time.h"
+#include "agent/election/hard_state.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

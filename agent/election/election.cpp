@@ -4,7 +4,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::election {
 
@@ -411,6 +411,428 @@ void Election::reply(const Message& to, Body body, Output& out) {
 void Election::report(Event::Kind kind, Term term, BytesView leader, Output& out) const {
     const ClusterId cluster = state().record ? state().record->cluster : no_cluster;
     out.events.push_back({kind, cluster, term, Bytes(leader)});
+}
+
+// This node as a voter: what it answers, and whom it follows.
+
+void Election::handle(TimePoint now, const Message& from, const PreVote& body, Output& out) {
+    if (voting()) {
+        reply(from, ballot_.pre_vote(now, body), out);
+    }
+}
+
+void Election::handle(TimePoint now, const Message& from, const Vote& body, Output& out) {
+    if (!voting()) {
+        return;
+    }
+    const Term before = state().term;
+    const VoteAnswer answer = ballot_.vote(now, from.head.from, from.head.term, body);
+    term_rose(now, before, out);
+    if (answer.granted) {
+        campaign_.stand_back(now, /*long_wait=*/true, random_);
+    }
+    reply(from, answer, out);
+}
+
+void Election::handle(TimePoint now, const Message& from, const Append& body, Output& out) {
+    const bool impostor =
+        from.head.term == state().term && (tenure_ || (ballot_.promise().term == from.head.term &&
+                                                       ballot_.promise().leader != from.head.from));
+    if (!voting() || impostor) {
+        ++out.refused;
+        return;
+    }
+    const Term before = state().term;
+    const Key key_before = state().key();
+    const Promise& promise = ballot_.promise();
+    const bool is_new = promise.term != from.head.term || body.seq > promise.seq;
+    AppendAnswer answer = ballot_.append(now, from.head.from, from.head.term, body);
+    term_rose(now, before, out);
+    if (state().key() != key_before) {
+        prefer(out);
+    }
+    if (from.head.term == state().term && is_new) {
+        heard_leader(now, from, body, out);
+    }
+    answer.wants = wants_;
+    answer.departing = departing_;
+    answer.wall = wall_;
+    reply(from, answer, out);
+}
+
+void Election::heard_leader(TimePoint now, const Message& from, const Append& body, Output& out) {
+    const bool another = heard_.term != from.head.term;
+    if (another || campaign_.phase() != Campaign::Phase::Waiting) {
+        campaign_.stand_back(now, /*long_wait=*/false, random_);
+    }
+    if (another) {
+        heard_ = {from.head.term, from.head.from, from.head.from_name, now, false, {}};
+    }
+    heard_.at = now;
+    heard_.answering = body.answering;
+    note_quorum(/*there=*/true, out);
+    committed_ = std::max(committed_, body.committed);
+    if (!heard_.acquired && body.committed.term == from.head.term) {
+        heard_.acquired = true;
+        report(Event::Kind::NewLeader, heard_.term, heard_.name, out);
+    }
+}
+
+void Election::handle(TimePoint now, const Message& from, const Release& /*body*/,
+                      Output& /*out*/) {
+    ballot_.release(now, from.head.from, from.head.term);
+}
+
+// The leader of our term hands over to us. A copy that comes a term later finds a greater one, and
+// does nothing (F14).
+void Election::handle(TimePoint now, const Message& from, const TransferNow& /*body*/,
+                      Output& out) {
+    const Promise& promise = ballot_.promise();
+    const bool from_leader = from.head.term == state().term && promise.term == from.head.term &&
+                             promise.leader == from.head.from;
+    if (!voting() || !from_leader || tenure_ || !Campaign::eligible(state()) ||
+        !ballot_.past_wait(now)) {
+        ++out.refused;
+        return;
+    }
+    ballot_.release(now, from.head.from, from.head.term);
+    if (!ballot_.free(now)) {
+        return;
+    }
+    campaign_.begin_transfer(now, from.head.term, random_);
+    ballot_.stand(from.head.term + 1);
+}
+
+// Whoever was candidate or leader of a lower term is neither any more.
+void Election::term_rose(TimePoint now, Term before, Output& out) {
+    if (state().term == before) {
+        return;
+    }
+    if (tenure_) {
+        step_down(now, "a higher term began", out);
+    }
+    if (campaign_.phase() != Campaign::Phase::Waiting) {
+        campaign_.stand_back(now, /*long_wait=*/true, random_);
+    }
+}
+
+// This node as a candidate: pre-vote, vote, and what refusals teach.
+
+using Phase = Campaign::Phase;
+
+void Election::attempt(TimePoint now, Output& out) {
+    if (campaign_.phase() != Phase::Waiting && !campaign_.heard_majority(*state().record)) {
+        note_quorum(/*there=*/false, out);
+    }
+    campaign_.begin(now, state(), random_);
+    if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
+        return stand(now, out);
+    }
+    for (const Voter& voter : state().record->electorate()) {
+        if (voter.id != state().id) {
+            Letter letter{voter.id, voter.name, PreVote{state().term + 1, state().key()}};
+            post(letter, out);
+        }
+    }
+}
+
+void Election::handle(TimePoint now, const Message& from, const PreVoteAnswer& body, Output& out) {
+    if (campaign_.phase() != Phase::PreVoting || body.asked != state().term + 1) {
+        ++out.refused;
+        return;
+    }
+    const bool elected = campaign_.count(from.head.from, body.granted, *state().record);
+    if (campaign_.heard_majority(*state().record)) {
+        note_quorum(/*there=*/true, out);
+    }
+    if (elected) {
+        stand(now, out);
+    } else if (!body.granted) {
+        refused(now, from, body.record, out);
+    }
+}
+
+// A majority would vote for us. Our own vote is first: it is stored before anyone is asked.
+void Election::stand(TimePoint now, Output& /*out*/) {
+    if (!ballot_.free(now) || !Campaign::eligible(state())) {
+        return;
+    }
+    ballot_.stand(state().term + 1);
+    campaign_.stand();
+}
+
+void Election::ask_votes(TimePoint now, Output& out) {
+    campaign_.stood(state().id);
+    if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
+        return lead(now, out);
+    }
+    const Vote vote{state().key(), campaign_.transfer_of()};
+    for (const Voter& voter : state().record->electorate()) {
+        if (voter.id != state().id) {
+            post({voter.id, voter.name, vote}, out);
+        }
+    }
+}
+
+void Election::handle(TimePoint now, const Message& from, const VoteAnswer& body, Output& out) {
+    if (campaign_.phase() != Phase::Voting || body.asked != state().term) {
+        ++out.refused;
+        return;
+    }
+    if (campaign_.count(from.head.from, body.granted, *state().record)) {
+        return lead(now, out);
+    }
+    if (!body.granted) {
+        refused(now, from, body.record, out);
+    }
+}
+
+// A refusal may know more than we do: a greater record, or a higher term.
+void Election::refused(TimePoint now, const Message& from, const std::optional<Record>& record,
+                       Output& out) {
+    const Term before = state().term;
+    const bool learnt = record && ballot_.learn(*record);
+    ballot_.adopt(now, from.head.term);
+    term_rose(now, before, out);
+    if (learnt) {
+        prefer(out);
+        campaign_.stand_back(now, /*long_wait=*/false, random_);
+    }
+}
+
+void Election::note_quorum(bool there, Output& out) {
+    if (there != quorum_there_) {
+        quorum_there_ = there;
+        report(there ? Event::Kind::QuorumRegained : Event::Kind::QuorumLost, state().term, "",
+               out);
+    }
+}
+
+// The preferred voter goes first, by a spread.
+void Election::prefer(Output& /*out*/) {
+    if (!state().record) {
+        return;
+    }
+    const Voter* self = state().record->voter(state().id);
+    campaign_.prefer_others(
+        self != nullptr &&
+        std::any_of(state().record->voters.begin(), state().record->voters.end(),
+                    [self](const Voter& other) { return other.priority > self->priority; }));
+}
+
+// This node as the leader: its first record, its renewals, and its end.
+
+using std::chrono::milliseconds;
+
+namespace {
+
+constexpr Duration spare_renewal = std::chrono::seconds(2);
+
+}  // namespace
+
+// Nothing of an older term is ever committed by counting: the first act is a record of its own
+// term, with the same contents (F4, F5).
+void Election::lead(TimePoint now, Output& out) {
+    campaign_.stand_back(now, /*long_wait=*/false, random_);
+    tenure_.emplace(state().term, now);
+    handover_.begin_term();
+    spares_asked_ = TimePoint::min();
+    Record record = *state().record;
+    record.key = {state().term, record.key.index + 1};
+    propose(now, std::move(record), out);
+}
+
+void Election::propose(TimePoint /*now*/, Record record, Output& out) {
+    MUSTER_ASSERT(!ledger_.busy() && fits(record));
+    State& mine = ballot_.state;
+    mine.longest_promise_ms = std::max(mine.longest_promise_ms, record.asked_promise_ms());
+    mine.record = std::move(record);
+    prefer(out);
+}
+
+TimePoint Election::renewal_due() const {
+    if (tenure_->last_round() == TimePoint::min()) {
+        return never;  // its first record is being stored
+    }
+    return tenure_->last_round() + renewal(state().record->counted_lease_ms());
+}
+
+// Who was elected and is not accepted by then gives way.
+TimePoint Election::acquisition_due() const {
+    return tenure_->began() + 3 * milliseconds(state().record->asked_promise_ms());
+}
+
+// Each round is the leader's promise to itself as well (F7): in its next life, or in a later term,
+// it does not vote while a command of this one may still be running.
+void Election::renew(TimePoint now, Output& out) {
+    const Record& record = *state().record;
+    const std::uint64_t seq = tenure_->begin_round(now, record);
+    ballot_.promise_self(now + milliseconds(record.asked_promise_ms()));
+    if (ledger_.stored().longest_promise_ms >= record.asked_promise_ms()) {
+        tenure_->promised_self();
+    }
+    for (const Voter& voter : record.electorate()) {
+        if (voter.id != state().id) {
+            ask(now, voter, seq, out);
+        }
+    }
+    if (courted_ && !record.counts(courted_->id)) {
+        ask(now, *courted_, seq, out);
+    }
+    if (spares_asked_ == TimePoint::min() || now - spares_asked_ >= spare_renewal) {
+        spares_asked_ = now;
+        for (const Voter& spare : spares(standing())) {
+            if (!courted_ || courted_->id != spare.id) {
+                ask(now, spare, seq, out);
+            }
+        }
+    }
+}
+
+void Election::ask(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out) {
+    const Record& record = *state().record;
+    Append append;
+    append.seq = seq;
+    append.promise_ms = record.asked_promise_ms();
+    append.key = record.key;
+    const Tenure::Peer* known = tenure_->peer(peer.id);
+    if (known == nullptr || known->key != record.key) {
+        append.record = record;
+    }
+    append.committed = tenure_->committed;
+    append.answering = tenure_->answering(record, state().id, now);
+    tenure_->asked(peer.id, now);
+    send({peer.id, peer.name, std::move(append)}, out);
+}
+
+void Election::handle(TimePoint now, const Message& from, const AppendAnswer& body, Output& out) {
+    if (!tenure_) {
+        ++out.refused;
+        return;
+    }
+    if (from.head.term > tenure_->term() && state().record->counts(from.head.from)) {
+        return step_down(now, "a voter is in a higher term", out);
+    }
+    if (from.head.term == tenure_->term()) {
+        tenure_->answered(now, from.head.from, body);
+        advance(now, out);
+    }
+}
+
+// What follows from an answer, or from a write of our own that was stored.
+void Election::advance(TimePoint now, Output& out) {
+    if (tenure_->last_round() == TimePoint::min()) {
+        if (!ledger_.holds(ballot_.state)) {
+            return;
+        }
+        renew(now, out);
+    }
+    const Record& record = *state().record;
+    if (tenure_->committed != record.key &&
+        tenure_->accepted(record, state().id, ledger_.stored().key())) {
+        tenure_->committed = record.key;
+        committed_ = record.key;
+    }
+    if (!tenure_->acquired && tenure_->committed.term == tenure_->term() && now < lease_end()) {
+        tenure_->acquired = true;
+        heard_ = {tenure_->term(), state().id, config_.name, now, true, {}};
+        note_quorum(/*there=*/true, out);
+        report(Event::Kind::LeaderAcquired, tenure_->term(), config_.name, out);
+        report(Event::Kind::NewLeader, tenure_->term(), config_.name, out);
+        out.announce = Announcement{record.cluster, tenure_->term(), config_.name};
+    }
+    consider_changes(now, out);
+}
+
+TimePoint Election::lease_end() const {
+    return tenure_ ? tenure_->lease_end(*state().record, state().id) : TimePoint::min();
+}
+
+bool Election::is_leader(TimePoint now) const {
+    return tenure_ && tenure_->acquired && !handover_.giving_up() && !ledger_.failed() &&
+           now < lease_end();
+}
+
+void Election::step_down(TimePoint now, const char* why, Output& out) {
+    const Term term = tenure_->term();
+    const bool led = tenure_->acquired;
+    heard_.at = now;
+    heard_.answering = tenure_->answering(*state().record, state().id, now);
+    tenure_.reset();
+    campaign_.stand_back(now, /*long_wait=*/false, random_);
+    if (const auto& departure = handover_.departure(); departure && departure->request) {
+        RequestDone done;
+        done.request = *departure->request;
+        out.done.push_back(std::move(done));
+    }
+    handover_.end_term();
+    fail_requests(out);
+    if (led) {
+        report(Event::Kind::LeaderLost, term, config_.name, out);
+        out.notices.push_back({Notice::Level::Info, "no longer the leader of term " +
+                                                        std::to_string(term) + ": " + why});
+    }
+}
+
+// ---- giving up ----
+
+std::optional<std::uint32_t> Election::hold(TimePoint now, HolderId holder, BytesView name,
+                                            Output& out) {
+    catch_up(now, out);
+    if (!is_leader(now) || !handover_.hold(holder, name, lease_end())) {
+        return std::nullopt;
+    }
+    return static_cast<std::uint32_t>(std::chrono::floor<milliseconds>(lease_end() - now).count());
+}
+
+void Election::released(TimePoint now, HolderId holder, Output& out) {
+    catch_up(now, out);
+    handover_.released(holder);
+    if (tenure_ && handover_.giving_up() && !handover_.anybody(now)) {
+        finish_giving_up(now, out);
+    }
+    settle(now, out);
+}
+
+std::string Election::give_up(TimePoint now, const Departure& departure, Output& out) {
+    catch_up(now, out);
+    if (!tenure_) {
+        return "this node does not lead";
+    }
+    if (handover_.giving_up()) {
+        return "leadership is already being given up";
+    }
+    handover_.give_up(departure);
+    out.release = handover_.holders();
+    if (!handover_.anybody(now)) {
+        finish_giving_up(now, out);
+    }
+    settle(now, out);
+    return "";
+}
+
+// Nobody acts any more: the voters may be told. The other order starts a second command while the
+// first still has most of its lease (F13).
+void Election::finish_giving_up(TimePoint now, Output& out) {
+    const Record record = *state().record;
+    const Departure departure = *handover_.departure();
+    const Tenure::Peer* target = tenure_->peer(departure.target);
+    const bool fit =
+        target != nullptr && target->ready && target->key == record.key &&
+        tenure_->hears(departure.target, now, 2 * renewal(record.counted_lease_ms())) &&
+        record.voter(departure.target) != nullptr;
+    for (const Voter& voter : record.electorate()) {
+        if (voter.id != state().id) {
+            send({voter.id, voter.name, Release{}}, out);
+        }
+    }
+    if (fit) {
+        send({departure.target, record.voter(departure.target)->name, TransferNow{}}, out);
+    }
+    const Duration promise = milliseconds(record.asked_promise_ms());
+    ballot_.release(now, state().id, tenure_->term());
+    campaign_.hold_off(now + std::max(departure.hold_off, 2 * (promise + spread())));
+    step_down(now, "it was given up", out);
 }
 
 }  // namespace muster::election

@@ -20,19 +20,19 @@
 #include <vector>
 
 #include "agent/election/ballot.h"
+#include "agent/election/bootstrap.h"
 #include "agent/election/campaign.h"
-#include "agent/election/changes.h"
 #include "agent/election/config.h"
-#include "agent/election/founding.h"
+#include "agent/election/gossip_hints.h"
 #include "agent/election/handover.h"
 #include "agent/election/knowledge.h"
-#include "agent/election/leader_view.h"
-#include "agent/election/ledger.h"
+#include "agent/election/leader_lease.h"
+#include "agent/election/leader_status.h"
 #include "agent/election/messages.h"
 #include "agent/election/output.h"
-#include "agent/election/tenure.h"
-#include "agent/election/view.h"
-#include "swim/random.h"
+#include "agent/election/voter_change.h"
+#include "agent/election/write_gate.h"
+#include "swim/base/random.h"
 
 namespace muster::election {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "agent/election/ids.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::election {
 

@@ -12,10 +12,10 @@
 #include <map>
 #include <optional>
 
-#include "agent/effects.h"
 #include "agent/election/ids.h"
 #include "agent/election/output.h"
-#include "swim/time.h"
+#include "swim/base/request.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

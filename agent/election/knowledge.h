@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "agent/election/messages.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

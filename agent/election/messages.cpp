@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "agent/election/fields.h"
+#include "agent/election/field_codec.h"
 #include "agent/election/timing.h"
 
 namespace muster::election {

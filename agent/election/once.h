@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agent/election/record.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::election {
 

@@ -9,11 +9,12 @@
 #include <string>
 #include <vector>
 
-#include "agent/effects.h"
 #include "agent/election/event.h"
 #include "agent/election/ids.h"
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/notice.h"
+#include "swim/base/request.h"
 
 namespace muster::election {
 

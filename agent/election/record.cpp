@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "agent/election/fields.h"
+#include "agent/election/field_codec.h"
 #include "agent/election/timing.h"
 
 namespace muster::election {

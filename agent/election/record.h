@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "agent/election/ids.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::election {
 

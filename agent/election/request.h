@@ -9,8 +9,8 @@
 
 #include "agent/election/event.h"
 #include "agent/election/ids.h"
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/election/config.h"
-#include "agent/election/state.h"
+#include "agent/election/hard_state.h"
 
 namespace muster::election {
 

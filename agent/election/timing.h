@@ -12,7 +12,7 @@
 
 #include <cstdint>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 

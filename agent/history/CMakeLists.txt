@@ -1,7 +1,8 @@
-# What has happened, as values: changes, views, retention. Decides.
+# Recorded changes, queries about them, retention and explanations. Pure.
 add_library(muster_history STATIC
     change.cpp
-    retention.cpp
-    story.cpp
-    view.cpp)
-target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_ring muster_swim)
+    change_record.cpp
+    explain.cpp
+    member_snapshot.cpp
+    retention.cpp)
+target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring)

@@ -10,10 +10,13 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/effects.h"
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
-#include "swim/time.h"
+#include "agent/cluster/events.h"
+#include "agent/cluster/messaging.h"
+#include "agent/election/event.h"
+#include "agent/ring/change.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/time.h"
 #include "swim/wire/message.h"
 
 namespace muster::history {

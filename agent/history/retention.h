@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::history {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/history/change.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::hooks {
 

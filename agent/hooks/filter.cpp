@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/text/text.h"
-#include "agent/api/text/text_expression.h"
 #include "agent/cluster/tags.h"
+#include "agent/format/escape.h"
+#include "agent/format/utf8_regex.h"
 
 namespace muster::hooks {
 

@@ -9,7 +9,7 @@
 
 #include "agent/history/change.h"
 #include "agent/hooks/spec.h"
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::hooks {
 

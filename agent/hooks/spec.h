@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/hooks/interest.h"
-#include "swim/time.h"
+#include "agent/hooks/event_set.h"
+#include "swim/base/time.h"
 
 namespace muster::hooks {
 

@@ -5,7 +5,7 @@ add_library(muster_http_answers STATIC
     metrics.cpp
     metrics_text.cpp
     question.cpp)
-target_link_libraries(muster_http_answers PUBLIC muster_api_messages muster_hook_rules)
+target_link_libraries(muster_http_answers PUBLIC muster_api_messages muster_hooks)
 
 add_library(muster_http STATIC
     exchange.cpp
@@ -13,7 +13,7 @@ add_library(muster_http STATIC
     site.cpp
     streams.cpp
     upstream.cpp)
-target_link_libraries(muster_http PUBLIC muster_http_answers muster_clock PRIVATE muster_libevent Threads::Threads)
+target_link_libraries(muster_http PUBLIC muster_http_answers muster_os PRIVATE muster_libevent Threads::Threads)
 
 # The page is served as it stands here: nothing is built, and the program finds it beside its folder
 # in the build tree too.

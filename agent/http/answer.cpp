@@ -1,7 +1,7 @@
 #include "agent/http/answer.h"
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::http {
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::http {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "agent/http/answer.h"
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 struct evbuffer;
 struct evhttp_request;

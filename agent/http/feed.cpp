@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/api/messages/change_from.h"
+#include "agent/history/change_record.h"
 
 namespace muster::http {
 

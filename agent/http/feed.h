@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "agent/api/text/read_change.h"
 #include "agent/history/change.h"
+#include "agent/history/change_record.h"
 
 namespace muster::http {
 

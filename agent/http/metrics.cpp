@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/duration.h"
+#include "agent/format/duration.h"
 #include "agent/http/metrics_text.h"
 #include "swim/probe_counts.h"
 #include "swim/wire/message_counts.h"

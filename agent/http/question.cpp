@@ -7,9 +7,9 @@
 
 #include "agent/api/messages/moment.h"
 #include "agent/api/messages/watch_messages.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/suggest.h"
-#include "swim/endpoint.h"
+#include "agent/format/duration.h"
+#include "agent/format/suggest.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::http {
 

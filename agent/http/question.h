@@ -13,10 +13,10 @@
 #include "agent/api/messages/history_messages.h"
 #include "agent/api/messages/reply_reader.h"
 #include "agent/api/messages/ring_messages.h"
-#include "agent/hooks/interest.h"
+#include "agent/hooks/event_set.h"
 #include "agent/http/answer.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::http {
 

@@ -27,7 +27,7 @@
 #include "agent/http/site.h"
 #include "agent/http/streams.h"
 #include "agent/http/upstream.h"
-#include "swim/errno_text.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::http {
 

@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 
 namespace muster::http {
 

@@ -8,8 +8,8 @@
 #include "agent/api/messages/ring_messages.h"
 #include "agent/api/messages/shapes.h"
 #include "agent/api/messages/traces.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/duration.h"
+#include "agent/format/encoder.h"
 
 namespace muster::http {
 

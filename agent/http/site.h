@@ -19,7 +19,7 @@
 #include "agent/http/metrics.h"
 #include "agent/http/question.h"
 #include "agent/http/upstream.h"
-#include "swim/time.h"
+#include "swim/base/time.h"
 
 namespace muster::http {
 

@@ -14,9 +14,9 @@
 #include "agent/api/messages/messages.h"
 #include "agent/api/messages/splitter.h"
 #include "agent/api/messages/watch_messages.h"
-#include "agent/net/clock.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "agent/os/clock.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 struct bufferevent;
 struct event;

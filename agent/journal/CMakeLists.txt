@@ -1,5 +1,6 @@
-# The history on a disk, on a thread of its own. Does.
+# journal.db and the thread that reads and writes it.
 add_library(muster_journal STATIC
+    journal.cpp
     journal_db.cpp
     journal_rows.cpp
     journal_schema.cpp

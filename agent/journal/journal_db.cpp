@@ -7,7 +7,7 @@
 #include <limits>
 #include <utility>
 
-#include "agent/history/story.h"
+#include "agent/history/explain.h"
 #include "agent/journal/journal_rows.h"
 #include "agent/journal/journal_schema.h"
 #include "agent/journal/outbox_rows.h"

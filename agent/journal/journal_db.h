@@ -5,7 +5,7 @@
 //     members      the view after the last of them
 //     checkpoints  earlier views, encoded: is_checkpoint_due() says when
 //     journal      one row: the number that comes next, and the journal's id
-//     deliveries, dead, overflows  the outbox (agent/journal/outbox.h)
+//     deliveries, dead, overflows  the outbox (agent/history/outbox.h)
 //     held         changes that are too old for the history, and that the outbox still needs
 //
 // Appending is one transaction: a change, its deliveries, and what became of earlier ones. The
@@ -25,11 +25,11 @@
 #include <vector>
 
 #include "agent/history/change.h"
+#include "agent/history/member_snapshot.h"
+#include "agent/history/outbox.h"
+#include "agent/history/query.h"
 #include "agent/history/retention.h"
-#include "agent/history/view.h"
-#include "agent/journal/outbox.h"
-#include "agent/journal/question.h"
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::store {
 struct DbFault;

@@ -4,9 +4,9 @@
 
 #include <array>
 
-#include "agent/history/view.h"
+#include "agent/history/member_snapshot.h"
 #include "agent/journal/journal_db.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::journal {
 

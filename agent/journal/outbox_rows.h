@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/journal/outbox.h"
+#include "agent/history/outbox.h"
 #include "agent/store/sqlite.h"
 
 namespace muster::journal {

@@ -1,12 +1,8 @@
-# The kernel's clocks, for whoever has no Asio.
-add_library(muster_clock STATIC clock.cpp)
-target_link_libraries(muster_clock PUBLIC muster_swim)
-
-# UDP and TCP with Asio, and the questions about addresses. Does, and decides nothing: seed, explain
-# and route's rule are pure.
+# UDP, TCP and DNS with Asio, and the choice of the advertised address.
 add_library(muster_net STATIC
+    advertise_address.cpp
     connection.cpp
-    explain.cpp
+    error_text.cpp
     interfaces.cpp
     nonces.cpp
     resolver.cpp
@@ -16,4 +12,4 @@ add_library(muster_net STATIC
     streams.cpp
     timer.cpp
     udp.cpp)
-target_link_libraries(muster_net PUBLIC muster_clock muster_swim PRIVATE muster_asio)
+target_link_libraries(muster_net PUBLIC muster_os muster_swim PRIVATE muster_asio)

@@ -2,7 +2,7 @@
 
 #include <sys/random.h>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::net {
 

@@ -13,7 +13,7 @@
 
 #include "agent/net/asio_fwd.h"
 #include "agent/net/seed.h"
-#include "swim/endpoint.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::net {
 

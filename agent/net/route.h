@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 
 namespace muster::net {
 

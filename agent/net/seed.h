@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 
 namespace muster::net {
 

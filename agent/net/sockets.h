@@ -11,7 +11,7 @@
 #include <system_error>
 #include <thread>
 
-#include "swim/endpoint.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::net {
 

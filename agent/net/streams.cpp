@@ -13,10 +13,10 @@
 #include <span>
 
 #include "agent/net/connection.h"
-#include "agent/net/explain.h"
+#include "agent/net/error_text.h"
 #include "agent/net/nonces.h"
 #include "agent/net/sockets.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/seal.h"
 
 namespace muster::net {

@@ -18,7 +18,7 @@
 #include <string>
 
 #include "agent/net/asio_fwd.h"
-#include "agent/net/clock.h"
+#include "agent/os/clock.h"
 #include "swim/output.h"
 #include "swim/wire/message_counts.h"
 #include "swim/wire/seal.h"

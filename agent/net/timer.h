@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "agent/net/asio_fwd.h"
-#include "agent/net/clock.h"
+#include "agent/os/clock.h"
 
 namespace muster::net {
 

@@ -6,7 +6,7 @@
 #include <asio/ip/v6_only.hpp>
 #include <chrono>
 
-#include "agent/net/explain.h"
+#include "agent/net/error_text.h"
 #include "agent/net/sockets.h"
 
 namespace muster::net {

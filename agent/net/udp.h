@@ -12,10 +12,10 @@
 #include <string>
 
 #include "agent/net/asio_fwd.h"
-#include "agent/net/clock.h"
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "agent/os/clock.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 
 namespace muster::net {
 

@@ -12,7 +12,7 @@
 #include <span>
 
 #include "agent/cluster/cluster.h"
-#include "agent/effects.h"
+#include "agent/node/effects.h"
 #include "swim/swim.h"
 
 namespace muster {

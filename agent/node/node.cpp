@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "agent/node/node_parts.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster {
 

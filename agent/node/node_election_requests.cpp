@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "agent/cluster/tags.h"
-#include "agent/election/changes.h"
 #include "agent/election/election.h"
-#include "agent/node/node_election.h"
+#include "agent/election/voter_change.h"
+#include "agent/node/election_driver.h"
 #include "agent/ring/hash.h"
 
 namespace muster {

@@ -5,7 +5,7 @@
 #include "agent/cluster/tags.h"
 #include "agent/election/messages.h"
 #include "agent/node/node_parts.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/cluster/hidden.h"
+#include "agent/cluster/internal_queries.h"
 #include "agent/cluster/trace.h"
 #include "agent/node/node_parts.h"
 #include "agent/ring/status.h"

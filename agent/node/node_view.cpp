@@ -2,7 +2,7 @@
 
 #include "agent/node/node_parts.h"
 #include "agent/ring/hash.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster {
 

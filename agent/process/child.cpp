@@ -15,11 +15,11 @@
 #include <mutex>
 #include <utility>
 
+#include "agent/os/descriptor.h"
 #include "agent/process/descendants.h"
-#include "agent/process/descriptor.h"
 #include "agent/process/program.h"
 #include "agent/process/tail.h"
-#include "swim/errno_text.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::process {
 

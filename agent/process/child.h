@@ -20,9 +20,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/process/descriptor.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/os/descriptor.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::process {
 

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/process/descriptor_limit.h"
-#include "swim/assert.h"
+#include "agent/os/descriptor_limit.h"
+#include "swim/base/assert.h"
 
 namespace muster::process {
 

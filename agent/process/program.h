@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::process {
 

@@ -14,10 +14,10 @@
 #include <string_view>
 #include <system_error>
 
-#include "agent/net/clock.h"
+#include "agent/os/clock.h"
 #include "agent/process/descendants.h"
 #include "agent/process/program.h"
-#include "swim/errno_text.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::process {
 

@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "agent/process/command_cgroup.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::process {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::process {
 

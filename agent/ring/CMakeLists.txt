@@ -1,14 +1,14 @@
-# The consistent-hash ring. Decides: pure.
+# Consistent hashing (docs/ring.md). Pure.
 add_library(muster_ring STATIC
-    choice.cpp
-    difference.cpp
+    diff.cpp
     hash.cpp
     member_set.cpp
+    owner_selection.cpp
     points.cpp
     rendezvous.cpp
     ring.cpp
     rings.cpp
     settings.cpp
     status.cpp
-    view.cpp)
+    tracker.cpp)
 target_link_libraries(muster_ring PUBLIC muster_cluster muster_swim)

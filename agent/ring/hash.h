@@ -1,11 +1,11 @@
-// What the ring's one hash (swim/hash.h) is fed with (docs/ring.md, "Hash"): part of the function's
-// specification.
+// What the ring's one hash (swim/base/hash.h) is fed with (docs/ring.md, "Hash"): part of the
+// function's specification.
 #pragma once
 
 #include <cstdint>
 
-#include "swim/bytes.h"
-#include "swim/hash.h"
+#include "swim/base/bytes.h"
+#include "swim/base/hash.h"
 
 namespace muster::ring {
 

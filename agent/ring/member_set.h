@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "agent/cluster/tags.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::ring {
 

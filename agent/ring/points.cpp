@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agent/ring/hash.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::ring {
 namespace {

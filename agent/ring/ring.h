@@ -11,11 +11,11 @@
 #include <memory>
 #include <vector>
 
-#include "agent/ring/choice.h"
 #include "agent/ring/member_set.h"
+#include "agent/ring/owner_selection.h"
 #include "agent/ring/points.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::ring {
 

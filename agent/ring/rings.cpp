@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::ring {
 

@@ -1,10 +1,10 @@
-// All rings of an agent, and the one answer to what changes for any of them (agent/ring/view.h).
+// All rings of an agent, and the one answer to what changes for any of them (agent/ring/tracker.h).
 // Pure, single-threaded.
 #pragma once
 
 #include <vector>
 
-#include "agent/ring/view.h"
+#include "agent/ring/tracker.h"
 
 namespace muster::ring {
 

@@ -11,8 +11,8 @@
 
 #include "agent/cluster/tags.h"
 #include "agent/ring/member_set.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::ring {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/record.h"
+#include "agent/cluster/wire/record_reader.h"
 #include "swim/wire/msgpack.h"
 
 namespace muster::ring {

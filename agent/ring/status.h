@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "agent/ring/rings.h"
-#include "swim/bytes.h"
-#include "swim/random.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/random.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::ring {
 

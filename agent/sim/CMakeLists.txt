@@ -1,22 +1,18 @@
-# The simulated world: clock, network, nodes. Decides: pure.
+# The simulator: nodes on a virtual clock, network and disk. Pure.
 add_library(muster_sim STATIC
     bounds.cpp
     disk.cpp
+    event_checker.cpp
+    guarantees.cpp
     invariants.cpp
     leadership.cpp
-    ledger.cpp
     network.cpp
-    promises.cpp
     report.cpp
+    run_stats.cpp
+    scenario_runner.cpp
     scenarios.cpp
-    stage.cpp
     streams.cpp
-    tally.cpp
     transcript.cpp
     world.cpp
-    world_election.cpp
-    world_faults.cpp
-    world_requests.cpp
-    world_view.cpp
-    world_wire.cpp)
+    world_view.cpp)
 target_link_libraries(muster_sim PUBLIC muster_node)

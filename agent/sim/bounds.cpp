@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/cluster/holds.h"
+#include "agent/cluster/flap_damper.h"
 #include "swim/formulas.h"
 
 namespace muster::sim {

@@ -6,8 +6,8 @@
 #include <cstddef>
 
 #include "agent/cluster/config.h"
+#include "swim/base/time.h"
 #include "swim/config.h"
-#include "swim/time.h"
 
 namespace muster::sim {
 
@@ -38,7 +38,7 @@ Duration completeness_bound(const swim::Config& config, std::size_t n);
 //   next
 //                                               one comes within as long as they have been apart
 //   + longest_hold                              who flapped is held out until it was well for so
-//                                               long (agent/cluster/holds.h)
+//                                               long (agent/cluster/flap_damper.h)
 //
 // Not a certainty: chance may need longer, but hardly does.
 Duration convergence_bound(const swim::Config& config, const cluster::Config& cluster,

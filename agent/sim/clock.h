@@ -7,8 +7,8 @@
 
 #include <cstdint>
 
-#include "swim/assert.h"
-#include "swim/time.h"
+#include "swim/base/assert.h"
+#include "swim/base/time.h"
 
 namespace muster::sim {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::sim {
 

@@ -18,9 +18,9 @@
 #include <map>
 #include <optional>
 
-#include "swim/bytes.h"
-#include "swim/random.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
 
 namespace muster::sim {
 

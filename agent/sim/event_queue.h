@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "swim/assert.h"
-#include "swim/time.h"
+#include "swim/base/assert.h"
+#include "swim/base/time.h"
 
 namespace muster::sim {
 

@@ -1,16 +1,16 @@
 // What must hold of every node at every step of a simulated run, whatever the faults.
 //
 // Watches a world: after each input of a node it holds what that node reports now against what it
-// reported before and the events that it gave out in between (agent/sim/ledger.h has the rules).
-// It changes nothing. A broken rule is kept as a sentence; a broken invariant inside a node aborts
-// in Node::check(). What is promised only under conditions stands in agent/sim/promises.h.
+// reported before and the events that it gave out in between (agent/sim/event_checker.h has the
+// rules). It changes nothing. A broken rule is kept as a sentence; a broken invariant inside a node
+// aborts in Node::check(). What is promised only under conditions stands in agent/sim/guarantees.h.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "agent/sim/ledger.h"
+#include "agent/sim/event_checker.h"
 #include "agent/sim/world.h"
 
 namespace muster::sim {

@@ -2,7 +2,7 @@
 
 #include <bit>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::sim {
 

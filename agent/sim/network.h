@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "agent/sim/event_queue.h"
-#include "swim/random.h"
-#include "swim/time.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
 
 namespace muster::sim {
 

@@ -1,7 +1,7 @@
 // Nonces of the simulated world: by chance, as the real ones, and the same for one seed.
 #pragma once
 
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "swim/wire/seal.h"
 
 namespace muster::sim {

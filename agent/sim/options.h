@@ -9,7 +9,7 @@
 #include "agent/node/node.h"
 #include "agent/sim/event_queue.h"
 #include "agent/sim/network.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/seal.h"
 

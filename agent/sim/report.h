@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/sim/leadership.h"
-#include "agent/sim/tally.h"
+#include "agent/sim/run_stats.h"
 
 namespace muster::sim {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "agent/sim/stage.h"
+#include "agent/sim/scenario_runner.h"
 
 namespace muster::sim {
 

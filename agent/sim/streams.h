@@ -16,10 +16,10 @@
 
 #include "agent/sim/event_queue.h"
 #include "agent/sim/network.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
 #include "swim/output.h"
-#include "swim/random.h"
-#include "swim/time.h"
 #include "swim/wire/seal.h"
 #include "swim/wire/stream_reader.h"
 

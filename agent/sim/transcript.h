@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "agent/effects.h"
+#include "agent/node/effects.h"
 #include "agent/sim/event_queue.h"
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::sim {
 

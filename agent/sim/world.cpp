@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/assert.h"
+#include <string>
+#include "agent/cluster/queries/key_change.h"
+#include "agent/sim/nonces.h"
+#include "swim/base/assert.h"
 
 namespace muster::sim {
 
@@ -417,6 +420,606 @@ void World::rearm(Host& host) {
             queue_.push({.at = wake, .host = host.id, .kind = Event::Kind::Wake});
         }
     }
+}
+
+// The world's part in elections: the file of two slots on a host's disk, and what is asked of a
+// node about its leader.
+
+namespace {
+
+constexpr std::uint64_t no_ticket = 0;  // an election's begin with 1
+
+Bytes slot_key(std::size_t slot) {
+    return "election-" + std::to_string(slot);
+}
+
+}  // namespace
+
+// As the next process finds it: a slot that was being written may be cut short.
+void Host::find_election() {
+    const auto slot = [&](std::size_t number) {
+        const auto found = disk.records().find(slot_key(number));
+        Bytes bytes = found == disk.records().end() ? Bytes() : found->second;
+        bytes.resize(election::slot_size, '\0');
+        return bytes;
+    };
+    config.election->found = election::choose(slot(0), slot(1), config.swim.name);
+    slot_failed = false;
+}
+
+// One slot after the other, as the file's writer does; the ticket is the second one's.
+void World::write_election(Host& host, const election::Write& write) {
+    store(host.id, {no_ticket, slot_key(write.first), write.slot});
+    store(host.id, {write.ticket, slot_key(1 - write.first), write.slot});
+}
+
+// What the file's writer tells the node, if anything: of both slots together.
+std::optional<bool> Host::election_outcome(const Disk::Answer& answer) {
+    slot_failed = slot_failed || !answer.stored;
+    return answer.ticket == no_ticket ? std::nullopt : std::optional(!slot_failed);
+}
+
+RequestId World::lead(HostId id, const election::Request& wanted) {
+    const RequestId number = ++last_request_;
+    leads_[number];
+    transcript_.line(now_, id, "is asked about the leader");
+    input(at(id), [&](Node& node, TimePoint now) { return node.lead(now, number, wanted); });
+    return number;
+}
+
+const election::Answer* World::answer(RequestId request) const {
+    const auto found = leads_.find(request);
+    return found != leads_.end() && found->second ? &*found->second : nullptr;
+}
+
+void World::observe_election(Host& host, Effects& effects) {
+    for (election::Answer& answer : effects.leadership_answers) {
+        const auto found = leads_.find(answer.request);
+        MUSTER_ASSERT(found != leads_.end() && !found->second);
+        found->second = std::move(answer);
+    }
+    for (const election::Event& event : effects.leadership) {
+        transcript_.line(now_, host.id,
+                         std::string(election::to_string(event.kind)) + " " + event.leader +
+                             " term " + std::to_string(event.term));
+        if (options_.keep_events) {
+            host.leadership.push_back(event);
+        }
+    }
+}
+
+// What the world does to a machine beyond its process: its clock, its disk, its sleep; and links
+// that come and go.
+
+// ---- the process ----
+
+void World::clog(HostId id) {
+    Host& host = at(id);
+    MUSTER_ASSERT(host.process == Process::Running);
+    transcript_.line(now_, id, "is clogged");
+    host.clogged = true;
+    host.working = false;
+}
+
+void World::unclog(HostId id) {
+    Host& host = at(id);
+    if (!std::exchange(host.clogged, false)) {
+        return;
+    }
+    transcript_.line(now_, id, "is free again");
+    for (const Unsent& unsent : std::exchange(host.unsent, {})) {
+        send(host, unsent.to, unsent.packet);
+    }
+    for (swim::StreamOpen& request : std::exchange(host.undialled, {})) {
+        dial(host, std::move(request));
+    }
+    if (host.process == Process::Running) {
+        read_waiting(host);
+    }
+}
+
+// ---- the machine ----
+
+void World::crash(HostId id) {
+    Host& host = at(id);
+    transcript_.line(now_, id, "crashes");
+    host.disk.crash(disk_random_);
+    host.sync(disk_random_.below(host.unsynced.size() + 1));
+    end_process(host, Process::Killed);
+}
+
+void World::suspend(HostId id) {
+    pause(id);
+    transcript_.line(now_, id, "falls asleep");
+    at(id).asleep = true;
+    network_.set_asleep(id, /*asleep=*/true);
+}
+
+void World::wake_up(HostId id) {
+    MUSTER_ASSERT(at(id).asleep);
+    transcript_.line(now_, id, "wakes up");
+    at(id).asleep = false;
+    network_.set_asleep(id, /*asleep=*/false);
+    resume(id);
+}
+
+void World::set_drift(HostId id, DriftPpb drift) {
+    Host& host = at(id);
+    transcript_.line(now_, id, "drifts by " + std::to_string(drift));
+    host.clock.set_drift(now_, drift);
+    if (host.process == Process::Running) {
+        rearm(host);
+    }
+}
+
+void World::leap(HostId id, Duration by) {
+    Host& host = at(id);
+    transcript_.line(now_, id, "leaps by " + std::to_string(by.count()));
+    host.clock.leap(now_, by);
+    if (host.process == Process::Running) {
+        rearm(host);
+    }
+}
+
+void World::step_wall(HostId id, Duration by) {
+    transcript_.line(now_, id, "has its wall clock stepped by " + std::to_string(by.count()));
+    Duration& error = at(id).wall_error;
+    error = std::max(error + by, -elapsed());
+}
+
+// ---- its disk ----
+
+void World::copy_disk(HostId from, HostId to) {
+    at(to).memory = at(from).memory;
+    at(to).unsynced = at(from).unsynced;
+}
+
+void World::set_disk(HostId id, const DiskHealth& health) {
+    Host& host = at(id);
+    await_disk(host, host.disk.set_health(now_, health, disk_random_));
+}
+
+void World::store(HostId id, DiskWrite&& record) {
+    Host& host = at(id);
+    MUSTER_ASSERT(host.process == Process::Running);
+    transcript_.line(now_, id, "is to store " + std::to_string(record.ticket));
+    await_disk(host, host.disk.write(now_, std::move(record), disk_random_));
+}
+
+void World::await_disk(Host& host, Disk::Due due) {
+    if (due) {
+        host.disk_due = *due;
+        queue_.push({.at = *due, .host = host.id, .kind = Event::Kind::Disk});
+    }
+}
+
+void World::advance_disk(const Event& event) {
+    Host& host = at(event.host);
+    if (host.disk_due != event.at) {
+        return;
+    }
+    host.disk_due = never;
+    const std::optional<Disk::Answer> answer = host.disk.advance(now_, disk_random_);
+    if (!answer) {
+        return;
+    }
+    await_disk(host, answer->next);
+    if (host.process == Process::Paused) {
+        host.answers.push_back(*answer);
+    } else {
+        tell_stored(host, *answer);
+    }
+}
+
+void World::tell_stored(Host& host, const Disk::Answer& answer) {
+    transcript_.line(
+        now_, host.id,
+        (answer.stored ? "has stored " : "could not store ") + std::to_string(answer.ticket));
+    const std::optional<bool> stored =
+        host.config.election ? host.election_outcome(answer) : std::optional(answer.stored);
+    if (!stored) {
+        return;
+    }
+    input(host, [&](Node& node, TimePoint now) {
+        return *stored ? node.stored(now, answer.ticket) : node.store_failed(now, answer.ticket);
+    });
+}
+
+// ---- links that come and go ----
+
+void World::flip_link(HostId from, HostId to, Flip flip) {
+    this->flip(
+        [this, from, to](bool shut) {
+            shut ? network_.block(from, to, Traffic::Both) : network_.unblock(from, to);
+        },
+        flip, now_ + flip.length);
+}
+
+void World::flip_host(HostId host, bool in, bool out, Flip flip) {
+    this->flip(
+        [this, host, in, out](bool shut) { network_.block_host(host, shut && in, shut && out); },
+        flip, now_ + flip.length);
+}
+
+void World::flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint end) {
+    MUSTER_ASSERT(flip.shut > Duration::zero() && flip.open > Duration::zero());
+    if (now_ >= end) {
+        return;
+    }
+    set(/*shut=*/true);
+    after(std::min(flip.shut, end - now_), [this, set, flip, end] {
+        set(/*shut=*/false);
+        after(flip.open, [this, set, flip, end] { this->flip(set, flip, end); });
+    });
+}
+
+// The world's requests that a node may refuse, and its programs: what answers queries, and what
+// changes keys.
+
+namespace {
+
+constexpr Duration disk_time = std::chrono::milliseconds(5);
+
+}  // namespace
+
+std::optional<RequestId> World::request(HostId id, const char* word, const Request& call) {
+    const RequestId number = ++last_request_;
+    requests_[number];
+    bool accepted = false;
+    transcript_.line(now_, id, word);
+    input(at(id), [&](Node& node, TimePoint now) {
+        Result<Effects> result = call(node, now, number);
+        accepted = result.has_value();
+        return accepted ? *std::move(result) : Effects{};
+    });
+    if (!accepted) {
+        requests_.erase(number);
+        return std::nullopt;
+    }
+    return number;
+}
+
+std::optional<RequestId> World::set_tags(HostId host, const cluster::Tags& tags) {
+    return request(host, "is given tags", [&](Node& node, TimePoint now, RequestId number) {
+        return node.set_tags(now, number, tags);
+    });
+}
+
+void World::drain(HostId host, std::optional<Duration> time) {
+    request(host, time ? "is drained" : "is drained no longer",
+            [time](Node& node, TimePoint now, RequestId number) -> Result<Effects> {
+                std::optional<TimePoint> until;
+                if (time) {
+                    until = *time == Duration::max() ? never : now + *time;
+                }
+                return node.drain(now, number, until);
+            });
+}
+
+void World::set_rings(HostId host, const std::vector<ring::RingSettings>& settings) {
+    request(host, "is given rings",
+            [&settings](Node& node, TimePoint now, RequestId /*number*/) -> Result<Effects> {
+                return node.set_rings(now, settings);
+            });
+}
+
+std::optional<RequestId> World::user_event(HostId host, BytesView name, BytesView payload,
+                                           bool coalesce) {
+    return request(host, "sends an event", [&](Node& node, TimePoint now, RequestId number) {
+        return node.user_event(now, number, name, payload, coalesce);
+    });
+}
+
+std::optional<RequestId> World::query(HostId host, const cluster::QueryRequest& wanted) {
+    return request(host, "asks a query", [&](Node& node, TimePoint now, RequestId number) {
+        return node.query(now, number, wanted);
+    });
+}
+
+std::optional<RequestId> World::change_keys(HostId host, cluster::KeyAction action, BytesView key) {
+    return request(host, "changes keys", [&](Node& node, TimePoint now, RequestId number) {
+        return node.keys(now, number, action, key);
+    });
+}
+
+// An input of its own, unless the process has ended or stands still by then.
+void World::later(const Host& host, Duration delay, std::function<Effects(Host&, TimePoint)> call) {
+    after(delay, [this, id = host.id, life = host.life, call = std::move(call)] {
+        Host& then = at(id);
+        if (then.process == Process::Running && then.life == life) {
+            input(then, [&](Node& /*node*/, TimePoint now) { return call(then, now); });
+        }
+    });
+}
+
+// A disk takes its time.
+void World::perform(const Host& asked, const cluster::KeyRequest& request) {
+    later(asked, disk_time, [request](Host& host, TimePoint now) {
+        const cluster::KeyAnswer answer = cluster::change_keys(host.keys, request);
+        host.seal.set_keys(host.keys);
+        return host.node->key_answer(now, request.handle, answer);
+    });
+}
+
+void World::perform(const Host& asked, const cluster::HeardQuery& query) {
+    std::optional<Bytes> answer = responder_ ? responder_(asked.id, query) : std::nullopt;
+    if (!answer) {
+        return;
+    }
+    later(asked, Duration::zero(),
+          [handle = query.handle, answer = *std::move(answer)](Host& host, TimePoint now) {
+              Result<Effects> result = host.node->respond(now, handle, answer);
+              return result ? *std::move(result) : Effects{};
+          });
+}
+
+// The world's part between a node's effects and another's input: what is sent, what arrives.
+
+namespace {
+
+constexpr std::uint16_t port = 7946;
+constexpr std::uint32_t network_prefix = 10U << 24U;
+constexpr std::size_t datagram_overhead = 768;  // what Linux counts for one, beside its bytes
+
+}  // namespace
+
+// ---- addresses: 10.0.0.1 is the first, and every further one follows ----
+
+Endpoint World::endpoint_of(std::uint32_t address) {
+    const std::uint32_t number = network_prefix + address + 1;
+    const std::array<char, 4> ip{static_cast<char>(number >> 24U), static_cast<char>(number >> 16U),
+                                 static_cast<char>(number >> 8U), static_cast<char>(number)};
+    return *Endpoint::from_bytes(BytesView(ip.data(), ip.size()), port);
+}
+
+std::optional<HostId> World::owner_of(const Endpoint& endpoint) const {
+    const BytesView ip = endpoint.ip();
+    if (endpoint.port() != port || !endpoint.is_ipv4()) {
+        return std::nullopt;
+    }
+    std::uint32_t number = 0;
+    for (const char c : ip.substr(ip.size() - 4)) {
+        number = number << 8U | octet(c);
+    }
+    const std::uint32_t address = number - network_prefix - 1;
+    return address < owners_.size() ? owners_[address] : std::nullopt;
+}
+
+std::uint32_t World::new_address(HostId owner) {
+    owners_.emplace_back(owner);
+    return static_cast<std::uint32_t>(owners_.size() - 1);
+}
+
+// ---- arriving ----
+
+void World::deliver(std::uint64_t number) {
+    const Parcel& parcel = parcels_[number];
+    const std::optional<HostId> owner = owners_[parcel.to];
+    Host* host = owner ? &at(*owner) : nullptr;
+    if (host == nullptr || lives_[host->id] == 0) {
+        drop_parcel(number);
+        return;
+    }
+    if (host->process == Process::Running && host->work == Duration::zero() &&
+        host->waiting.empty() && !host->clogged) {
+        handle_parcel(*host, number);
+        return;
+    }
+    const std::size_t cost = parcel.bytes.size() + datagram_overhead;
+    if (host->asleep || host->waiting_bytes + cost > host->socket_buffer) {
+        ++host->traffic.dropped_by_socket;
+        drop_parcel(number);
+        return;
+    }
+    host->waiting.push_back(number);
+    host->waiting_bytes += cost;
+    if (host->process == Process::Running && !host->working && !host->clogged) {
+        host->working = true;
+        queue_.push({.at = now_ + host->work,
+                     .item = host->life,
+                     .host = host->id,
+                     .kind = Event::Kind::Work});
+    }
+}
+
+void World::work(Host& host) {
+    if (host.waiting.empty() || host.process != Process::Running || host.clogged) {
+        return;
+    }
+    const std::uint64_t parcel = host.waiting.front();
+    host.waiting.pop_front();
+    host.waiting_bytes -= parcels_[parcel].bytes.size() + datagram_overhead;
+    handle_parcel(host, parcel);
+    if (!host.waiting.empty() && host.process == Process::Running) {
+        host.working = true;
+        queue_.push({.at = now_ + host.work,
+                     .item = host.life,
+                     .host = host.id,
+                     .kind = Event::Kind::Work});
+    }
+}
+
+void World::handle_parcel(Host& host, std::uint64_t number) {
+    // Out of the pool while it is handled: what the node answers may need a parcel, and move them.
+    Parcel parcel = std::move(parcels_[number]);
+    ++host.traffic.datagrams_received;
+    host.traffic.bytes_received += parcel.bytes.size();
+    if (const std::optional<BytesView> packet = open_datagram(host, parcel.bytes)) {
+        transcript_.datagram(now_, "received", parcel.from, host.id, *packet);
+        input(host,
+              [&](Node& node, TimePoint now) { return node.receive(now, parcel.source, *packet); });
+    }
+    parcels_[number] = std::move(parcel);
+    drop_parcel(number);
+}
+
+void World::arrive(HostId id, const Endpoint& source, BytesView datagram) {
+    Host& host = at(id);
+    if (const std::optional<BytesView> packet = open_datagram(host, datagram)) {
+        inject(id, source, *packet);
+    }
+}
+
+std::optional<BytesView> World::open_datagram(Host& host, BytesView datagram) {
+    const swim::Opened opened = host.seal.open_packet(datagram);
+    if (!opened.fault) {
+        return opened.content;
+    }
+    host.undeciphered += *opened.fault == swim::Fault::Decrypt ? 1U : 0U;
+    host.node->refused(*opened.fault);
+    return std::nullopt;
+}
+
+void World::advance_stream(const Event& event) {
+    const StreamInput stream = streams_.advance(now_, event, lives_);
+    if (stream.kind == StreamInput::Kind::Nothing) {
+        return;
+    }
+    Host& host = at(stream.host);
+    transcript_.line(now_, host.id, stream.error.empty() ? "reads a stream" : stream.error);
+    input(host, [&](Node& node, TimePoint now) {
+        switch (stream.kind) {
+            case StreamInput::Kind::Message:
+                return node.receive_stream(now, stream.id, stream.peer, *stream.message);
+            case StreamInput::Kind::Refused:
+                return node.stream_refused(now, stream.id, *stream.fault);
+            default:
+                return node.stream_failed(now, stream.id, stream.error);
+        }
+    });
+}
+
+// ---- leaving ----
+
+void World::perform(Host& host, Effects& effects) {
+    for (const swim::Datagram& datagram : effects.wire.datagrams) {
+        if (host.clogged) {
+            host.unsent.push_back({datagram.to, Bytes(effects.wire.view(datagram))});
+        } else {
+            send(host, datagram.to, effects.wire.view(datagram));
+        }
+    }
+    for (swim::StreamOpen& request : effects.wire.opens) {
+        if (host.clogged) {
+            host.undialled.push_back(std::move(request));
+        } else {
+            dial(host, std::move(request));
+        }
+    }
+    for (swim::StreamReply& reply : effects.wire.replies) {
+        transcript_.stream(now_, "answers", host.id, host.id, reply.bytes);
+        host.traffic.stream_bytes_sent += reply.bytes.size();
+        streams_.reply(now_, host.id, std::move(reply));
+    }
+    if (effects.resolve_seeds) {
+        ++host.resolved;
+        queue_.push({.at = now_ + options_.resolver_delay,
+                     .item = host.life,
+                     .host = host.id,
+                     .kind = Event::Kind::Seeds});
+    }
+    if (effects.election_write) {
+        write_election(host, *effects.election_write);
+    }
+    observe(host, effects);
+}
+
+void World::send(Host& host, const Endpoint& target, BytesView packet) {
+    const std::optional<HostId> to = owner_of(target);
+    host.seal.seal_packet(packet, nonce_for(host.seal, nonces_), sealed_);
+    const Passage passage{
+        .at = now_, .from = host.id, .to = to, .packet = packet, .datagram = sealed_};
+    ++host.traffic.datagrams_sent;
+    host.traffic.bytes_sent += sealed_.size();
+    for (const Tap& tap : taps_) {
+        tap(passage);
+    }
+    if (!to || (filter_ && filter_(passage))) {
+        ++host.traffic.dropped_by_network;
+        transcript_.datagram(now_, to ? "filtered" : "to nobody", host.id, to.value_or(host.id),
+                             packet);
+        return;
+    }
+    const Fate fate = network_.datagram(host.id, *to, sealed_.size());
+    if (fate.verdict != Fate::Verdict::Arrives) {
+        ++host.traffic.dropped_by_network;
+        transcript_.datagram(now_, "lost", host.id, *to, packet);
+        return;
+    }
+    transcript_.datagram(now_, "sent", host.id, *to, packet);
+    for (unsigned i = 0; i < fate.copies; ++i) {
+        const std::uint64_t number = take_parcel();
+        Parcel& parcel = parcels_[number];
+        parcel.from = host.id;
+        parcel.to = at(*to).address;
+        parcel.source = endpoint_of(host.address);
+        parcel.bytes = sealed_;
+        queue_.push({.at = now_ + fate.delay[i],
+                     .item = number,
+                     .host = *to,
+                     .kind = Event::Kind::Datagram});
+    }
+}
+
+void World::dial(Host& host, swim::StreamOpen&& request) {
+    const std::optional<HostId> to = owner_of(request.to);
+    std::optional<Party> target;
+    if (to) {
+        target = Party{.host = *to, .life = 0, .endpoint = request.to};
+    }
+    ++host.traffic.streams_opened;
+    host.traffic.stream_bytes_sent += request.bytes.size();
+    transcript_.stream(now_, "dials", host.id, to.value_or(host.id), request.bytes);
+    const TimePoint deadline = host.clock.world(request.deadline);
+    streams_.open(now_, {.host = host.id, .life = host.life, .endpoint = endpoint_of(host.address)},
+                  std::move(request), target, deadline);
+}
+
+void World::observe(Host& host, Effects& effects) {
+    for (MemberEvent& event : effects.events) {
+        transcript_.event(now_, host.id, event);
+    }
+    for (const cluster::HeardEvent& event : effects.user_events) {
+        transcript_.line(now_, host.id, "is told of event " + event.name);
+    }
+    for (RequestDone& done : effects.done) {
+        const auto found = requests_.find(done.request);
+        MUSTER_ASSERT(found != requests_.end() && !found->second);
+        found->second = done;
+    }
+    observe_election(host, effects);
+    for (const Watch& watch : watches_) {
+        watch(host.id, effects);
+    }
+    if (options_.keep_events) {
+        for (MemberEvent& event : effects.events) {
+            host.events.push_back({now_, std::move(event)});
+        }
+        const auto keep = [](auto& from, auto& to) {
+            std::move(from.begin(), from.end(), std::back_inserter(to));
+        };
+        keep(effects.conflicts, host.conflicts);
+        keep(effects.notices, host.notices);
+        keep(effects.user_events, host.user_events);
+        keep(effects.answers, host.query_answers);
+        keep(effects.key_reports, host.key_reports);
+    }
+}
+
+// ---- parcels: a pool, so that their buffers are used again ----
+
+std::uint64_t World::take_parcel() {
+    if (free_parcels_.empty()) {
+        parcels_.emplace_back();
+        return parcels_.size() - 1;
+    }
+    const std::uint64_t number = free_parcels_.back();
+    free_parcels_.pop_back();
+    return number;
+}
+
+void World::drop_parcel(std::uint64_t parcel) {
+    free_parcels_.push_back(parcel);
 }
 
 }  // namespace muster::sim

@@ -23,7 +23,7 @@
 #include "agent/sim/options.h"
 #include "agent/sim/streams.h"
 #include "agent/sim/transcript.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::sim {
 

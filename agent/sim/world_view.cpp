@@ -1,9 +1,9 @@
 // The world's questions: what the nodes report of each other.
 #include <algorithm>
 
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
 #include "agent/sim/world.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::sim {
 

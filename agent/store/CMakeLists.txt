@@ -1,10 +1,13 @@
-# Durable state, on threads of its own. Does.
+# state.db, election.state and the keyring file.
 add_library(muster_store STATIC
     data_dir.cpp
     election_file.cpp
+    election_store.cpp
+    keyring_file.cpp
+    snapshotter.cpp
     sqlite.cpp
     state_db.cpp
     state_rows.cpp
     store.cpp
-    worker.cpp)
-target_link_libraries(muster_store PUBLIC muster_election muster_node PRIVATE muster_sqlite Threads::Threads)
+    write_throttle.cpp)
+target_link_libraries(muster_store PUBLIC muster_election muster_node muster_os PRIVATE muster_sqlite)

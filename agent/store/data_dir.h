@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::store {
 

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::store {
 

@@ -1,6 +1,6 @@
 // election.state: what a voter must not forget, on its disk. Two slots of 4 KiB, written one after
 // the other, so that whatever ends a write, one of them is whole; what stands in a slot, and which
-// counts, is agent/election/state.h's.
+// counts, is agent/election/hard_state.h's.
 //
 // The file is filled with zeros when it is made: no write needs room, so a full disk can still
 // vote. O_DSYNC: write() answers when both slots are on the disk. After a write that failed nothing
@@ -14,9 +14,9 @@
 #include <optional>
 #include <string>
 
-#include "agent/election/state.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/election/hard_state.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::store {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 struct sqlite3;
 struct sqlite3_stmt;

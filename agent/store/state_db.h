@@ -1,5 +1,5 @@
-// state.db: what an agent remembers (agent/node/memory.h), in SQLite. One file, one connection, one
-// thread at a time.
+// state.db: what an agent remembers (agent/node/snapshot.h), in SQLite. One file, one connection,
+// one thread at a time.
 //
 //     self         one row: name, address, incarnation, whether we left, the clocks, coordinate
 //     live_tags    key, value
@@ -21,8 +21,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/node/memory.h"
-#include "swim/result.h"
+#include "agent/node/snapshot.h"
+#include "swim/base/result.h"
 
 namespace muster::store {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "agent/node/memory.h"
+#include "agent/node/snapshot.h"
 #include "agent/store/sqlite.h"
 
 namespace muster::store {

@@ -8,7 +8,8 @@ namespace muster::store {
 
 namespace {
 
-// One runs, one follows; who has more to say waits for the end of one (agent/write_pace.h).
+// One runs, one follows; who has more to say waits for the end of one
+// (agent/store/write_throttle.h).
 constexpr std::size_t most_writes = 4;
 
 }  // namespace

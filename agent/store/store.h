@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/node/memory.h"
+#include "agent/node/snapshot.h"
+#include "agent/os/worker_thread.h"
 #include "agent/store/data_dir.h"
-#include "agent/store/worker.h"
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::store {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::cli {
 

@@ -6,8 +6,8 @@
 #include <map>
 #include <utility>
 
-#include "agent/api/text/text.h"
-#include "agent/cluster/coordinates/plane.h"
+#include "agent/cluster/coordinates/projection.h"
+#include "agent/format/escape.h"
 #include "cli/top/words.h"
 
 namespace muster::cli {

@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <utility>
 
-#include "agent/api/text/text.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/escape.h"
 #include "cli/render_cluster.h"
 #include "cli/render_history.h"
 #include "cli/top/map.h"

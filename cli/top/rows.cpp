@@ -6,8 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include "agent/api/text/text.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/escape.h"
 
 namespace muster::cli {
 

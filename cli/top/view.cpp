@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::cli {
 

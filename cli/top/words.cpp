@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "agent/api/text/time_text.h"
+#include "agent/format/timestamp.h"
 
 namespace muster::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/top/screen.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::cli {
 

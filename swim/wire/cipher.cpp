@@ -5,7 +5,7 @@
 
 #include <variant>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::swim {
 

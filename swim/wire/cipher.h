@@ -7,7 +7,7 @@
 #include <memory>
 #include <span>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/keyring.h"
 
 namespace muster::swim {

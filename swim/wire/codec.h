@@ -8,8 +8,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 #include "swim/wire/message.h"
 #include "swim/wire/msgpack.h"
 

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::swim {
 

@@ -2,7 +2,7 @@
 // sealed; all are tried when something is opened (docs/protocol/memberlist.md section 5.4,
 // docs/protocol/serf.md section 9.4). Here too: their text, as people and the keyring file have it.
 //
-// Pure values. Who keeps the file is agent/keyring_file.h; who ciphers is swim/wire/seal.h.
+// Pure values. Who keeps the file is agent/store/keyring_file.h; who ciphers is swim/wire/seal.h.
 //
 // A key's bytes lie in a Key and nowhere on the heap but in a ring's vector, and each Key wipes
 // itself when it goes. No error text here ever contains one.
@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::swim {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::swim {
 

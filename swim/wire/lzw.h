@@ -9,8 +9,8 @@
 
 #include <cstddef>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::swim {
 

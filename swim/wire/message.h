@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::swim {
 

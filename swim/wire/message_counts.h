@@ -6,7 +6,7 @@
 #include <array>
 #include <cstdint>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/message.h"
 
 namespace muster::swim {

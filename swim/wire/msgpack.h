@@ -12,7 +12,7 @@
 #include <list>
 #include <string>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::swim {
 

@@ -4,7 +4,7 @@
 #include <list>
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/crc32.h"
 #include "swim/wire/lzw.h"

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/message.h"
 #include "swim/wire/message_counts.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::swim {
 

@@ -15,8 +15,8 @@
 #include <span>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 #include "swim/wire/cipher.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/packet.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/lzw.h"
 #include "swim/wire/msgpack.h"
 

@@ -11,8 +11,8 @@
 #include <memory>
 #include <string>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/message.h"
 #include "swim/wire/packet.h"

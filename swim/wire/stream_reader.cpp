@@ -1,6 +1,6 @@
 #include "swim/wire/stream_reader.h"
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::swim {
 

@@ -6,7 +6,7 @@
 // was claimed. Nothing of it is believed before its tag has been checked.
 #pragma once
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/seal.h"
 #include "swim/wire/stream.h"
 

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "agent/cluster/tags.h"
-#include "agent/history/story.h"
+#include "agent/history/explain.h"
 #include "agent/journal/journal_db.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 namespace {
 

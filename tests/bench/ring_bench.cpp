@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/ring/difference.h"
+#include "agent/ring/diff.h"
 #include "agent/ring/hash.h"
 #include "agent/ring/ring.h"
 

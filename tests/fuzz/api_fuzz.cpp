@@ -8,7 +8,7 @@
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/kept_traces.h"
 #include "agent/api/server/page_turns.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "tests/unit/api/fake_backend.h"
 
 using namespace muster;

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "daemon/load.h"
-#include "swim/assert.h"
+#include "daemon/config/load.h"
+#include "swim/base/assert.h"
 
 using namespace muster;
 

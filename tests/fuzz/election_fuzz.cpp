@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "agent/election/election.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "tests/fuzz/script.h"
 
 using namespace muster;

@@ -2,8 +2,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "swim/assert.h"
-#include "swim/endpoint.h"
+#include "swim/base/assert.h"
+#include "swim/base/endpoint.h"
 
 using namespace muster;
 

@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/lzw.h"
 
 using namespace muster;

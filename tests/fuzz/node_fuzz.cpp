@@ -14,9 +14,9 @@
 #include <tuple>
 #include <vector>
 
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "agent/node/node.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/stream.h"
 #include "tests/fuzz/script.h"

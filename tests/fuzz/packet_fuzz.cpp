@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/seal.h"
 #include "tests/support/rewritten.h"

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "agent/journal/journal_db.h"
-#include "agent/keyring_file.h"
+#include "agent/store/keyring_file.h"
 #include "agent/store/state_db.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 using namespace muster;
 

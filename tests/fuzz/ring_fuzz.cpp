@@ -6,10 +6,10 @@
 #include <cstdint>
 #include <numeric>
 
-#include "agent/cluster/holds.h"
-#include "agent/ring/difference.h"
+#include "agent/cluster/flap_damper.h"
+#include "agent/ring/diff.h"
 #include "agent/ring/status.h"
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 using namespace muster;
 using namespace muster::ring;

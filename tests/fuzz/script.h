@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <string>
 
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::fuzz {
 

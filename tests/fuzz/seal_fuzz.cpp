@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/seal.h"
 #include "swim/wire/stream_reader.h"
 #include "tests/support/keys.h"

@@ -6,12 +6,12 @@
 #include <cstdint>
 
 #include "agent/cluster/coordinates/coordinate.h"
-#include "agent/cluster/internal_messages.h"
-#include "agent/cluster/messages.h"
 #include "agent/cluster/queries/query_filters.h"
-#include "agent/cluster/queries/query_messages.h"
 #include "agent/cluster/tags.h"
-#include "swim/assert.h"
+#include "agent/cluster/wire/internal_messages.h"
+#include "agent/cluster/wire/messages.h"
+#include "agent/cluster/wire/query_messages.h"
+#include "swim/base/assert.h"
 
 using namespace muster;
 using namespace muster::cluster;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/seal.h"
 #include "swim/wire/stream.h"
 #include "tests/support/rewritten.h"

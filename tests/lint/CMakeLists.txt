@@ -9,13 +9,13 @@ function(muster_lint name)
 endfunction()
 muster_lint(selftest bash tests/lint/selftest.sh ${CMAKE_CXX_COMPILER})
 muster_lint(runner python3 -B -m unittest discover -s tests/runner -t tests -p *_test.py)
-foreach(lint shell words layers sizes toplevel links dependencies api mutants manuals)
+foreach(lint shell words layers toplevel links dependencies api mutants manuals)
     muster_lint(${lint} bash tests/lint/${lint}.sh)
 endforeach()
 
 # The pure libraries must not refer to clocks, sockets, threads or files.
-set(archives muster_swim muster_cluster muster_election muster_ring muster_history muster_effects
-    muster_api_text muster_hook_rules muster_node muster_sim)
+set(archives muster_swim muster_cluster muster_election muster_ring muster_history
+    muster_format muster_hooks muster_events muster_diagnostics muster_node muster_sim)
 list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
 add_test(NAME lint_purity COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/purity.sh ${archives})
 

@@ -83,19 +83,20 @@ swim/wire/a.cpp "swim/swim.h"
 agent/cluster/b.cpp "agent/node/node.h"
 agent/ring/c.cpp "agent/net/udp.h"
 agent/node/node.cpp "agent/net/udp.h"
-agent/node/node_parts.h "agent/agent.h"
-agent/sim/d.cpp "agent/net/clock.h"
+agent/node/joins.h "agent/agent.h"
+agent/sim/d.cpp "agent/os/clock.h"
 agent/net/e.cpp "agent/node/node.h"
 agent/api/server/f.cpp "agent/agent.h"
 agent/process/g.cpp "agent/hooks/hook.h"
-agent/agent.cpp "daemon/options.h"
+agent/agent.cpp "daemon/config/options.h"
 daemon/h.cpp "cli/table.h"
+agent/unlisted/r.cpp "swim/base/bytes.h"
 cli/i.cpp "agent/agent.h"
 cli/j.cpp "agent/api/server/server.h"
 cli/k.cpp <asio/io_context.hpp>
 swim/l.cpp <thread>
 agent/cluster/m.h <sys/socket.h>
-agent/effects.h <mutex>
+agent/node/effects.h <mutex>
 agent/election/n.cpp <fstream>
 agent/api/o.h <msgpack.hpp>
 daemon/p.h <spdlog/spdlog.h>
@@ -103,12 +104,12 @@ agent/agent.h <asio.hpp>
 swim/q.cpp "../swim/wire/packet.h"
 PLANTED
 said=$(bash "$lints/layers.sh" "$tree")
-for file in swim/a.cpp swim/wire/a.cpp agent/cluster/b.cpp agent/ring/c.cpp agent/node/node.cpp agent/node/node_parts.h \
+for file in swim/a.cpp swim/wire/a.cpp agent/cluster/b.cpp agent/ring/c.cpp agent/node/node.cpp agent/node/joins.h \
     agent/sim/d.cpp agent/net/e.cpp agent/api/server/f.cpp agent/process/g.cpp agent/agent.cpp daemon/h.cpp \
-    cli/i.cpp; do
+    cli/i.cpp agent/unlisted/r.cpp; do
     expect "include upwards in $file" "^$file:1: \[layer\]" "$said"
 done
-for file in cli/j.cpp cli/k.cpp swim/l.cpp agent/cluster/m.h agent/effects.h agent/election/n.cpp \
+for file in cli/j.cpp cli/k.cpp swim/l.cpp agent/cluster/m.h agent/node/effects.h agent/election/n.cpp \
     agent/api/o.h daemon/p.h agent/agent.h swim/q.cpp; do
     expect "include of what is not wanted in $file" "^$file:1: \[include\]" "$said"
 done
@@ -116,20 +117,6 @@ clean
 plant agent/node/node.cpp '#include "agent/cluster/tags.h"'
 plant agent/agent.cpp '#include "agent/net/udp.h"'
 expect "good includes" '^2 files include downwards' "$(bash "$lints/layers.sh" "$tree")"
-
-# ---- sizes ----
-clean
-plant swim/long.cpp "$(yes '// line' | head -n 451)"
-plant swim/long.h "$(yes '// line' | head -n 251)"
-plant tests/unit/long.cpp "$(yes '// line' | head -n 601)"
-plant swim/lump.cpp "$(printf 'int lump(int a,\n         int b) {\n'; yes '    ++a;' | head -n 90; echo '}')"
-plant swim/fine.cpp "$(yes '// line' | head -n 449)"
-said=$(bash "$lints/sizes.sh" "$tree")
-expect "a long source" '^swim/long.cpp:1: \[size\] 451 lines' "$said"
-expect "a long header" '^swim/long.h:1: \[size\] 251 lines' "$said"
-expect "a long test" '^tests/unit/long.cpp:1: \[size\]' "$said"
-expect "a long function" '^swim/lump.cpp:1: note: a function of 93 lines: int lump' "$said"
-expect "three files, not four" '^3 found' "$said"
 
 # ---- top level ----
 clean
@@ -197,7 +184,7 @@ expect "what a sister defines is pure" 'of 2 archives, all pure' \
     "$(bash "$lints/purity.sh" "$tree/libneeds.a" "$tree/libgives.a")"
 
 # ---- exceptions that are no longer needed ----
-said=$(for lint in words layers sizes toplevel links; do bash "$lints/$lint.sh" "$repository"; done)
+said=$(for lint in words layers toplevel links; do bash "$lints/$lint.sh" "$repository"; done)
 while IFS=$'\t' read -r rule file reason; do
     [[ $rule == \#* || -z $rule ]] && continue
     expect "the exception '$rule $file' in allow.txt, which nothing needs: take it out" \

@@ -10,8 +10,8 @@ from .step import Load, Step
 PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
 HARNESS = ("tests/interop/harness/*",)
 PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
-THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log*", "agent/net/*", "agent/process/*",
-            "agent/store/*", "cli/top/*")
+THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log/*", "agent/net/*", "agent/os/*",
+            "agent/process/*", "agent/hooks/runner/*", "agent/store/*", "cli/top/*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/*.[1578]")
 
 

@@ -2,7 +2,7 @@ muster_test(sim_parts_tests
     bounds_test.cpp
     clock_test.cpp
     disk_test.cpp
-    ledger_test.cpp
+    event_checker_test.cpp
     network_test.cpp
     streams_test.cpp
     LIBS muster_sim)
@@ -24,7 +24,7 @@ muster_test(sim_tests
     leave_test.cpp
     machine_test.cpp
     memory_test.cpp
-    promises_test.cpp
+    guarantees_test.cpp
     queries_test.cpp
     restart_test.cpp
     ring_test.cpp

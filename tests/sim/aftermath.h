@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "agent/sim/world.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 namespace muster::sim {
 

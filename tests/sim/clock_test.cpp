@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 namespace muster::sim {
 namespace {

@@ -1,7 +1,7 @@
 // Who is silent is found out, in time and not before; who is not, is left alone.
 #include <set>
 
-#include "agent/cluster/holds.h"
+#include "agent/cluster/flap_damper.h"
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/aftermath.h"

@@ -1,7 +1,7 @@
 // What musterds tell each other unseen: the way of a message, and beacons.
 #include <map>
 
-#include "agent/cluster/hidden.h"
+#include "agent/cluster/internal_queries.h"
 #include "agent/cluster/trace.h"
 #include "tests/sim/sim.h"
 

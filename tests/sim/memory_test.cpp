@@ -1,5 +1,5 @@
 // Lives that remember their earlier ones: they find the cluster again by themselves, and are
-// believed at another address (swim/relocation.h; memberlist.md sections 7.2 and 7.7).
+// believed at another address (swim/address_change.h; memberlist.md sections 7.2 and 7.7).
 
 #include "tests/sim/sim.h"
 

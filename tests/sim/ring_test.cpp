@@ -3,8 +3,8 @@
 #include <map>
 #include <set>
 
-#include "agent/cluster/holds.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/flap_damper.h"
+#include "agent/cluster/muster_tag.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
 #include "agent/ring/status.h"

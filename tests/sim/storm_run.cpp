@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/sim/guarantees.h"
 #include "agent/sim/invariants.h"
-#include "agent/sim/promises.h"
 #include "tests/sim/aftermath.h"
 #include "tests/sim/leaders.h"
 #include "tests/sim/storm.h"

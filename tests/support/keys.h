@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 #include "swim/wire/keyring.h"
 
 namespace muster::test {

@@ -1,7 +1,6 @@
 # The local API's messages, without Asio: the cli links these.
 add_library(muster_api_messages STATIC
     address.cpp
-    change_from.cpp
     fields.cpp
     history_messages.cpp
     history_reader.cpp
@@ -22,4 +21,4 @@ add_library(muster_api_messages STATIC
     value_json.cpp
     value_msgpack.cpp
     watch_messages.cpp)
-target_link_libraries(muster_api_messages PUBLIC muster_api_text muster_hook_rules muster_history muster_cluster PRIVATE muster_msgpack)
+target_link_libraries(muster_api_messages PUBLIC muster_format muster_hooks muster_history muster_cluster PRIVATE muster_msgpack)

@@ -1,6 +1,6 @@
 #include "agent/api/messages/fields.h"
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "agent/api/messages/value.h"
-#include "agent/api/text/text.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/format/escape.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

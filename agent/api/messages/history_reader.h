@@ -8,9 +8,9 @@
 
 #include "agent/api/messages/fields.h"
 #include "agent/api/messages/finding.h"
-#include "agent/api/text/read_change.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/history/change_record.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

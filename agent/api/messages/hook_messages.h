@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "agent/api/messages/value.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "agent/api/messages/fields.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

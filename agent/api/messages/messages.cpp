@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 #include "swim/wire/msgpack.h"
 
 namespace muster::api {

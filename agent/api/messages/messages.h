@@ -16,10 +16,10 @@
 
 #include "agent/api/messages/fields.h"
 #include "agent/api/messages/value.h"
-#include "agent/cluster/application.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "agent/cluster/messaging.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::api {
 

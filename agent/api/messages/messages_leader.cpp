@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "agent/api/messages/fields.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

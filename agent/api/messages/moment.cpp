@@ -5,8 +5,8 @@
 #include <chrono>
 #include <string>
 
-#include "agent/api/text/duration.h"
-#include "agent/api/text/time_text.h"
+#include "agent/format/duration.h"
+#include "agent/format/timestamp.h"
 
 namespace muster::api {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "swim/result.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

@@ -13,8 +13,8 @@
 #include "agent/api/messages/fields.h"
 #include "agent/api/messages/value.h"
 #include "agent/cluster/coordinates/coordinate.h"
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 #include "swim/wire/message.h"
 
 namespace muster::api {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "agent/api/messages/fields.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "agent/api/messages/value.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::api {
 

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <cmath>
 
-#include "agent/api/text/time_text.h"
-#include "agent/cluster/coordinates/plane.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/coordinates/projection.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/timestamp.h"
 
 namespace muster::api {
 

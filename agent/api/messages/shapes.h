@@ -14,7 +14,7 @@
 #include "agent/api/messages/reply_reader.h"
 #include "agent/api/messages/reply_reader_leader.h"
 #include "agent/api/messages/ring_reader.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "agent/api/messages/value.h"
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::api {
 

@@ -5,8 +5,8 @@
 
 #include "agent/api/messages/fields.h"
 #include "agent/api/messages/shapes.h"
-#include "agent/api/text/encoder.h"
-#include "agent/api/text/time_text.h"
+#include "agent/format/encoder.h"
+#include "agent/format/timestamp.h"
 
 namespace muster::api {
 

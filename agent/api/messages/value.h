@@ -1,6 +1,6 @@
 // One decoded request or reply: a small tree, made from msgpack or from a line of JSON.
 //
-// Not for what is hot: replies are written without a tree (agent/api/text/encoder.h). Text and byte
+// Not for what is hot: replies are written without a tree (agent/format/encoder.h). Text and byte
 // strings are one kind here, since clients send either for both (docs/protocol/rpc.md section 2.2).
 // The parsers take hostile bytes: nothing is allocated for what a header merely claims.
 #pragma once
@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

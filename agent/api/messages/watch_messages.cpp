@@ -1,7 +1,7 @@
 #include "agent/api/messages/watch_messages.h"
 
 #include "agent/api/messages/fields.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

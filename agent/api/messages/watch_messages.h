@@ -9,9 +9,9 @@
 
 #include "agent/api/messages/history_reader.h"
 #include "agent/api/messages/value.h"
-#include "agent/hooks/interest.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/hooks/event_set.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

@@ -31,4 +31,4 @@ add_library(muster_api STATIC
     watches.cpp)
 target_link_libraries(muster_api
     PUBLIC muster_api_messages muster_node
-    PRIVATE muster_hook_rules muster_asio)
+    PRIVATE muster_hooks muster_asio)

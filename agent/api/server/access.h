@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::api {
 

@@ -17,16 +17,16 @@
 #include "agent/api/messages/finding.h"
 #include "agent/api/server/hook_questions.h"
 #include "agent/api/server/ring_questions.h"
-#include "agent/api/server/turnout.h"
 #include "agent/cluster/tags.h"
-#include "agent/effects.h"
-#include "agent/election/leader_view.h"
+#include "agent/election/leader_status.h"
 #include "agent/election/request.h"
-#include "agent/history/story.h"
-#include "agent/journal/question.h"
+#include "agent/events/reachability.h"
+#include "agent/history/explain.h"
+#include "agent/history/query.h"
+#include "agent/node/effects.h"
 #include "agent/node/node.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::ring {
 class Rings;
@@ -50,9 +50,6 @@ struct JoinOutcome {
 // (docs/protocol/rpc.md section 4.13); `muster info` also reads "members" (alive, suspect, leaving,
 // left, failed) and "rejected" (a count by reason), and shows every other section as it is.
 using Stats = std::map<std::string, std::map<std::string, std::string>>;
-
-// Levels of log records, with spdlog's numbers.
-enum class LogLevel : int { Trace = 0, Debug = 1, Info = 2, Warn = 3, Err = 4 };
 
 // What a subscriber hears. Valid during the call only.
 class Subscriber {

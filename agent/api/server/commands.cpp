@@ -4,7 +4,7 @@
 
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/watches.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 

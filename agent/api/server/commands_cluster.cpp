@@ -5,7 +5,7 @@
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/key_text.h"
 #include "agent/api/server/member_filter.h"
-#include "agent/api/text/duration.h"
+#include "agent/format/duration.h"
 
 namespace muster::api {
 

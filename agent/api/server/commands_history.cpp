@@ -5,8 +5,8 @@
 #include "agent/api/messages/history_messages.h"
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/history_replies.h"
-#include "agent/api/text/text.h"
-#include "agent/history/story.h"
+#include "agent/format/escape.h"
+#include "agent/history/explain.h"
 
 namespace muster::api {
 

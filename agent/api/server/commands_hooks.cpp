@@ -6,7 +6,7 @@
 
 #include "agent/api/messages/hook_messages.h"
 #include "agent/api/server/conversation.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 
@@ -183,7 +183,7 @@ void Conversation::test_hook(const Request& request) {
         return malformed(request, wanted.error());
     if (!has_hook(request, wanted->hook))
         return;
-    const auto done = [this, request](const Result<HookTest>& test) {
+    const auto done = [this, request](const Result<hooks::HookTest>& test) {
         if (!test)
             return refuse(request, test.error().text);
         auto body = std::make_shared<std::string>();
@@ -195,7 +195,8 @@ void Conversation::test_hook(const Request& request) {
         encoder->end_body();
         reply_shared(request, body);
     };
-    premises_.backend.hooks().test_hook(wanted->hook, completion<const Result<HookTest>&>(done));
+    premises_.backend.hooks().test_hook(wanted->hook,
+                                        completion<const Result<hooks::HookTest>&>(done));
 }
 
 void Conversation::reload(const Request& request) {

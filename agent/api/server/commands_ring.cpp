@@ -7,9 +7,9 @@
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/inquiry.h"
 #include "agent/api/server/ring_replies.h"
-#include "agent/api/text/duration.h"
-#include "agent/api/text/text.h"
-#include "agent/cluster/hidden.h"
+#include "agent/cluster/internal_queries.h"
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 

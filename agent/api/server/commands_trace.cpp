@@ -3,7 +3,7 @@
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/inquiry.h"
 #include "agent/api/server/kept_traces.h"
-#include "agent/cluster/hidden.h"
+#include "agent/cluster/internal_queries.h"
 
 namespace muster::api {
 

@@ -23,7 +23,7 @@
 #include "agent/api/server/member_source.h"
 #include "agent/api/server/server.h"
 #include "agent/api/server/subscriptions.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::ring {
 class View;

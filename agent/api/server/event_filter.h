@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/api/server/turnout.h"
-#include "agent/effects.h"
+#include "agent/events/reachability.h"
+#include "agent/node/effects.h"
 
 namespace muster::api {
 

@@ -1,7 +1,7 @@
 #include "agent/api/server/history_replies.h"
 
-#include "agent/api/text/text.h"
 #include "agent/cluster/tags.h"
+#include "agent/format/escape.h"
 #include "agent/ring/member_set.h"
 
 namespace muster::api {

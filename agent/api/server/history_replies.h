@@ -1,7 +1,7 @@
 // A change of the history as replies and records have it (docs/api.md, "The history"). Pure.
 #pragma once
 
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 #include "agent/history/change.h"
 
 namespace muster::api {

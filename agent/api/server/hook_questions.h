@@ -9,20 +9,13 @@
 #include <vector>
 
 #include "agent/api/server/config_entry.h"
-#include "agent/hooks/desk.h"
+#include "agent/history/outbox.h"
+#include "agent/hooks/scheduler.h"
 #include "agent/hooks/spec.h"
-#include "agent/journal/outbox.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
-
-// How a hook that was run for a test ended.
-struct HookTest {
-    int status = 0;
-    std::string why;  // empty: it succeeded
-    Bytes output;     // the end of it
-};
 
 // What reading the configuration again has led to, a phrase each for a person.
 struct Reloaded {
@@ -50,7 +43,7 @@ public:
     virtual void drop_delivery(const std::string& hook, std::uint64_t seq) = 0;
     // Runs it once, now, with an event that is made up.
     virtual void test_hook(const std::string& hook,
-                           std::function<void(const Result<HookTest>&)> done) = 0;
+                           std::function<void(const Result<hooks::HookTest>&)> done) = 0;
     // Reads the configuration again. The error is of the configuration, and changes nothing.
     virtual Result<Reloaded> reload() = 0;
     // What is in effect, with what a reload has changed; no secret is in it.

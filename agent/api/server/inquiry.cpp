@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "agent/api/server/server.h"
-#include "agent/api/text/duration.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/duration.h"
 
 namespace muster::api {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 

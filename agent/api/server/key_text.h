@@ -3,8 +3,8 @@
 
 #include <string_view>
 
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

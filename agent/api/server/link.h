@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::api {
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "swim/endpoint.h"
-#include "swim/result.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "agent/api/text/text.h"
-#include "agent/api/text/text_expression.h"
+#include "agent/format/escape.h"
+#include "agent/format/utf8_regex.h"
 
 namespace muster::api {
 

@@ -13,8 +13,8 @@
 
 #include "agent/api/messages/messages.h"
 #include "agent/cluster/tags.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
 
 namespace muster::api {
 

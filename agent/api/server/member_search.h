@@ -14,7 +14,7 @@
 #include "agent/api/server/link.h"
 #include "agent/api/server/member_filter.h"
 #include "agent/api/server/replies.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

@@ -7,7 +7,7 @@
 
 #include "agent/api/server/backend.h"
 #include "agent/api/server/link.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

@@ -11,7 +11,7 @@
 #include <map>
 #include <optional>
 
-#include "agent/cluster/application.h"
+#include "agent/cluster/messaging.h"
 
 namespace muster::api {
 

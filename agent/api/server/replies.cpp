@@ -2,8 +2,8 @@
 
 #include <ctime>
 
-#include "agent/api/text/text.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/escape.h"
 
 namespace muster::api {
 

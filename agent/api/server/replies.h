@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "agent/api/server/backend.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

@@ -1,6 +1,6 @@
 // Replies and records about who leads (docs/election.md, "The API").
 #include "agent/api/server/replies.h"
-#include "agent/election/leader_view.h"
+#include "agent/election/leader_status.h"
 
 namespace muster::api {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/ring/adoption.h"
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "agent/ring/change.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::ring {
 class Ring;

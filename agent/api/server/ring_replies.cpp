@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/ring/difference.h"
+#include "agent/ring/diff.h"
 
 namespace muster::api {
 

@@ -11,7 +11,7 @@
 
 #include "agent/api/messages/ring_messages.h"
 #include "agent/api/server/ring_questions.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
 #include "agent/ring/status.h"

@@ -19,10 +19,10 @@
 
 #include "agent/api/server/access.h"
 #include "agent/api/server/backend.h"
-#include "agent/effects.h"
-#include "swim/endpoint.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "agent/node/effects.h"
+#include "swim/base/endpoint.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace asio {
 class io_context;

@@ -16,7 +16,7 @@
 #include "agent/api/server/pending_queries.h"
 #include "agent/api/server/replies.h"
 #include "agent/api/server/ring_questions.h"
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
 

@@ -18,8 +18,8 @@
 
 #include "agent/api/server/link.h"
 #include "agent/api/server/page_turns.h"
-#include "agent/api/text/encoder.h"
-#include "agent/hooks/interest.h"
+#include "agent/format/encoder.h"
+#include "agent/hooks/event_set.h"
 
 namespace muster::api {
 

@@ -9,8 +9,8 @@
 #include <array>
 #include <optional>
 
-#include "swim/bytes.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

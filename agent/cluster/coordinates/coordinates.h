@@ -13,9 +13,9 @@
 
 #include "agent/cluster/coordinates/coordinate.h"
 #include "agent/cluster/coordinates/vivaldi.h"
-#include "swim/bytes.h"
-#include "swim/random.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

@@ -10,7 +10,7 @@
 #include <map>
 
 #include "agent/cluster/coordinates/coordinate.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 namespace muster::cluster {
 

@@ -1,6 +1,6 @@
 #include "agent/cluster/queries/conflict_vote.h"
 
-#include "agent/cluster/internal_messages.h"
+#include "agent/cluster/wire/internal_messages.h"
 
 namespace muster::cluster {
 

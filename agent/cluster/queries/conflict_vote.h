@@ -8,8 +8,8 @@
 
 #include <cstddef>
 
-#include "swim/bytes.h"
-#include "swim/endpoint.h"
+#include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::cluster {
 

@@ -3,7 +3,7 @@
 // file behind it (agent/keys.h), the simulator without.
 #pragma once
 
-#include "agent/cluster/application.h"
+#include "agent/cluster/messaging.h"
 #include "swim/wire/keyring.h"
 
 namespace muster::cluster {

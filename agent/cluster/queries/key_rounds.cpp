@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/internal_messages.h"
-#include "swim/assert.h"
+#include "agent/cluster/wire/internal_messages.h"
+#include "swim/base/assert.h"
 
 namespace muster::cluster {
 

@@ -13,11 +13,11 @@
 #include <set>
 #include <vector>
 
-#include "agent/cluster/application.h"
 #include "agent/cluster/lamport.h"
-#include "agent/effects.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
+#include "agent/cluster/messaging.h"
+#include "swim/base/bytes.h"
+#include "swim/base/request.h"
+#include "swim/base/result.h"
 
 namespace muster::cluster {
 

@@ -13,19 +13,19 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/application.h"
 #include "agent/cluster/config.h"
+#include "agent/cluster/event_buffers.h"
 #include "agent/cluster/members.h"
+#include "agent/cluster/messaging.h"
 #include "agent/cluster/output.h"
 #include "agent/cluster/queries/conflict_vote.h"
-#include "agent/cluster/queries/heard_queries.h"
+#include "agent/cluster/queries/incoming_queries.h"
 #include "agent/cluster/queries/key_rounds.h"
-#include "agent/cluster/queries/open_queries.h"
+#include "agent/cluster/queries/outgoing_queries.h"
 #include "agent/cluster/queries/query_filters.h"
-#include "agent/cluster/queries/query_messages.h"
-#include "agent/cluster/rumours.h"
-#include "swim/random.h"
-#include "swim/result.h"
+#include "agent/cluster/wire/query_messages.h"
+#include "swim/base/random.h"
+#include "swim/base/result.h"
 
 namespace muster::cluster {
 

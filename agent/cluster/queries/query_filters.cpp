@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "agent/cluster/expression.h"
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/query_messages.h"
+#include "agent/format/regex.h"
 
 namespace muster::cluster {
 

@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <vector>
 
-#include "agent/cluster/application.h"
+#include "agent/cluster/messaging.h"
 #include "agent/cluster/tags.h"
-#include "swim/bytes.h"
-#include "swim/result.h"
-#include "swim/time.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::cluster {
 

@@ -8,8 +8,8 @@
 
 #include "agent/cluster/members.h"
 #include "agent/cluster/output.h"
-#include "agent/cluster/queries/query_messages.h"
-#include "swim/random.h"
+#include "agent/cluster/wire/query_messages.h"
+#include "swim/base/random.h"
 
 namespace muster::cluster {
 

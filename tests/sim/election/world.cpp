@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "swim/assert.h"
+#include "swim/base/assert.h"
 
 namespace muster::election::sim {
 

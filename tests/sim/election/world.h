@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "agent/election/election.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 namespace muster::election::sim {
 

@@ -10,7 +10,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "agent/keyring_file.h"
+#include "agent/store/keyring_file.h"
 #include "tests/support/keys.h"
 #include "tests/unit/net/loop.h"
 

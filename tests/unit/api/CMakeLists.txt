@@ -16,7 +16,6 @@ muster_test(api_tests
     change_from_test.cpp
     conversation_vectors_test.cpp
     conversation_watch_test.cpp
-    duration_test.cpp
     encoder_test.cpp
     event_filter_test.cpp
     fields_test.cpp
@@ -30,11 +29,8 @@ muster_test(api_tests
     server_test.cpp
     server_watch_test.cpp
     splitter_test.cpp
-    suggest_test.cpp
     talk.cpp
-    text_test.cpp
-    time_text_test.cpp
     value_test.cpp
     vectors.cpp
     world.cpp
-    LIBS muster_fake_backend muster_api_client muster_asio muster_json muster_hook_rules)
+    LIBS muster_fake_backend muster_api_client muster_asio muster_json muster_hooks)

@@ -1,9 +1,9 @@
 // A change that has been through the API is the change that a hook is given.
-#include "agent/api/messages/change_from.h"
+#include "agent/history/change_record.h"
 
 #include "agent/api/messages/history_messages.h"
 #include "agent/api/messages/history_reader.h"
-#include "agent/hooks/contract.h"
+#include "agent/hooks/invocation.h"
 #include "tests/unit/api/talk.h"
 
 using namespace muster;

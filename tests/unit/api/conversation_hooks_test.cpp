@@ -248,14 +248,14 @@ TEST_CASE("what is dead is dropped, and what waits") {
 TEST_CASE("a hook is tested, and how that went is told") {
     FakeBackend agent;
     arrange(agent);
-    agent.fake_hooks.tested = HookTest{3, "exit status 3", "no route\n"};
+    agent.fake_hooks.tested = hooks::HookTest{3, "exit status 3", "no route\n"};
     const auto test =
         read_hook_test(body_of(agent, request("hooks-test", 2, HookTestRequest{.hook = "page"})));
     REQUIRE(test);
     CHECK(test->status == 3);
     CHECK(test->why == "exit status 3");
     CHECK(test->output == "no route\n");
-    agent.fake_hooks.tested = HookTest{};
+    agent.fake_hooks.tested = hooks::HookTest{};
     CHECK(answer(agent, R"({"Command":"hooks-test","Hook":"page"})") ==
           "{\"Seq\":0,\"Error\":\"\",\"Output\":null,\"Status\":0,\"Why\":\"\"}\n");
     CHECK(agent.fake_hooks.calls == std::vector<std::string>{"test page", "test page"});

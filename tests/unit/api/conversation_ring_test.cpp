@@ -3,7 +3,7 @@
 #include "agent/api/messages/ring_reader.h"
 #include "agent/api/server/inquiry.h"
 #include "agent/api/server/server.h"
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
 #include "agent/ring/status.h"
 #include "tests/unit/api/talk.h"
 

@@ -5,7 +5,7 @@
 #include <ctime>
 #include <map>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/talk.h"
 #include "tests/unit/api/vectors.h"

@@ -1,4 +1,4 @@
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 
 #include <catch2/catch.hpp>
 #include <limits>

@@ -340,7 +340,7 @@ void FakeHooks::drop_delivery(const std::string& hook, std::uint64_t seq) {
 }
 
 void FakeHooks::test_hook(const std::string& hook,
-                          std::function<void(const Result<HookTest>&)> done) {
+                          std::function<void(const Result<hooks::HookTest>&)> done) {
     calls.push_back("test " + hook);
     done(tested);
 }

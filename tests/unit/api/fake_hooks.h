@@ -18,7 +18,7 @@ public:
     std::vector<hooks::Spec> specs;
     std::vector<hooks::HookStatus> statuses;
     Result<std::vector<journal::DeadLetter>> letters = std::vector<journal::DeadLetter>{};
-    Result<HookTest> tested = HookTest{};
+    Result<hooks::HookTest> tested = hooks::HookTest{};
     std::string trouble;
     Result<Reloaded> reloaded = Reloaded{};
     std::vector<ConfigEntry> entries;
@@ -35,7 +35,7 @@ public:
     void replay_delivery(const std::string& hook, std::uint64_t seq) override;
     void drop_delivery(const std::string& hook, std::uint64_t seq) override;
     void test_hook(const std::string& hook,
-                   std::function<void(const Result<HookTest>&)> done) override;
+                   std::function<void(const Result<hooks::HookTest>&)> done) override;
     Result<Reloaded> reload() override;
     const std::vector<ConfigEntry>& configuration() const override;
 };

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/api/text/encoder.h"
+#include "agent/format/encoder.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::api {
 

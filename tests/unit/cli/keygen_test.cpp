@@ -8,7 +8,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 
 using namespace muster;
 using namespace muster::cli;

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/fingerprint.h"
 #include "tests/unit/api/vectors.h"
 

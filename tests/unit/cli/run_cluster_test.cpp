@@ -2,7 +2,7 @@
 // up.
 #include <set>
 
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "cli/fingerprint.h"
 #include "swim/wire/keyring.h"
 #include "tests/unit/cli/agent.h"

@@ -184,7 +184,7 @@ TEST_CASE("a test of a hook prints its output, and its failure is a no that says
     add_hook(agent, "page");
     api::FakeHooks& hooks = agent.backend.fake_hooks;
     SECTION("it succeeds") {
-        hooks.tested = api::HookTest{0, "", "paged\nops"};
+        hooks.tested = hooks::HookTest{0, "", "paged\nops"};
         agent.start();
         const Outcome good = muster_at(agent, {"hooks", "test", "page"});
         CHECK(good.status == ExitStatus::Done);
@@ -195,7 +195,7 @@ TEST_CASE("a test of a hook prints its output, and its failure is a no that says
               "\"output\":\"paged\\nops\"}\n");
     }
     SECTION("it fails") {
-        hooks.tested = api::HookTest{3, "exit status 3", "no route\n"};
+        hooks.tested = hooks::HookTest{3, "exit status 3", "no route\n"};
         agent.start();
         const Outcome bad = muster_at(agent, {"hooks", "test", "page"});
         CHECK(bad.status == ExitStatus::No);

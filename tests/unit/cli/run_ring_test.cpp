@@ -1,6 +1,6 @@
 // `muster ring` and `muster drain`, against a server of ours.
 #include "agent/api/messages/value.h"
-#include "agent/api/text/text.h"
+#include "agent/format/escape.h"
 #include "agent/ring/status.h"
 #include "tests/unit/cli/agent.h"
 

@@ -189,7 +189,7 @@ TEST_CASE("a watch shows the members again when something changes") {
 
 TEST_CASE("the log is shown as it comes") {
     Agent agent;
-    agent.backend.kept_log = {{api::LogLevel::Info, 0, "hello"}, {api::LogLevel::Debug, 0, "no"}};
+    agent.backend.kept_log = {{LogLevel::Info, 0, "hello"}, {LogLevel::Debug, 0, "no"}};
     agent.start();
     RecordingTerminal terminal;
     terminal.fails_at = 1;

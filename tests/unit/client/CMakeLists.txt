@@ -1,7 +1,7 @@
 muster_test(client_tests
     leadership_test.cpp
     live_ring_test.cpp
-    progress_test.cpp
+    watch_cursor_test.cpp
     ring_copy_test.cpp
     watch_test.cpp
     ../cli/agent.cpp

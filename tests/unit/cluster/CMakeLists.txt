@@ -1,34 +1,34 @@
 muster_test(cluster_tests
-    address_book_test.cpp
+    backoff_test.cpp
     beacon_test.cpp
-    cluster_holds_test.cpp
+    cluster_flap_damping_test.cpp
     cluster_test.cpp
     conflict_vote_test.cpp
     coordinate_test.cpp
     coordinates_test.cpp
+    event_buffers_test.cpp
     event_coalescer_test.cpp
-    heard_queries_test.cpp
-    hidden_test.cpp
-    holds_test.cpp
+    flap_damper_test.cpp
+    incoming_queries_test.cpp
     intents_test.cpp
     internal_messages_test.cpp
+    internal_queries_test.cpp
     key_rounds_test.cpp
+    lamport_buffer_test.cpp
     leave_test.cpp
-    mark_test.cpp
     members_model_test.cpp
     members_test.cpp
     messages_test.cpp
-    open_queries_test.cpp
-    plane_test.cpp
+    muster_tag_test.cpp
+    outgoing_queries_test.cpp
+    projection_test.cpp
     queries_test.cpp
     query_filters_test.cpp
     query_messages_test.cpp
     query_relays_test.cpp
-    recent_test.cpp
+    reconnect_list_test.cpp
     requests_test.cpp
-    retry_test.cpp
-    rumours_test.cpp
-    seeds_test.cpp
+    seed_schedule_test.cpp
     strangers_test.cpp
     tags_test.cpp
     trace_test.cpp

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/internal_messages.h"
+#include "agent/cluster/wire/internal_messages.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

@@ -1,9 +1,9 @@
 // The payloads of Serf's own queries and answers against the reference's bytes.
-#include "agent/cluster/internal_messages.h"
+#include "agent/cluster/wire/internal_messages.h"
 
 #include <catch2/catch.hpp>
 
-#include "swim/endpoint.h"
+#include "swim/base/endpoint.h"
 #include "tests/unit/cluster/vectors.h"
 
 using namespace muster;

@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/internal_messages.h"
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/internal_messages.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/vectors.h"
 
 using namespace muster;

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "agent/cluster/members.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

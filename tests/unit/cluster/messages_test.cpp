@@ -1,8 +1,8 @@
-#include "agent/cluster/messages.h"
+#include "agent/cluster/wire/messages.h"
 
 #include <catch2/catch.hpp>
 
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

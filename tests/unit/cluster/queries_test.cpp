@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/internal_messages.h"
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/internal_messages.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/expression.h"
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/query_messages.h"
+#include "agent/format/regex.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

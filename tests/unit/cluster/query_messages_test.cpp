@@ -1,5 +1,5 @@
 // Events, queries and their answers against the reference's bytes, in both directions.
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/query_messages.h"
 
 #include <catch2/catch.hpp>
 

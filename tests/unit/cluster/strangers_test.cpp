@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "agent/cluster/queries/query_filters.h"
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

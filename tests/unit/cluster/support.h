@@ -6,7 +6,7 @@
 
 #include "agent/cluster/cluster.h"
 #include "agent/cluster/members.h"
-#include "agent/cluster/messages.h"
+#include "agent/cluster/wire/messages.h"
 #include "swim/output.h"
 
 namespace muster::cluster::test {

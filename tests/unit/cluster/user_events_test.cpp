@@ -1,7 +1,7 @@
 // User events through the whole Serf layer: heard, told, passed on, sent.
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/queries/query_messages.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

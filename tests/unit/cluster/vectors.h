@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 
 namespace muster::cluster::test {
 

@@ -2,18 +2,18 @@ muster_test(daemon_tests
     config_files_test.cpp
     directories_test.cpp
     election_options_test.cpp
-    ending_test.cpp
+    shutdown_mode_test.cpp
     hook_tables_test.cpp
     import_serf_test.cpp
     journal_options_test.cpp
     keyring_source_test.cpp
     load_test.cpp
-    notify_test.cpp
+    sd_notify_test.cpp
     manual_test.cpp
     options_test.cpp
     rehearse_test.cpp
     ring_tables_test.cpp
-    shown_test.cpp
+    effective_config_test.cpp
     LIBS muster_daemon muster_rehearse muster_json)
 if(TARGET daemon_tests)
     target_compile_definitions(daemon_tests PRIVATE MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/docs/muster.toml.5")

@@ -1,4 +1,4 @@
-#include "daemon/config_files.h"
+#include "daemon/config/files.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

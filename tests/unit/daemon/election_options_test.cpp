@@ -1,7 +1,7 @@
 // The options of the election, and what contradicts them.
 #include <catch2/catch.hpp>
 
-#include "daemon/load.h"
+#include "daemon/config/load.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <map>
 
-#include "daemon/load.h"
+#include "daemon/config/load.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

@@ -1,9 +1,9 @@
 // What becomes of the JSON configuration of a Serf agent.
-#include "daemon/import_serf.h"
+#include "daemon/config/import_serf.h"
 
 #include <catch2/catch.hpp>
 
-#include "daemon/load.h"
+#include "daemon/config/load.h"
 #include "tests/support/keys.h"
 
 using namespace muster;

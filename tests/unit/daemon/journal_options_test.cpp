@@ -1,7 +1,7 @@
 // How much of the past is kept, as a person says it.
 #include <catch2/catch.hpp>
 
-#include "daemon/load.h"
+#include "daemon/config/load.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

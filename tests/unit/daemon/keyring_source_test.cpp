@@ -1,5 +1,5 @@
 // Where keys come from, and what is said when two places differ.
-#include "daemon/keyring_source.h"
+#include "daemon/config/keyring_source.h"
 
 #include <catch2/catch.hpp>
 #include <map>

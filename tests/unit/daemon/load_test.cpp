@@ -1,10 +1,10 @@
 // The whole way from file, environment and flags to values, or to the words that say what is wrong.
-#include "daemon/load.h"
+#include "daemon/config/load.h"
 
 #include <catch2/catch.hpp>
 #include <map>
 
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 #include "tests/support/keys.h"
 
 using namespace muster;

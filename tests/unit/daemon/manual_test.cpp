@@ -6,10 +6,10 @@
 #include <set>
 #include <sstream>
 
-#include "daemon/hook_tables.h"
-#include "daemon/load.h"
-#include "daemon/ring_tables.h"
-#include "daemon/shown.h"
+#include "daemon/config/effective.h"
+#include "daemon/config/hook_tables.h"
+#include "daemon/config/load.h"
+#include "daemon/config/ring_tables.h"
 
 using namespace muster;
 

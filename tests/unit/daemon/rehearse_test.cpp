@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/sim/scenarios.h"
-#include "daemon/flags.h"
+#include "daemon/config/flags.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

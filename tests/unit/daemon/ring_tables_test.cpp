@@ -1,7 +1,7 @@
 // [[ring]] in the configuration file: to settings, or to words with file, line and key.
 #include <catch2/catch.hpp>
 
-#include "daemon/load.h"
+#include "daemon/config/load.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

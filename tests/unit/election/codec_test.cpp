@@ -1,12 +1,12 @@
 // The election's own bytes: records, messages, durable states, marks.
 #include <catch2/catch.hpp>
 
-#include "agent/election/fields.h"
+#include "agent/election/field_codec.h"
+#include "agent/election/gossip_hints.h"
+#include "agent/election/hard_state.h"
 #include "agent/election/messages.h"
-#include "agent/election/state.h"
 #include "agent/election/timing.h"
-#include "agent/election/view.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "swim/wire/crc32.h"
 
 using namespace muster;

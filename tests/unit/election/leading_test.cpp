@@ -1,5 +1,5 @@
 // What a leader that stays in office for long must not forget, and what it must.
-#include "agent/election/tenure.h"
+#include "agent/election/leader_lease.h"
 #include "tests/unit/election/table.h"
 
 using namespace muster;

@@ -1,9 +1,11 @@
-muster_test(hook_rules_tests
-    contract_json_test.cpp
-    contract_test.cpp
-    desk_test.cpp
+muster_test(hooks_tests
+    event_set_test.cpp
     filter_test.cpp
     hostile_test.cpp
-    interest_test.cpp
+    invocation_json_test.cpp
+    invocation_test.cpp
     replay_test.cpp
-    LIBS muster_hook_rules muster_json)
+    scheduler_test.cpp
+    LIBS muster_hooks muster_json)
+
+muster_test(hook_runner_tests dispatcher_test.cpp LIBS muster_hook_runner THREADED)

@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 
 #include "agent/hooks/batch.h"
-#include "agent/hooks/desk.h"
-#include "tests/unit/hooks/desk_script.h"
+#include "agent/hooks/scheduler.h"
+#include "tests/unit/hooks/scheduler_script.h"
 
 namespace muster::hooks {
 namespace {

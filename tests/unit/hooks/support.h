@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/cluster/tags.h"
-#include "agent/hooks/contract.h"
+#include "agent/hooks/invocation.h"
 
 namespace muster::hooks {
 

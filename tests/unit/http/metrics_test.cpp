@@ -6,8 +6,8 @@
 #include <set>
 #include <sstream>
 
+#include "agent/diagnostics/loop_lag.h"
 #include "agent/http/metrics_text.h"
-#include "agent/loop_lag.h"
 
 using namespace muster;
 using namespace muster::http;

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "agent/store/sqlite.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "tests/unit/journal/outbox_steps.h"
 #include "tests/unit/store/directory.h"
 

@@ -1,5 +1,5 @@
 // The outbox: what hooks are still to be run for, through whatever happens to the journal.
-#include "agent/journal/outbox.h"
+#include "agent/history/outbox.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>

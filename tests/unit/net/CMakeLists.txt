@@ -1,6 +1,6 @@
 muster_test(net_tests
-    clock_test.cpp
-    explain_test.cpp
+    advertise_address_test.cpp
+    error_text_test.cpp
     nonces_test.cpp
     resolver_test.cpp
     route_test.cpp

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <functional>
 
-#include "agent/net/clock.h"
 #include "agent/net/timer.h"
+#include "agent/os/clock.h"
 
 namespace muster::test {
 

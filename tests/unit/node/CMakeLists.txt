@@ -1,7 +1,7 @@
 muster_test(node_tests
     allocation_test.cpp
     draining_test.cpp
-    memory_test.cpp
+    snapshot_test.cpp
     node_test.cpp
     ring_test.cpp
     ${PROJECT_SOURCE_DIR}/tests/support/allocations.cpp

@@ -1,5 +1,5 @@
 // When a drain ends by itself.
-#include "agent/node/node_draining.h"
+#include "agent/node/local_metadata.h"
 
 #include <catch2/catch.hpp>
 

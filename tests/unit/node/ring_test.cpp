@@ -1,9 +1,9 @@
 // Drain, rings and their question, of one node (docs/ring.md).
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/mark.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/node/internal_responder.h"
 #include "agent/node/node.h"
-#include "agent/node/node_answers.h"
 #include "agent/ring/rings.h"
 
 using namespace muster;

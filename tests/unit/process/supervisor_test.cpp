@@ -12,7 +12,7 @@
 #include <fstream>
 #include <string>
 
-#include "agent/net/clock.h"
+#include "agent/os/clock.h"
 #include "agent/process/command_cgroup.h"
 #include "agent/process/descendants.h"
 

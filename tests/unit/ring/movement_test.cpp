@@ -2,7 +2,7 @@
 // moves"). Bounds are in whole numbers: 4 * 4.7 % of 1/N is 4/sqrt(448), below 19 %.
 #include <catch2/catch.hpp>
 
-#include "agent/ring/difference.h"
+#include "agent/ring/diff.h"
 #include "tests/unit/ring/naive.h"
 
 using namespace muster;

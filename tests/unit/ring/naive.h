@@ -11,7 +11,7 @@
 
 #include "agent/ring/hash.h"
 #include "agent/ring/ring.h"
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 namespace muster::ring::test {
 

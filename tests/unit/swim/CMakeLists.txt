@@ -21,16 +21,17 @@ muster_test(swim_wire_tests
 muster_test(swim_state_tests
     broadcast_queue_test.cpp
     counts_test.cpp
-    exchanges_test.cpp
+    push_pull_test.cpp
     formulas_test.cpp
     gossip_test.cpp
-    introductions_test.cpp
+    join_forwarder_test.cpp
     member_table_test.cpp
     membership_test.cpp
     precedence_test.cpp
-    relapses_test.cpp
-    relocation_test.cpp
-    slots_test.cpp
+    refutation_rate_test.cpp
+    address_change_test.cpp
+    probe_schedule_test.cpp
     suspicion_test.cpp
     swim_test.cpp
+    token_bucket_test.cpp
     LIBS muster_swim muster_json)

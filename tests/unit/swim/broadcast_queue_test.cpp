@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <map>
 
-#include "swim/random.h"
+#include "swim/base/random.h"
 
 using namespace muster;
 using namespace muster::swim;

@@ -1,4 +1,4 @@
-#include "swim/endpoint.h"
+#include "swim/base/endpoint.h"
 
 #include <catch2/catch.hpp>
 

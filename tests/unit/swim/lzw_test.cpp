@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "tests/unit/swim/vectors.h"
 
 using namespace muster;

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "swim/random.h"
+#include "swim/base/random.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/lzw.h"
 #include "swim/wire/stream.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "swim/bytes.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/message.h"
 

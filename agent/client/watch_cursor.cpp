@@ -1,0 +1,85 @@
+#include "agent/client/watch_cursor.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace muster::client {
+
+namespace {
+
+Change change_of(const api::ReadChange& read) {
+    Change change;
+    change.seq = read.seq;
+    change.time = std::chrono::system_clock::time_point(
+        std::chrono::duration_cast<std::chrono::system_clock::duration>(
+            std::chrono::nanoseconds(read.wall_ns)));
+    change.event = read.event;
+    change.subject = read.subject;
+    change.from = read.from;
+    change.to = read.to;
+    change.tags.insert(read.tags.begin(), read.tags.end());
+    change.cause = read.cause;
+    change.by = read.by;
+    change.number = read.number;
+    change.payload = read.payload;
+    return change;
+}
+
+}  // namespace
+
+Result<Progress> Progress::after(std::string_view cursor) {
+    Progress progress;
+    if (cursor.empty())
+        return progress;
+    const std::size_t colon = cursor.rfind(':');
+    const std::string_view digits = cursor.substr(colon == std::string_view::npos ? 0 : colon + 1);
+    std::uint64_t seq = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), seq);
+    if (error != std::errc() || end != digits.data() + digits.size())
+        return muster::Error{"'" + std::string(cursor) +
+                             "' is no cursor: give one that cursor() said, the number of a change, "
+                             "or nothing"};
+    if (colon != std::string_view::npos)
+        progress.journal_ = cursor.substr(0, colon);
+    // 0, not 1: the oldest that is kept, without a gap before it.
+    progress.next_ = seq == 0 && colon == std::string_view::npos ? 0 : seq + 1;
+    return progress;
+}
+
+std::string Progress::cursor() const {
+    if (!next_)
+        return {};
+    return (journal_.empty() ? "" : journal_ + ":") + std::to_string(*next_ - 1);
+}
+
+std::optional<Gap> Progress::began(const api::ReadWatch& reply) {
+    if (!journal_.empty() && journal_ != reply.journal) {
+        const Gap gap{next_.value_or(1), std::nullopt};
+        journal_ = reply.journal;
+        next_ = reply.oldest;
+        return gap;
+    }
+    // It may be less than was asked for: the data directory is an older copy, and what comes has
+    // the numbers of what was seen.
+    journal_ = reply.journal;
+    next_ = reply.from;
+    return std::nullopt;
+}
+
+std::optional<News> Progress::take(const api::ReadWatched& record) {
+    if (record.gap) {
+        next_ = record.gap->to + 1;
+        return Gap{record.gap->from, record.gap->to};
+    }
+    if (!record.change) {
+        next_ = std::max(next_.value_or(0), record.next);
+        return std::nullopt;
+    }
+    if (record.change->seq < next_.value_or(0))
+        return std::nullopt;
+    next_ = record.change->seq + 1;
+    return change_of(*record.change);
+}
+
+}  // namespace muster::client

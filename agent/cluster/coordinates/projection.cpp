@@ -1,0 +1,97 @@
+#include "agent/cluster/coordinates/projection.h"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+
+namespace muster::cluster {
+
+namespace {
+
+using Axis = std::array<double, coordinate_dimensions>;
+using Spread = std::array<Axis, coordinate_dimensions>;  // the matrix of covariances
+
+double dot(const Axis& a, const Axis& b) {
+    return std::inner_product(a.begin(), a.end(), b.begin(), 0.0);
+}
+
+bool is_sensible(const Coordinate& coordinate) {
+    return std::all_of(coordinate.vec.begin(), coordinate.vec.end(),
+                       [](double part) { return std::abs(part) <= farthest; });
+}
+
+Axis minus(const Axis& a, const Axis& b) {
+    Axis difference{};
+    std::transform(a.begin(), a.end(), b.begin(), difference.begin(), std::minus<>());
+    return difference;
+}
+
+// Power iteration, from a direction that is at right angles to none that is likely. All zeros:
+// there is no spread. The sign is always the same one, so that a map does not turn over.
+Axis longest(const Spread& spread) {
+    constexpr int steps = 100;
+    Axis axis{1, 0.9, 0.81, 0.73, 0.66, 0.59, 0.53, 0.48};
+    for (int i = 0; i < steps; ++i) {
+        Axis next{};
+        for (std::size_t row = 0; row < next.size(); ++row)
+            next[row] = dot(spread[row], axis);
+        const double length = std::sqrt(dot(next, next));
+        if (length <= 0)
+            return {};
+        for (double& part : next)
+            part /= length;
+        axis = next;
+    }
+    const auto leads = std::max_element(
+        axis.begin(), axis.end(), [](double a, double b) { return std::abs(a) < std::abs(b); });
+    if (*leads < 0)
+        std::transform(axis.begin(), axis.end(), axis.begin(), std::negate<>());
+    return axis;
+}
+
+// What is left once nothing is spread along `axis` any more.
+Spread without(Spread spread, const Axis& axis) {
+    double along = 0;
+    for (std::size_t row = 0; row < axis.size(); ++row)
+        along += axis[row] * dot(spread[row], axis);
+    for (std::size_t row = 0; row < axis.size(); ++row) {
+        for (std::size_t column = 0; column < axis.size(); ++column)
+            spread[row][column] -= along * axis[row] * axis[column];
+    }
+    return spread;
+}
+
+}  // namespace
+
+std::vector<std::optional<Place>> on_plane(const std::vector<NamedCoordinate>& all) {
+    Axis middle{};
+    double count = 0;
+    for (const auto& [name, coordinate] : all) {
+        if (!is_sensible(coordinate))
+            continue;
+        ++count;
+        for (std::size_t i = 0; i < middle.size(); ++i)
+            middle[i] += (coordinate.vec[i] - middle[i]) / count;
+    }
+    Spread spread{};
+    for (const auto& [name, coordinate] : all) {
+        if (!is_sensible(coordinate))
+            continue;
+        const Axis from_middle = minus(coordinate.vec, middle);
+        for (std::size_t row = 0; row < spread.size(); ++row) {
+            for (std::size_t column = 0; column < spread.size(); ++column)
+                spread[row][column] += from_middle[row] * from_middle[column];
+        }
+    }
+    const Axis across = longest(spread);
+    const Axis down = longest(without(spread, across));
+    std::vector<std::optional<Place>> places(all.size());
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        const Axis from_middle = minus(all[i].coordinate.vec, middle);
+        if (is_sensible(all[i].coordinate))
+            places[i] = Place{dot(from_middle, across), dot(from_middle, down)};
+    }
+    return places;
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,120 @@
+#include "agent/cluster/event_buffers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/cluster/config.h"
+#include "agent/cluster/internal_queries.h"
+
+namespace muster::cluster {
+
+void witness_unused(LamportClock& clock, LamportTime time, bool joining) {
+    if (time > 0 && time != lamport_end && (joining || is_credible(clock.time(), time))) {
+        clock.witness(time - 1);
+    }
+}
+
+// There is room for the largest event at each time.
+Rumours::Rumours(std::size_t event_buffer, std::size_t query_buffer)
+    : events_(event_buffer, event_buffer * (sizeof(Happened) + user_event_size_ceiling)),
+      queries_(query_buffer) {
+    event_clock_.increment();
+    query_clock_.increment();
+}
+
+Rumours::Events::Verdict Rumours::remember(LamportTime ltime, BytesView name, BytesView payload) {
+    const bool fits = name.size() + payload.size() <= user_event_size_ceiling;
+    if (!fits || !is_credible(event_clock_.time(), ltime)) {
+        return Events::Verdict::Known;
+    }
+    event_clock_.witness(ltime);
+    return events_.hear(event_clock_.time(), ltime, {Bytes(name), Bytes(payload)});
+}
+
+bool Rumours::mark(LamportTime ltime) {
+    const auto lap = static_cast<std::uint8_t>(1 + ltime / laps_.size() % 255);
+    return std::exchange(laps_[ltime % laps_.size()], lap) != lap;
+}
+
+bool Rumours::hear(const UserEvent& event) {
+    const bool is_first = mark(event.ltime);
+    const Events::Verdict verdict =
+        remember(event.ltime, event.name, event.payload.value_or(BytesView()));
+    // What happened before we joined is not missed.
+    if (is_first && verdict == Events::Verdict::TooOld && event.ltime >= events_.minimum()) {
+        ++missed_events_;
+    }
+    return verdict == Events::Verdict::News;
+}
+
+bool Rumours::hear(const Query& query) {
+    if (!is_credible(query_clock_.time(), query.ltime)) {
+        return false;
+    }
+    query_clock_.witness(query.ltime);
+    if (query.name != beacon_query) {
+        lasting_query_time_ = std::max(lasting_query_time_, after(query.ltime));
+    }
+    return queries_.hear(query_clock_.time(), query.ltime, query.id) == Queries::Verdict::News;
+}
+
+void Rumours::witness(LamportTime events, LamportTime queries, bool joining) {
+    witness_unused(event_clock_, events, joining);
+    const LamportTime before = query_clock_.time();
+    witness_unused(query_clock_, queries, joining);
+    if (query_clock_.time() != before) {
+        lasting_query_time_ = query_clock_.time();
+    }
+}
+
+void Rumours::merge(const PushPull& state, std::vector<HeardEvent>& news) {
+    for (const PushPull::Slot& slot : state.events) {
+        for (const PushPull::Event& event : slot.events) {
+            mark(slot.ltime);
+            if (remember(slot.ltime, event.name, event.payload) == Events::Verdict::News) {
+                news.push_back(
+                    {slot.ltime, Bytes(event.name), Bytes(event.payload), /*coalesce=*/false});
+            }
+        }
+    }
+}
+
+// Section 12.
+void Rumours::restore(LamportTime events, LamportTime queries,
+                      const std::vector<HeardEvent>& told) {
+    event_clock_.witness(events);
+    query_clock_.witness(queries);
+    lasting_query_time_ = query_clock_.time();
+    events_.ignore_before(after(events));
+    queries_.ignore_before(after(queries));
+    for (const HeardEvent& event : told) {
+        remember(event.ltime, event.name, event.payload);
+    }
+}
+
+void Rumours::ignore_events_before(LamportTime ltime) {
+    if (ltime != lamport_end) {
+        events_.ignore_before(ltime);
+    }
+}
+
+void Rumours::fill(PushPull& state) const {
+    state.event_ltime = event_clock_.time();
+    state.query_ltime = query_clock_.time();
+    const auto& slots = events_.slots();
+    state.slots = slots.size();
+    for (std::size_t i = 0; i < slots.size(); ++i) {
+        if (slots[i].items.empty()) {
+            continue;
+        }
+        PushPull::Slot slot;
+        slot.position = i;
+        slot.ltime = slots[i].ltime;
+        for (const Happened& event : slots[i].items) {
+            slot.events.push_back({event.name, event.payload});
+        }
+        state.events.push_back(std::move(slot));
+    }
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,8 @@
+# The rules of `muster doctor`, and the counters that they read. Pure.
+add_library(muster_diagnostics STATIC
+    decrypt_failures.cpp
+    doctor.cpp
+    health_window.cpp
+    loop_lag.cpp
+    partition_detector.cpp)
+target_link_libraries(muster_diagnostics PUBLIC muster_events muster_hooks muster_node)

@@ -1,0 +1,68 @@
+#include "agent/format/suggest.h"
+
+#include <algorithm>
+#include <array>
+
+namespace muster::api {
+
+std::size_t distance(std::string_view a, std::string_view b) {
+    // rows[i][j]: from the first i letters of a to the first j of b. Three rows are enough.
+    std::vector<std::size_t> before_last(b.size() + 1);
+    std::vector<std::size_t> last(b.size() + 1);
+    std::vector<std::size_t> row(b.size() + 1);
+    for (std::size_t j = 0; j <= b.size(); ++j)
+        row[j] = j;
+    for (std::size_t i = 1; i <= a.size(); ++i) {
+        before_last.swap(last);
+        last.swap(row);
+        row[0] = i;
+        for (std::size_t j = 1; j <= b.size(); ++j) {
+            const std::size_t change = last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
+            row[j] = std::min({last[j] + 1, row[j - 1] + 1, change});
+            if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
+                row[j] = std::min(row[j], before_last[j - 2] + 1);
+        }
+    }
+    return row[b.size()];
+}
+
+std::string nearest(std::string_view word, const std::vector<std::string>& words) {
+    // A third of a word may be wrong; more would propose what nobody meant.
+    std::size_t best = std::max<std::size_t>(word.size() / 3, 1) + 1;
+    std::string found;
+    for (const std::string& candidate : words) {
+        const std::size_t d = distance(word, candidate);
+        if (d < best) {
+            best = d;
+            found = candidate;
+        }
+    }
+    return found;
+}
+
+std::string missing_value(const std::vector<std::string>& arguments, const std::string& option,
+                          const std::vector<std::string>& values) {
+    // CLI11 takes the next argument for what stands after that sign.
+    const auto ours = std::find(arguments.begin(), arguments.end(), "--");
+    if (!values.empty() && std::find(arguments.begin(), ours, option + "=") != ours)
+        return option + "= has no value (is a variable empty?)";
+    for (const std::string& value : values) {
+        const std::array<std::string, 2> pair{option, value};
+        if (!value.starts_with("--") || std::search(arguments.begin(), arguments.end(),
+                                                    pair.begin(), pair.end()) == arguments.end())
+            continue;
+        std::string error = option;
+        error.append(" has no value before ").append(value);
+        error.append(" (if that is its value: ").append(option).append("=").append(value);
+        return error.append(")");
+    }
+    return {};
+}
+
+std::string not_whole(const std::string& text) {
+    const bool whole = !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
+    return whole ? std::string()
+                 : std::string("'").append(text).append("' is not a whole number from 0 on");
+}
+
+}  // namespace muster::api

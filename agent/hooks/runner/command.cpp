@@ -1,0 +1,53 @@
+#include "agent/hooks/runner/command.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace muster::hooks {
+
+namespace {
+
+// What this process was given by others is given on, but for what is for it alone.
+std::map<std::string, std::string, std::less<>> own_environment() {
+    static constexpr std::string_view ours[] = {
+        "NOTIFY_SOCKET", "WATCHDOG_USEC",  "WATCHDOG_PID",         "LISTEN_FDS",
+        "LISTEN_PID",    "LISTEN_FDNAMES", "CREDENTIALS_DIRECTORY"};
+    std::map<std::string, std::string, std::less<>> all;
+    for (char** each = environ; *each != nullptr; ++each) {
+        const std::string_view text = *each;
+        const std::size_t equals = text.find('=');
+        if (equals == std::string_view::npos)
+            continue;
+        const std::string_view name = text.substr(0, equals);
+        if (!is_reserved(name) &&
+            std::find(std::begin(ours), std::end(ours), name) == std::end(ours))
+            all.emplace(name, text.substr(equals + 1));
+    }
+    return all;
+}
+
+}  // namespace
+
+process::Command command_for(const Spec& spec, Given given) {
+    std::map<std::string, std::string, std::less<>> all = own_environment();
+    for (const std::string& each : given.environment) {
+        const std::size_t equals = each.find('=');
+        all.insert_or_assign(each.substr(0, equals), each.substr(equals + 1));
+    }
+    process::Command command;
+    command.arguments = spec.arguments;
+    for (const auto& [name, value] : all)
+        command.environment.push_back(std::string(name).append("=").append(value));
+    command.directory = spec.directory;
+    command.input = std::move(given.input);
+    command.second_input = std::move(given.second_input);
+    return command;
+}
+
+}  // namespace muster::hooks

@@ -1,0 +1,144 @@
+#include "agent/hooks/runner/process_pool.h"
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "swim/base/errno_text.h"
+
+namespace muster::hooks {
+
+namespace {
+
+constexpr std::uint64_t of_leftovers = 0;  // no run has this number
+
+}  // namespace
+
+Runs::~Runs() {
+    // Whose leader has ended is its Child's to kill no more.
+    for (const auto& [id, run] : running_) {
+        if (run.end)
+            run.child.signal(SIGKILL);
+    }
+    running_.clear();
+    if (epoll_ >= 0)
+        close(epoll_);
+}
+
+std::optional<Error> Runs::open() {
+    epoll_ = epoll_create1(EPOLL_CLOEXEC);
+    if (epoll_ < 0)
+        return Error{"cannot wait for hooks: " + errno_text(errno)};
+    if (std::optional<Error> error = leftovers_.open())
+        return error;
+    epoll_event event{};
+    event.events = EPOLLIN;
+    event.data.u64 = of_leftovers;
+    (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, leftovers_.descriptor(), &event);
+    return std::nullopt;
+}
+
+void Runs::watch(std::uint64_t id, const Run& run) const {
+    for (const int wanted : run.child.descriptors()) {
+        epoll_event event{};
+        event.events = EPOLLIN;
+        event.data.u64 = id;
+        (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, wanted, &event);
+    }
+}
+
+void Runs::forget(const Run& run) const {
+    for (const int wanted : run.child.descriptors())
+        (void)epoll_ctl(epoll_, EPOLL_CTL_DEL, wanted, nullptr);
+}
+
+std::optional<Error> Runs::start(const process::Command& command, TimePoint now, Duration timeout,
+                                 Done done) {
+    Result<process::Child> child = process::Child::start(command);
+    if (!child)
+        return child.error();
+    const std::uint64_t id = ++last_id_;
+    const Run& run = running_
+                         .emplace(id, Run{*std::move(child), std::move(done), now + timeout,
+                                          /*timed_out=*/false})
+                         .first->second;
+    watch(id, run);
+    return std::nullopt;
+}
+
+void Runs::serve(TimePoint now) {
+    epoll_event events[16];
+    const int count = epoll_wait(epoll_, events, 16, 0);
+    std::set<std::uint64_t> ready;
+    for (int i = 0; i < count; ++i) {
+        const std::uint64_t id = events[i].data.u64;  // it is not aligned there
+        ready.insert(id);
+    }
+    if (ready.count(of_leftovers) != 0)
+        leftovers_.serve(now);
+    for (const std::uint64_t id : ready) {
+        const auto found = running_.find(id);
+        if (found == running_.end())
+            continue;
+        Run& run = found->second;
+        forget(run);
+        run.end = run.child.serve();
+        if (!run.end)
+            watch(id, run);
+        else if (!run.timed_out || run.killed || !run.child.has_left_others())
+            finish(found);
+    }
+}
+
+void Runs::finish(std::map<std::uint64_t, Run>::iterator run) {
+    Run ended = std::move(run->second);
+    running_.erase(run);
+    // Of a run that was ended for its time, nobody of the group stays.
+    if (ended.timed_out)
+        ended.child.signal(SIGKILL);
+    else if (process::Descriptor output = ended.child.take_output())
+        leftovers_.add(std::move(output));
+    ended.done({*ended.end, ended.timed_out});
+}
+
+void Runs::turn(TimePoint now) {
+    leftovers_.turn(now);
+    std::vector<std::uint64_t> due;
+    for (const auto& [id, run] : running_) {
+        if (now >= run.deadline)
+            due.push_back(id);
+    }
+    for (const std::uint64_t id : due) {
+        // Who is told of an end may take a turn of its own, and end others in it.
+        const auto current = running_.find(id);
+        if (current == running_.end() || now < current->second.deadline)
+            continue;
+        Run& run = current->second;
+        if (run.end) {
+            finish(current);
+            continue;
+        }
+        run.killed = run.timed_out;
+        run.child.signal(run.killed ? SIGKILL : SIGTERM);
+        // A stopped process takes no SIGTERM.
+        if (!run.timed_out)
+            run.child.signal(SIGCONT);
+        run.timed_out = true;
+        run.deadline = now + grace;
+    }
+}
+
+TimePoint Runs::next_deadline() const {
+    TimePoint next = leftovers_.next_deadline();
+    for (const auto& [id, run] : running_)
+        next = std::min(next, run.deadline);
+    return next;
+}
+
+}  // namespace muster::hooks

@@ -1,0 +1,9 @@
+# Thin wrappers of the operating system: clocks, descriptors, files and a worker thread. No Asio.
+add_library(muster_os STATIC
+    clock.cpp
+    descriptor_limit.cpp
+    inherited.cpp
+    locked_memory.cpp
+    replace_file.cpp
+    worker_thread.cpp)
+target_link_libraries(muster_os PUBLIC muster_swim PRIVATE Threads::Threads)

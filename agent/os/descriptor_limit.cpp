@@ -1,0 +1,37 @@
+#include "agent/os/descriptor_limit.h"
+
+#include <sys/resource.h>
+
+#include <algorithm>
+
+namespace muster::process {
+
+namespace {
+
+rlimit given{};  // before it was raised
+bool is_raised = false;
+
+}  // namespace
+
+std::size_t raise_descriptor_limit(std::size_t wanted) {
+    rlimit limit{};
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return 0;
+    if (limit.rlim_cur >= wanted)
+        return limit.rlim_cur;
+    const rlimit before = limit;
+    limit.rlim_cur = std::min<rlim_t>(wanted, limit.rlim_max);
+    if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return before.rlim_cur;
+    if (!is_raised)
+        given = before;
+    is_raised = true;
+    return limit.rlim_cur;
+}
+
+void restore_descriptor_limit() {
+    if (is_raised)
+        setrlimit(RLIMIT_NOFILE, &given);
+}
+
+}  // namespace muster::process

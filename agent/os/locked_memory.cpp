@@ -1,0 +1,12 @@
+#include "agent/os/locked_memory.h"
+
+#include <sys/mman.h>
+
+namespace muster {
+
+bool lock_memory(std::span<const char> memory) {
+    // The kernel rounds to whole pages; locking one twice is locking it once.
+    return memory.empty() || mlock(memory.data(), memory.size()) == 0;
+}
+
+}  // namespace muster

@@ -1,0 +1,70 @@
+#include "agent/os/replace_file.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+
+#include "agent/os/descriptor.h"
+#include "swim/base/errno_text.h"
+
+namespace muster::process {
+
+namespace {
+
+// Where the file really is: a rename would replace a link to it.
+std::string real_path(const std::string& path) {
+    const std::unique_ptr<char, void (*)(void*)> real(::realpath(path.c_str(), nullptr),
+                                                      &std::free);
+    return real ? real.get() : path;
+}
+
+std::string directory_of(const std::string& path) {
+    const std::size_t slash = path.rfind('/');
+    if (slash == std::string::npos)
+        return ".";
+    return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+std::optional<Error> write_new(const std::string& path, BytesView content, mode_t mode) {
+    ::unlink(path.c_str());  // what a crash left behind
+    const Descriptor file(
+        ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
+    if (!file)
+        return Error{"cannot create " + path + ": " + errno_text(errno)};
+    if (!write_all(file.get(), content) || ::fsync(file.get()) != 0)
+        return Error{"cannot write " + path + ": " + errno_text(errno)};
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Error> replace_file(const std::string& path, BytesView content, mode_t mode) {
+    const std::string target = real_path(path);
+    const std::string fresh = target + ".new";
+    std::optional<Error> error = write_new(fresh, content, mode);
+    if (!error && std::rename(fresh.c_str(), target.c_str()) != 0)
+        error = Error{"cannot replace " + target + ": " + errno_text(errno)};
+    if (error) {
+        ::unlink(fresh.c_str());
+        return error;
+    }
+    // The new name, too, must be there after a crash.
+    const Descriptor directory(
+        ::open(directory_of(target).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!directory || ::fsync(directory.get()) != 0)
+        return Error{target + " is replaced, but may not outlast a crash: " + errno_text(errno)};
+    return std::nullopt;
+}
+
+std::optional<Error> can_replace(const std::string& path) {
+    const std::string folder = directory_of(real_path(path));
+    if (::access(folder.c_str(), W_OK | X_OK) != 0)
+        return Error{"cannot write to " + folder + ": " + errno_text(errno)};
+    return std::nullopt;
+}
+
+}  // namespace muster::process

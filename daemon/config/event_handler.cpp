@@ -1,0 +1,63 @@
+#include "daemon/config/event_handler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/format/escape.h"
+#include "swim/base/hash.h"
+
+namespace muster {
+
+namespace {
+
+std::string name_of(std::string_view text) {
+    return std::string(event_handler_name) + hex16(xxh3_64(text)).substr(0, 8);
+}
+
+Result<hooks::Spec> event_handler(const std::string& text) {
+    const std::size_t equals = text.find('=');
+    const bool has_filter = equals != std::string::npos;
+    hooks::Spec spec;
+    spec.serf = true;
+    spec.name = name_of(text);
+    spec.on_text = has_filter && equals > 0 ? text.substr(0, equals) : "*";
+    const std::string command = has_filter ? text.substr(equals + 1) : text;
+    const std::string shown = "'" + api::printable(text) + "': ";
+    if (command.find_first_not_of(" \t\n") == std::string::npos)
+        return Error{shown + "there is no command in it (write EVENT=COMMAND, or COMMAND alone)"};
+    if (command.find('\0') != std::string::npos)
+        return Error{shown + "a command cannot hold a zero byte"};
+    const Result<hooks::Interest> on = hooks::Interest::parse(spec.on_text);
+    if (!on) {
+        return Error{shown + on.error().text +
+                     "; what stands before the first '=' are its events: a command with one is "
+                     "written *=COMMAND"};
+    }
+    spec.on = *on;
+    spec.shell = true;
+    spec.arguments = {"/bin/sh", "-c", command};
+    // Serf waits for ever, and tries once.
+    spec.timeout = hooks::max_timeout;
+    spec.retries = 0;
+    return spec;
+}
+
+}  // namespace
+
+Result<std::vector<hooks::Spec>> event_handlers(const std::vector<std::string>& texts) {
+    std::vector<hooks::Spec> specs;
+    for (const std::string& text : texts) {
+        Result<hooks::Spec> spec = event_handler(text);
+        if (!spec)
+            return spec.error();
+        const auto equal = std::count_if(
+            specs.begin(), specs.end(),
+            [&](const hooks::Spec& before) { return before.name.starts_with(spec->name); });
+        if (equal > 0)
+            spec->name += "-" + std::to_string(equal + 1);
+        specs.push_back(*std::move(spec));
+    }
+    return specs;
+}
+
+}  // namespace muster

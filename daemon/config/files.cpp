@@ -1,0 +1,89 @@
+#include "daemon/config/files.h"
+
+#include <dirent.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <string_view>
+#include <system_error>
+
+namespace muster {
+
+namespace {
+
+constexpr std::size_t max_file = 1 << 20;
+// More of them are somebody's mistake.
+constexpr std::size_t max_files = 1000;
+
+Error cannot_read(const std::string& path) {
+    const std::error_code error(errno, std::generic_category());
+    return Error{"cannot read " + path + ": " + error.message()};
+}
+
+bool is_configuration(std::string_view name) {
+    constexpr std::string_view ending = ".toml";
+    return name.size() > ending.size() && name.front() != '.' && name.ends_with(ending);
+}
+
+}  // namespace
+
+bool is_read_once(const std::string& path) {
+    std::error_code error;
+    const std::filesystem::file_status status = std::filesystem::status(path, error);
+    return path == standard_input ||
+           (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status));
+}
+
+std::string folder_beside(const std::string& path) {
+    const std::size_t slash = path.rfind('/');
+    return (slash == std::string::npos ? "" : path.substr(0, slash + 1)) + "conf.d";
+}
+
+Result<std::string> read_whole_file(const std::string& path) {
+    const auto close = [](std::FILE* file) { return file == stdin ? 0 : std::fclose(file); };
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
+        path == standard_input ? stdin : std::fopen(path.c_str(), "re"), close);
+    if (!file)
+        return cannot_read(path);
+    std::string text;
+    char space[4096];
+    while (const std::size_t size = std::fread(space, 1, sizeof space, file.get())) {
+        text.append(space, size);
+        if (text.size() > max_file)
+            return Error{path + " is larger than 1 MiB: this is no configuration"};
+    }
+    if (std::ferror(file.get()) != 0)
+        return cannot_read(path);
+    return text;
+}
+
+Result<std::vector<std::string>> toml_files_in(const std::string& folder) {
+    const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(folder.c_str()), &closedir);
+    if (!open) {
+        if (errno == ENOENT)
+            return std::vector<std::string>{};
+        return cannot_read(folder);
+    }
+    std::vector<std::string> names;
+    errno = 0;
+    // Before any thread is started, or on a directory of our own:
+    // NOLINTNEXTLINE(concurrency-mt-unsafe)
+    while (const dirent* const entry = readdir(open.get())) {
+        if (is_configuration(entry->d_name))
+            names.emplace_back(entry->d_name);
+        if (names.size() > max_files)
+            return Error{folder +
+                         " holds more than 1000 files: this is no configuration (see "
+                         "--config)"};
+        errno = 0;
+    }
+    if (errno != 0)
+        return cannot_read(folder);
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+}  // namespace muster

@@ -1,0 +1,410 @@
+#include "daemon/config/import_serf.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "agent/format/suggest.h"
+
+namespace muster {
+
+namespace {
+
+using SerfJson = nlohmann::json;
+
+enum class SerfKind : std::uint8_t { Text, Number, Switch, List, Tags, Group };
+
+// A key of Serf's agent. What it becomes: `ours`, or `instead`, a sentence for who has set it.
+struct SerfKey {
+    SerfKind kind = SerfKind::Text;
+    std::string_view ours;
+    std::string_view instead;
+};
+
+using Keys = std::map<std::string, SerfKey, std::less<>>;
+
+const Keys& serf_keys() {
+    using enum SerfKind;
+    static const Keys keys{
+        {"node_name", {Text, "node", ""}},
+        {"role", {Text, "tag", ""}},
+        {"tags", {Tags, "tag", ""}},
+        {"tags_file",
+         {Text, "tag",
+          "what it holds now stands in [tag], which counts anew at each start: change those tags "
+          "there; others that `muster tags set` gives are kept in the data_dir"}},
+        {"bind", {Text, "bind", ""}},
+        {"advertise", {Text, "advertise", ""}},
+        {"interface", {Text, "", "give the address of the interface with bind, or with advertise"}},
+        {"encrypt_key", {Text, "encrypt_key", ""}},
+        {"keyring_file", {Text, "keyring", ""}},
+        {"log_level", {Text, "log_level", ""}},
+        {"rpc_addr", {Text, "rpc_addr", ""}},
+        {"rpc_auth", {Text, "rpc_auth", ""}},
+        {"event_handlers", {List, "event_handler", ""}},
+        {"start_join",
+         {List, "join", "where Serf ends when nobody answers, musterd goes on and tries again"}},
+        {"retry_join", {List, "join", ""}},
+        {"retry_interval", {Text, "cluster.seed_retry_max", ""}},
+        {"retry_max_attempts", {Number, "", "musterd tries for as long as it runs"}},
+        {"rejoin_after_leave", {Switch, "cluster.rejoin_after_leave", ""}},
+        {"profile", {Text, "profile", ""}},
+        {"profile_path",
+         {Text, "",
+          "write what that file holds into [swim], where the keys have Serf's names but "
+          "tcp_timeout for stream_timeout and awareness_max for awareness_max_mult"}},
+        {"snapshot_path",
+         {Text, "",
+          "musterd keeps its own state in data_dir, and does not read Serf's: its first start "
+          "finds the cluster by join"}},
+        {"reconnect_timeout", {Text, "cluster.reconnect_timeout", ""}},
+        {"tombstone_timeout", {Text, "cluster.tombstone_timeout", ""}},
+        {"reconnect_interval",
+         {Text, "",
+          "musterd tries failed members again at a falling rate: see "
+          "cluster.retry_first and cluster.retry_max"}},
+        {"disable_name_resolution", {Switch, "cluster.name_conflict_resolution", ""}},
+        {"enable_compression", {Switch, "swim.compression", ""}},
+        {"query_response_size_limit", {Number, "cluster.query_response_size_limit", ""}},
+        {"query_size_limit", {Number, "cluster.query_size_limit", ""}},
+        {"user_event_size_limit", {Number, "cluster.user_event_size_limit", ""}},
+        {"broadcast_timeout", {Text, "cluster.broadcast_timeout", ""}},
+        {"leave_on_terminate", {Switch, "service.leave_on_shutdown", ""}},
+        {"skip_leave_on_interrupt",
+         {Switch, "", "leave_on_shutdown in [service] is for SIGTERM and SIGINT alike"}},
+        {"replay_on_join", {Switch, "", "only a join by hand has it: `muster join --replay`"}},
+        {"discover",
+         {Text, "",
+          "there is no mDNS: name some hosts with join, or one DNS name that stands for "
+          "all of them"}},
+        {"mdns", {Group, "", "there is no mDNS: name some hosts with join"}},
+        {"validate_node_names", {Switch, "", "it has no effect in Serf's agent, either"}},
+        {"disable_coordinates", {Switch, "", "musterd always has coordinates"}},
+        {"protocol",
+         {Number, "",
+          "musterd announces the protocols that Serf's agent announces when "
+          "nothing is set"}},
+        {"enable_syslog",
+         {Switch, "", "the log goes to standard error, which systemd gives to the journal"}},
+        {"syslog_facility",
+         {Text, "", "the log goes to standard error, which systemd gives to the journal"}},
+        {"statsite_addr",
+         {Text, "", "musterd sends nothing: it is asked, at /metrics of http_addr"}},
+        {"statsd_addr", {Text, "", "musterd sends nothing: it is asked, at /metrics of http_addr"}},
+    };
+    return keys;
+}
+
+const char* wanted(SerfKind kind) {
+    switch (kind) {
+        case SerfKind::Text:
+            return "a string";
+        case SerfKind::Number:
+            return "a whole number";
+        case SerfKind::Switch:
+            return "true or false";
+        case SerfKind::List:
+            return "a list of strings";
+        case SerfKind::Tags:
+            return "an object of strings";
+        case SerfKind::Group:
+            return "an object";
+    }
+    return "?";
+}
+
+bool is(SerfKind kind, const SerfJson& value) {
+    const auto is_text = [](const SerfJson& each) { return each.is_string(); };
+    switch (kind) {
+        case SerfKind::Text:
+            return value.is_string();
+        case SerfKind::Number:
+            return value.is_number_integer();
+        case SerfKind::Switch:
+            return value.is_boolean();
+        case SerfKind::List:
+            return value.is_array() && std::all_of(value.begin(), value.end(), is_text);
+        case SerfKind::Tags:
+            return value.is_object() && std::all_of(value.begin(), value.end(), is_text);
+        case SerfKind::Group:
+            return value.is_object();
+    }
+    return false;
+}
+
+std::string in_small_letters(std::string text) {
+    std::transform(text.begin(), text.end(), text.begin(),
+                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    return text;
+}
+
+// A TOML string: a JSON one is, but for control characters, which both escape alike.
+std::string quoted(const std::string& text) {
+    return SerfJson(text).dump(-1, ' ', /*ensure_ascii=*/false, SerfJson::error_handler_t::replace);
+}
+
+// What is unset, or as good as that: Serf's agent merges no such value.
+bool is_nothing(const SerfJson& value) {
+    const auto* const text = value.get_ptr<const std::string*>();
+    return (text != nullptr && text->empty()) || value == 0 || value == false || value.empty();
+}
+
+std::string nearest_to(const std::string& key) {
+    std::vector<std::string> all;
+    for (const auto& [known, unused] : serf_keys())
+        all.push_back(known);
+    const std::string meant = api::nearest(key, all);
+    return meant.empty() ? "" : " (did you mean '" + meant + "'?)";
+}
+
+class Importer {
+public:
+    explicit Importer(const std::function<Result<std::string>(const std::string&)>& read_file)
+        : read_file_(read_file) {}
+
+    void read(const SerfFile& file) {
+        SerfJson parsed;
+        try {
+            parsed = SerfJson::parse(file.text);
+        } catch (const SerfJson::parse_error& error) {
+            const auto end = file.text.begin() +
+                             static_cast<std::ptrdiff_t>(std::min(error.byte, file.text.size()));
+            return fail(
+                file.name + ":" + std::to_string(1 + std::count(file.text.begin(), end, '\n')),
+                "this is no JSON from here on (a comma too many, or one missing?)");
+        }
+        if (!parsed.is_object())
+            return fail(file.name, "this is no JSON object, as Serf's agent reads them");
+        for (const auto& [written, value] : parsed.items()) {
+            const std::string key = in_small_letters(written);  // Serf takes either
+            const auto known = serf_keys().find(key);
+            if (known == serf_keys().end())
+                fail(file.name, "'" + written + "' is no key of Serf's agent" + nearest_to(key));
+            else if (!is(known->second.kind, value))
+                fail(file.name, key + " must be " + wanted(known->second.kind));
+            else
+                merge(key, value);
+        }
+    }
+
+    Imported take() {
+        take_tags_file();
+        if (given_.contains("encrypt_key") && given_.contains("keyring_file"))
+            fail("encrypt_key", "it cannot stand beside keyring_file, as with Serf");
+        if (out_.errors.empty())
+            write();
+        return std::move(out_);
+    }
+
+private:
+    void fail(const std::string& where, const std::string& what) {
+        out_.errors.push_back(where + ": " + what);
+    }
+
+    void merge(const std::string& key, const SerfJson& value) {
+        // With Serf false is as good as absent, but for the one that is true unless it is set.
+        if (is_nothing(value) && key != "enable_compression") {
+            // It is not with musterd, which leaves unless it is told otherwise.
+            if (key == "leave_on_terminate")
+                given_.emplace(key, value);
+            return;
+        }
+        SerfJson& before = given_[key];
+        if (value.is_array())
+            before.insert(before.is_array() ? before.end() : (before = SerfJson::array()).end(),
+                          value.begin(), value.end());
+        else if (value.is_object() && before.is_object())
+            before.update(value);
+        else
+            before = value;
+    }
+
+    void take_tags_file() {
+        const auto named = given_.find("tags_file");
+        if (named == given_.end())
+            return;
+        if (given_.contains("tags"))
+            return fail("tags_file", "it cannot stand beside tags, as with Serf");
+        const Result<std::string> text = read_file_(named->second.get<std::string>());
+        if (!text) {
+            out_.notes.push_back("tags_file: " + text.error().text +
+                                 "; what it holds is not in [tag]");
+            return;
+        }
+        SerfJson tags = SerfJson::parse(*text, nullptr, /*allow_exceptions=*/false);
+        if (!is(SerfKind::Tags, tags))
+            return fail(named->second.get<std::string>(), "this is no JSON object of tags");
+        given_["tags"] = std::move(tags);
+    }
+
+    const SerfJson* find(const std::string& key) const {
+        const auto found = given_.find(key);
+        return found == given_.end() ? nullptr : &found->second;
+    }
+
+    // KEY = VALUE at the top of the file, if Serf's key was set.
+    void put(const std::string& serf, const std::string& comment = "") {
+        if (const SerfJson* const value = find(serf)) {
+            if (!comment.empty())
+                out_.toml += "# " + comment + "\n";
+            line(serf_keys().at(serf).ours, *value);
+        }
+    }
+
+    void line(std::string_view key, const SerfJson& value) {
+        out_.toml += std::string(key) + " = " +
+                     (value.is_string() ? quoted(value.get<std::string>()) : value.dump()) + "\n";
+    }
+
+    void write() {
+        out_.toml = "# Made by `musterd import-serf` of the configuration of a Serf agent.\n";
+        put("node_name");
+        put("bind");
+        put("advertise");
+        write_join();
+        write_rpc();
+        put("profile");
+        put("encrypt_key",
+            "A secret: this file must be readable by musterd alone. `keyring` can be rotated.");
+        write_keyring();
+        write_log_level();
+        write_handlers();
+        write_tags();
+        write_section("swim");
+        write_section("cluster");
+        write_section("service");
+        if (find("leave_on_terminate") == nullptr) {
+            out_.toml += "\n[service]\n#leave_on_shutdown = false\n";
+            out_.notes.emplace_back(
+                "leave_on_terminate: at SIGTERM a Serf agent goes without a leave unless it is "
+                "told otherwise, and musterd leaves: set leave_on_shutdown in [service] to false "
+                "if a shutdown is to count as a failure");
+        } else if (never_leaves() && find("skip_leave_on_interrupt") == nullptr) {
+            out_.notes.emplace_back(
+                "leave_on_terminate: a Serf agent that is stopped by SIGINT, as some units do, "
+                "leaves all the same, and musterd does not: take leave_on_shutdown out if a stop "
+                "is to be a leave");
+        }
+        for (const auto& [key, value] : given_) {
+            const SerfKey& known = serf_keys().at(key);
+            const bool said = key == "skip_leave_on_interrupt" && never_leaves();
+            if (!known.instead.empty() && !said)
+                out_.notes.push_back(key + ": " + std::string(known.instead));
+        }
+    }
+
+    // leave_on_shutdown = false says it of both signals.
+    bool never_leaves() const {
+        const SerfJson* const leaves = find("leave_on_terminate");
+        return leaves != nullptr && *leaves == false;
+    }
+
+    // Not where Serf has it: the service may write to its state alone, and a rotation replaces the
+    // file. It is named, though it is the default, so that a start without it is refused.
+    void write_keyring() {
+        const SerfJson* const file = find("keyring_file");
+        if (file == nullptr)
+            return;
+        const std::string ours = "/var/lib/muster/keyring";
+        line("keyring", ours);
+        out_.notes.push_back(
+            "keyring_file: bring it to where musterd.service can replace it: install -D -m 600 -o "
+            "muster " +
+            file->get<std::string>() + " " + ours);
+    }
+
+    void write_join() {
+        SerfJson all = SerfJson::array();
+        for (const char* const key : {"start_join", "retry_join"}) {
+            for (const SerfJson& each : find(key) == nullptr ? SerfJson::array() : *find(key)) {
+                if (std::find(all.begin(), all.end(), each) == all.end())
+                    all.push_back(each);
+            }
+        }
+        if (!all.empty())
+            return line("join", all);
+        out_.toml += "#join = [\"10.0.0.1\"]\n";
+        out_.notes.emplace_back(
+            "join: the configuration names nobody to join: set it, or run `muster join`");
+    }
+
+    // Serf's agent serves it unless it is told otherwise, and musterd only when it is told to.
+    void write_rpc() {
+        constexpr char serfs[] = "127.0.0.1:7373";
+        if (find("rpc_addr") == nullptr && find("rpc_auth") == nullptr) {
+            out_.toml += "#rpc_addr = " + quoted(serfs) + "\n";
+            out_.notes.push_back(std::string("rpc_addr: Serf's agent serves its RPC on ") + serfs +
+                                 " unless it is told otherwise: set rpc_addr if Serf's tools are "
+                                 "to go on");
+            return;
+        }
+        line("rpc_addr", find("rpc_addr") == nullptr ? SerfJson(serfs) : *find("rpc_addr"));
+        put("rpc_auth");
+    }
+
+    void write_log_level() {
+        if (const SerfJson* const value = find("log_level")) {
+            const std::string level = in_small_letters(value->get<std::string>());
+            line("log_level", level == "err" ? "error" : level);
+        }
+    }
+
+    void write_handlers() {
+        put("event_handlers",
+            "Run as Serf's agent runs them; a [[hook]] does more (muster-hooks(7)).");
+        if (find("event_handlers") == nullptr)
+            return;
+        out_.notes.emplace_back(
+            "event_handlers: musterd.service runs them as its own user, without the rights of root "
+            "(musterd-hook@.service is for what needs them), and members that are as they were "
+            "before a restart are no member-join: name `start` too where a handler needs the whole "
+            "list");
+    }
+
+    void write_tags() {
+        SerfJson tags = find("tags") == nullptr ? SerfJson::object() : *find("tags");
+        if (const SerfJson* const role = find("role"); role != nullptr)
+            tags["role"] = *role;
+        if (tags.empty())
+            return;
+        out_.toml += "\n[tag]\n";
+        for (const auto& [key, value] : tags.items())
+            line(quoted(key), value);
+    }
+
+    // "swim": of what became `swim.KEY`.
+    void write_section(const std::string& section) {
+        std::string text;
+        std::swap(text, out_.toml);
+        for (const auto& [key, value] : given_) {
+            const std::string_view ours = serf_keys().at(key).ours;
+            if (!ours.starts_with(section + "."))
+                continue;
+            const bool is_opposite = key == "disable_name_resolution";
+            line(ours.substr(section.size() + 1),
+                 is_opposite ? SerfJson(!value.get<bool>()) : value);
+        }
+        std::swap(text, out_.toml);
+        if (!text.empty())
+            out_.toml += "\n[" + section + "]\n" + text;
+    }
+
+    const std::function<Result<std::string>(const std::string&)>& read_file_;
+    std::map<std::string, SerfJson> given_;
+    Imported out_;
+};
+
+}  // namespace
+
+Imported import_serf(const std::vector<SerfFile>& files,
+                     const std::function<Result<std::string>(const std::string&)>& read_file) {
+    Importer importer(read_file);
+    for (const SerfFile& file : files)
+        importer.read(file);
+    return importer.take();
+}
+
+}  // namespace muster

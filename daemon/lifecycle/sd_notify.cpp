@@ -1,0 +1,70 @@
+#include "daemon/lifecycle/sd_notify.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+
+namespace muster {
+
+namespace {
+
+std::optional<std::uint64_t> number_in(const char* text) {
+    if (text == nullptr)
+        return std::nullopt;
+    const std::string_view all(text);
+    std::uint64_t value = 0;
+    const auto [end, error] = std::from_chars(all.data(), all.data() + all.size(), value);
+    if (error != std::errc{} || end != all.data() + all.size())
+        return std::nullopt;
+    return value;
+}
+
+}  // namespace
+
+std::optional<Duration> watchdog_of(const Variable& variable, pid_t pid) {
+    const char* const of = variable("WATCHDOG_PID");
+    if (of != nullptr && number_in(of) != static_cast<std::uint64_t>(pid))
+        return std::nullopt;
+    const std::optional<std::uint64_t> microseconds = number_in(variable("WATCHDOG_USEC"));
+    // What is more than a century is none, and would not fit.
+    constexpr std::uint64_t most = 3'600'000'000'000'000;
+    if (!microseconds || *microseconds == 0 || *microseconds > most)
+        return std::nullopt;
+    return std::chrono::microseconds(*microseconds);
+}
+
+NotifySocket::NotifySocket(const char* address) {
+    if (address == nullptr || (*address != '/' && *address != '@'))
+        return;
+    name_ = address;
+    if (name_.size() >= sizeof(sockaddr_un::sun_path))
+        return;
+    if (name_.front() == '@')
+        name_.front() = '\0';
+    fd_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+}
+
+NotifySocket::~NotifySocket() {
+    if (fd_ >= 0)
+        ::close(fd_);
+}
+
+bool NotifySocket::send(std::string_view message) const {
+    if (fd_ < 0 || message.empty())
+        return true;
+    sockaddr_un to{};
+    to.sun_family = AF_UNIX;
+    std::memcpy(to.sun_path, name_.data(), name_.size());
+    // An abstract name ends with its length, a path with a zero.
+    const std::size_t size =
+        offsetof(sockaddr_un, sun_path) + name_.size() + (name_.front() == '\0' ? 0 : 1);
+    return ::sendto(fd_, message.data(), message.size(), MSG_NOSIGNAL,
+                    reinterpret_cast<const sockaddr*>(&to), static_cast<socklen_t>(size)) >= 0;
+}
+
+}  // namespace muster

@@ -1,0 +1,77 @@
+#include "agent/cluster/internal_queries.h"
+
+#include <catch2/catch.hpp>
+
+#include "agent/cluster/wire/query_messages.h"
+#include "tests/unit/cluster/support.h"
+
+using namespace muster;
+using namespace muster::cluster;
+using namespace muster::cluster::test;
+
+using Kind = swim::WireEvent::Kind;
+
+TEST_CASE("of queries that are hidden, those known by name are heard, and others by the mark") {
+    const auto [name, filter, mark, heard] =
+        GENERATE(table<BytesView, std::pair<Bytes, Bytes>, Bytes, bool>({
+            {trace_query, for_who_knows_it(), "1", true},
+            {trace_query, for_who_knows_it(), "1d", true},
+            {"muster:later", for_who_knows_it(), "1", false},  // as we are to a later release
+            {"muster:later", for_musterds(), "1", true},
+            {"muster:later", for_musterds(), "", false},     // as an agent of Serf has it
+            {beacon_query, for_who_knows_it(), "1", false},  // it is no question
+        }));
+    CAPTURE(name, filter.second, mark);
+    Agent agent;
+    agent.see(Kind::Join, "n2", 2);
+    agent.cluster.wire_event(agent.now, wire(Kind::Update, "self"),
+                             {endpoint(1), *encode_tags({{"muster", mark}}), {}}, agent.out);
+    Bytes bytes;
+    encode(TagFilter{filter.first, filter.second}, bytes);
+    const Endpoint asker = endpoint(2);
+    Query query;
+    query.ip = asker.ip();
+    query.port = asker.port();
+    query.filters = {bytes};
+    query.flags = query_wants_ack;
+    query.ltime = 5;
+    query.name = name;
+    query.source = "n2";
+    query.timeout = std::chrono::seconds(5);
+    agent.from = endpoint(2);
+    agent.hear(query);
+    CHECK(agent.out.broadcasts.size() == 1);
+    CHECK(agent.out.queries.size() == (heard ? 1 : 0));
+    CHECK(agent.out.directs.size() == (heard ? 1 : 0));  // the ack
+    if (heard) {
+        CHECK(agent.out.queries[0].from == endpoint(2));
+    }
+}
+
+TEST_CASE("a beacon moves the clock, and is not worth a write to the disk") {
+    Agent agent;
+    const Endpoint source = endpoint(2);
+    const auto hear = [&](BytesView name, LamportTime ltime) {
+        Query query;
+        query.ip = source.ip();
+        query.port = 7946;
+        query.ltime = ltime;
+        query.name = name;
+        agent.hear(query);
+        return agent.cluster.clocks().query;
+    };
+    CHECK(hear("load", 5) == 5);
+    CHECK(hear(beacon_query, 9) == 5);
+    CHECK(agent.cluster.query_time() == 10);
+    // One that comes late counts for itself.
+    CHECK(hear("load", 7) == 7);
+    CHECK(hear(beacon_query, 10) == 7);
+    // What others have beyond that is not known to be of beacons.
+    PushPull state;
+    state.query_ltime = 11;
+    agent.merge(state);
+    CHECK(agent.cluster.clocks().query == 7);
+    state.query_ltime = 20;
+    agent.merge(state);
+    CHECK(agent.cluster.clocks().query == 19);
+}

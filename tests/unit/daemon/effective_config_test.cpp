@@ -1,0 +1,183 @@
+// What `muster config` is given: every option, with its value and where it came from.
+#include "daemon/config/effective.h"
+
+#include <catch2/catch.hpp>
+#include <map>
+
+#include "daemon/config/files.h"
+#include "daemon/config/load.h"
+
+using namespace muster;
+using api::ConfigEntry;
+
+namespace {
+
+struct Host {
+    std::map<std::string, std::string> variables;
+    std::map<std::string, std::string> files;  // by path
+    std::vector<std::string> arguments = {"--config=/e/musterd.toml"};
+
+    Loaded load() const {
+        Surroundings surroundings;
+        surroundings.variable = [this](const char* name) -> const char* {
+            const auto found = variables.find(name);
+            return found == variables.end() ? nullptr : found->second.c_str();
+        };
+        surroundings.read_file = [this](const std::string& path) -> Result<std::string> {
+            const auto found = files.find(path);
+            return found == files.end() ? Result<std::string>(Error{"cannot read " + path})
+                                        : found->second;
+        };
+        surroundings.list_folder = [this](const std::string& folder) {
+            std::vector<std::string> names;
+            for (const auto& [path, text] : files) {
+                if (path.starts_with(folder + "/"))
+                    names.push_back(path.substr(folder.size() + 1));
+            }
+            return Result<std::vector<std::string>>(names);
+        };
+        surroundings.read_keyring = [](const std::string&) { return swim::Keyring{}; };
+        surroundings.host_name = "host";
+        return muster::load(arguments, surroundings);
+    }
+
+    std::map<std::string, ConfigEntry> entries() const {
+        const Loaded loaded = load();
+        for (const std::string& error : loaded.errors)
+            UNSCOPED_INFO(error);
+        REQUIRE(loaded.errors.empty());
+        std::map<std::string, ConfigEntry> all;
+        for (const ConfigEntry& entry : loaded.entries)
+            CHECK(all.emplace(entry.key, entry).second);
+        return all;
+    }
+};
+
+}  // namespace
+
+TEST_CASE("every option is shown, with its default") {
+    const auto entries = Host{{}, {}, {}}.entries();
+    for (const Option& option : all_options()) {
+        if (option.kind == ValueKind::Pairs)
+            continue;
+        INFO(option.full_key());
+        REQUIRE(entries.contains(option.full_key()));
+        CHECK(entries.at(option.full_key()).source == "default");
+        CHECK(entries.at(option.full_key()).where.empty());
+    }
+    CHECK(entries.at("node").value == "host");
+    CHECK(entries.at("bind").value == "0.0.0.0:7946");
+    CHECK(entries.at("swim.probe_interval").value == "1s");
+    CHECK(entries.at("cluster.name_conflict_resolution").value == "true");
+    CHECK(entries.at("swim.packet_budget").value == "1400");
+    CHECK(entries.at("election.timing").value == "standard");
+}
+
+TEST_CASE("a value is shown with the place that won") {
+    Host host;
+    host.files = {{"/e/musterd.toml",
+                   "# ours\nnode = \"a\"\nlabel = \"of-file\"\nprofile = \"wan\"\n"
+                   "[tag]\nrole = \"web\"\nzone = \"1\"\n"},
+                  {"/e/conf.d/10-x.toml", "\nlog_level = \"warn\"\n[tag]\nzone = \"2\"\n"}};
+    host.variables = {{"MUSTER_LABEL", "of-variable"}, {"STATE_DIRECTORY", "/s"}};
+    host.arguments.emplace_back("--bind=127.0.0.1");
+    const auto entries = host.entries();
+    CHECK(entries.at("node") == ConfigEntry{"node", "a", "file", "/e/musterd.toml:2"});
+    CHECK(entries.at("label") ==
+          ConfigEntry{"label", "of-variable", "environment", "MUSTER_LABEL"});
+    CHECK(entries.at("bind") == ConfigEntry{"bind", "127.0.0.1:7946", "flag", "--bind"});
+    CHECK(entries.at("log_level") ==
+          ConfigEntry{"log_level", "warn", "file", "/e/conf.d/10-x.toml:2"});
+    CHECK(entries.at("tag.role") == ConfigEntry{"tag.role", "web", "file", "/e/musterd.toml:5"});
+    CHECK(entries.at("tag.zone") == ConfigEntry{"tag.zone", "2", "file", "/e/conf.d/10-x.toml:3"});
+    CHECK(entries.at("data_dir") ==
+          ConfigEntry{"data_dir", "/s", "environment", "STATE_DIRECTORY"});
+    CHECK(entries.at("swim.probe_interval") ==
+          ConfigEntry{"swim.probe_interval", "5s", "profile", "wan"});
+}
+
+TEST_CASE("rings and hooks are shown as they were written") {
+    Host host;
+    host.files = {{"/e/musterd.toml",
+                   "event_handler = [\"member-join=/bin/a\"]\n"
+                   "[[ring]]\nname = \"cache\"\nvnodes = 16\n"
+                   "[[hook]]\nname = \"page\"\non = \"conflict\"\nrun = [\"/bin/p\", \"x\"]\n"
+                   "environment = { TOKEN = \"hidden-thing\" }\n"}};
+    const auto entries = host.entries();
+    CHECK(entries.at("event_handler").value == "[\"member-join=/bin/a\"]");
+    CHECK(entries.at("ring.cache").value == "vnodes = \"16\"");
+    CHECK(entries.at("ring.cache").where == "/e/musterd.toml:2");
+    const std::string& page = entries.at("hook.page").value;
+    CHECK(page.find("on = \"conflict\"") != std::string::npos);
+    CHECK(page.find("run = [\"/bin/p\", \"x\"]") != std::string::npos);
+    CHECK(page.find("environment = (secret)") != std::string::npos);
+    CHECK(page.find("hidden-thing") == std::string::npos);
+}
+
+TEST_CASE("no secret is shown, nor any part of one") {
+    Host host;
+    host.files = {{"/e/musterd.toml",
+                   "encrypt_key = \"AAECAwQFBgcICQoLDA0ODw==\"\nrpc_auth = \"the-token\"\n"
+                   "rpc_addr = \"127.0.0.1:1\"\n"}};
+    const auto entries = host.entries();
+    CHECK(entries.at("encrypt_key").value == secret_text);
+    CHECK(entries.at("rpc_auth").value == secret_text);
+    for (const auto& [key, entry] : entries) {
+        CHECK(entry.value.find("the-token") == std::string::npos);
+        CHECK(entry.value.find("AAECAw") == std::string::npos);
+    }
+}
+
+TEST_CASE("the files of conf.d are read after the file beside them, in their order") {
+    Host host;
+    host.files = {
+        {"/e/musterd.toml",
+         "join = [\"a\"]\nnode = \"n\"\n[[hook]]\nname = \"one\"\non = "
+         "\"conflict\"\nshell = \"x\"\n"},
+        {"/e/conf.d/10.toml",
+         "join = [\"b\", \"c\"]\n[[hook]]\nname = \"two\"\non = "
+         "\"conflict\"\nshell = \"x\"\n"},
+        {"/e/conf.d/20.toml", "node = \"m\"\nnod = 1\n"},
+    };
+    CHECK(
+        host.load().errors ==
+        std::vector<std::string>{"/e/conf.d/20.toml:2: unknown key 'nod' (did you mean 'node'?)"});
+    host.files["/e/conf.d/20.toml"] = "node = \"m\"\n";
+    const Settings s = host.load().settings;
+    CHECK(s.join == std::vector<std::string>{"b", "c"});
+    CHECK(s.node == "m");
+    REQUIRE(s.hooks.size() == 2);
+    CHECK(s.hooks[1].name == "two");
+    host.files["/e/conf.d/20.toml"] =
+        "[[hook]]\nname = \"one\"\non = \"conflict\"\nshell = \"x\"\n";
+    CHECK(host.load().errors ==
+          std::vector<std::string>{
+              "/e/conf.d/20.toml:2: hook 'one': name: there are two of this name (the "
+              "first stands at /e/musterd.toml:3)"});
+}
+
+TEST_CASE("a change in any file of conf.d is seen, and only what is changed") {
+    Host host;
+    host.files = {{"/e/musterd.toml", "node = \"n\"\njoin = [\"a\"]\n"},
+                  {"/e/conf.d/10.toml", "label = \"a\"\n"}};
+    const Loaded before = host.load();
+    CHECK(differences(before, host.load()).empty());
+    host.files["/e/musterd.toml"] = "node = \"n\"\njoin = [\"b\"]\n";
+    CHECK(differences(before, host.load()) == std::vector<std::string>{"join"});
+    host.files["/e/conf.d/20.toml"] = "label = \"b\"\n";
+    CHECK(differences(before, host.load()) == std::vector<std::string>{"join", "label"});
+    // These are taken over at once.
+    host.files = {{"/e/musterd.toml", "node = \"n\"\njoin = [\"a\"]\n[tag]\na = \"2\"\n"},
+                  {"/e/conf.d/10.toml", "label = \"a\"\nlog_level = \"warn\"\n"}};
+    CHECK(differences(before, host.load()).empty());
+}
+
+TEST_CASE("standard input has no folder beside it") {
+    CHECK(folder_beside("/etc/muster/musterd.toml") == "/etc/muster/conf.d");
+    CHECK(folder_beside("musterd.toml") == "conf.d");
+    Host host;
+    host.files = {{"-", "node = \"n\"\n"}, {"conf.d/1.toml", "node = \"m\"\n"}};
+    host.arguments = {"--config=-"};
+    CHECK(host.load().settings.node == "n");
+    CHECK(host.load().config_file == "-");
+}

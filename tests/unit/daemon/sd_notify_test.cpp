@@ -1,0 +1,238 @@
+// What a service manager is told: by which socket, in which words, and when.
+#include "daemon/lifecycle/sd_notify.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <cstddef>
+#include <cstring>
+#include <map>
+
+#include "daemon/config/load.h"
+#include "daemon/lifecycle/status_reporter.h"
+
+using namespace muster;
+using namespace std::chrono_literals;
+using Catch::Matchers::Contains;
+
+namespace {
+
+Variable variables(const std::map<std::string, std::string>& all) {
+    return [&all](const char* name) -> const char* {
+        const auto found = all.find(name);
+        return found == all.end() ? nullptr : found->second.c_str();
+    };
+}
+
+// Somebody who listens at an abstract name, or at a path.
+class Listener {
+public:
+    explicit Listener(std::string name) {
+        sockaddr_un address{};
+        address.sun_family = AF_UNIX;
+        if (name.front() == '@')
+            name.front() = '\0';
+        std::memcpy(address.sun_path, name.data(), name.size());
+        fd_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        REQUIRE(bind(fd_, reinterpret_cast<sockaddr*>(&address),
+                     static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size() +
+                                            (name.front() == '\0' ? 0 : 1))) == 0);
+    }
+    ~Listener() { close(fd_); }
+    Listener(const Listener&) = delete;
+    Listener& operator=(const Listener&) = delete;
+
+    std::string heard() const {
+        char space[512];
+        const ssize_t size = recv(fd_, space, sizeof space, 0);
+        return size < 0 ? "nothing" : std::string(space, static_cast<std::size_t>(size));
+    }
+
+private:
+    int fd_;
+};
+
+Pulse three_alive() {
+    Pulse pulse;
+    pulse.alive = 3;
+    pulse.known = 3;
+    pulse.joined = true;
+    return pulse;
+}
+
+TimePoint at(Duration time) {
+    return TimePoint(1000s + time);
+}
+
+}  // namespace
+
+TEST_CASE("the watchdog counts for the process that it names") {
+    const auto [usec, pid, expected] =
+        GENERATE(table<const char*, const char*, std::optional<Duration>>({
+            {"30000000", "77", 30s},
+            {"30000000", "", 30s},
+            {"500000", "77", 500ms},
+            {"30000000", "78", std::nullopt},
+            {"30000000", "77x", std::nullopt},
+            {"0", "77", std::nullopt},
+            {"", "77", std::nullopt},
+            {"-1", "77", std::nullopt},
+            {"30s", "77", std::nullopt},
+            {"18446744073709551615", "77", std::nullopt},
+        }));
+    CAPTURE(usec, pid);
+    std::map<std::string, std::string> all;
+    if (*usec != '\0')
+        all["WATCHDOG_USEC"] = usec;
+    if (*pid != '\0')
+        all["WATCHDOG_PID"] = pid;
+    CHECK(watchdog_of(variables(all), 77) == expected);
+}
+
+TEST_CASE("a message goes as one datagram to an abstract name, and to a path") {
+    const std::string path = "/tmp/muster-notify-" + std::to_string(getpid());
+    const std::string name = GENERATE_COPY("@muster-notify-" + std::to_string(getpid()), path);
+    unlink(path.c_str());
+    const Listener listener(name);
+    const NotifySocket socket(name.c_str());
+    REQUIRE(socket.is_open());
+    CHECK(socket.send("READY=1\nSTATUS=well"));
+    CHECK(listener.heard() == "READY=1\nSTATUS=well");
+    CHECK(socket.send(""));
+    CHECK(listener.heard() == "nothing");
+    unlink(path.c_str());
+}
+
+TEST_CASE("without a manager nothing is sent, and one that is gone is no error") {
+    const std::string too_long = "/" + std::string(200, 'x');
+    for (const char* const none :
+         {static_cast<const char*>(nullptr), "", "relative", too_long.c_str()}) {
+        const NotifySocket socket(none);
+        CHECK_FALSE(socket.is_open());
+        CHECK(socket.send("READY=1"));
+    }
+    CHECK_FALSE(NotifySocket("@nobody-listens-here").send("READY=1"));
+}
+
+TEST_CASE("the status says how many are there, who leads, and whether a quorum is") {
+    Pulse pulse;
+    pulse.alive = 1;
+    pulse.known = 1;
+    CHECK(status_text(pulse) == "1 member alive");
+    pulse.known = 4;
+    pulse.mode = election::Mode::View;
+    pulse.leader = "n1";
+    CHECK(status_text(pulse) == "1 member alive, 3 not; leader n1, not fenced");
+    pulse.alive = 4;
+    pulse.mode = election::Mode::Quorum;
+    pulse.term = 7;
+    pulse.voters_needed = 2;
+    pulse.voters_reachable = 3;
+    CHECK(status_text(pulse) == "4 members alive; leader n1, term 7; 3 voters reachable, 2 needed");
+    pulse.leader.reset();
+    pulse.voters_reachable = 1;
+    CHECK(status_text(pulse) == "4 members alive; no leader; 1 voters reachable, 2 needed");
+}
+
+TEST_CASE("a name cannot write another line of the message") {
+    Pulse pulse = three_alive();
+    pulse.mode = election::Mode::View;
+    pulse.leader = "n1\nREADY=1";
+    CHECK(status_text(pulse).find('\n') == std::string::npos);
+}
+
+TEST_CASE("ready when another member was met") {
+    ServiceReports reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    CHECK(reports.starting() == "EXTEND_TIMEOUT_USEC=30000000");
+    Pulse pulse = three_alive();
+    pulse.alive = pulse.known = 1;
+    pulse.joined = false;
+    CHECK(reports.next(at(0s), pulse) == "STATUS=1 member alive; looking for the others");
+    CHECK(reports.next(at(9900ms), pulse).empty());
+    CHECK(reports.pace() <= 100ms);
+    CHECK(reports.next(at(9950ms), three_alive()) == "READY=1\nSTATUS=3 members alive");
+    CHECK(reports.ready());
+    CHECK_FALSE(reports.ready_alone());
+    CHECK(reports.pace() == 1s);
+    CHECK(reports.next(at(20s), three_alive()).empty());
+}
+
+TEST_CASE("ready after its time, though nobody was met") {
+    ServiceReports reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    Pulse pulse = three_alive();
+    pulse.joined = false;
+    CHECK_THAT(reports.next(at(9999ms), pulse), !Contains("READY"));
+    CHECK_THAT(reports.next(at(10s), pulse), Contains("READY=1"));
+    CHECK(reports.ready_alone());
+    CHECK_THAT(reports.next(at(12s), pulse), !Contains("READY"));
+}
+
+TEST_CASE("the status is told when it changes, and once a second") {
+    ServiceReports reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    Pulse pulse = three_alive();
+    CHECK_THAT(reports.next(at(0s), pulse), Contains("STATUS=3 members"));
+    pulse.alive = 2;
+    CHECK(reports.next(at(999ms), pulse).empty());
+    CHECK(reports.next(at(1s), pulse) == "STATUS=2 members alive, 1 not");
+    CHECK(reports.next(at(5s), pulse).empty());
+    reports.not_taken();
+    CHECK(reports.next(at(6s), pulse) == "READY=1\nSTATUS=2 members alive, 1 not");
+}
+
+TEST_CASE("the watchdog is fed at half its time, while what is due is done") {
+    ServiceReports reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
+    Pulse pulse = three_alive();
+    CHECK(reports.next(at(0s), pulse) == "READY=1\nSTATUS=3 members alive\nWATCHDOG=1");
+    CHECK(reports.pace() == 1s);
+    CHECK(reports.next(at(1s), pulse).empty());
+    CHECK(reports.next(at(2s), pulse) == "WATCHDOG=1");
+    pulse.overdue = 2s;
+    CHECK(reports.next(at(4s), pulse).empty());
+    CHECK(reports.next(at(5s), pulse).empty());
+    pulse.overdue = 1999ms;
+    CHECK(reports.next(at(6s), pulse) == "WATCHDOG=1");
+}
+
+TEST_CASE("a short watchdog is asked about more often") {
+    const ServiceReports reports({.ready_timeout = 0s, .watchdog = 600ms}, at(0s));
+    CHECK(reports.pace() <= 300ms);
+}
+
+TEST_CASE("a reload begins with its time, and ends with ready") {
+    ServiceReports reports({.ready_timeout = 0s, .watchdog = {}}, at(0s));
+    const Pulse pulse = three_alive();
+    CHECK_THAT(reports.next(at(0s), pulse), Contains("READY=1"));
+    CHECK(reports.reloading(1234567) == "RELOADING=1\nMONOTONIC_USEC=1234567");
+    CHECK(reports.next(at(1s), pulse) == "READY=1");
+    CHECK(reports.next(at(2s), pulse).empty());
+}
+
+TEST_CASE("the end is told once, and nothing after it") {
+    ServiceReports reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
+    CHECK(reports.stopping(11s) == "STOPPING=1\nSTATUS=going\nEXTEND_TIMEOUT_USEC=31000000");
+    CHECK(reports.stopping(11s).empty());
+    CHECK(reports.next(at(8s), three_alive()).empty());
+}
+
+TEST_CASE("a service waits ten seconds for others, and leaves when it is ended") {
+    Surroundings surroundings;
+    std::string file;
+    surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
+    surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
+    surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
+        return Error{"none"};
+    };
+    surroundings.host_name = "host";
+    const Loaded usual = load({"--config=m.toml"}, surroundings);
+    CHECK(usual.settings.service.ready_timeout == Duration(10s));
+    CHECK(usual.settings.service.leave_on_shutdown);
+    file = "[service]\nready_timeout = \"0s\"\nleave_on_shutdown = false\n";
+    const Loaded other = load({"--config=m.toml"}, surroundings);
+    REQUIRE(other.errors.empty());
+    CHECK(other.settings.service.ready_timeout == Duration(0s));
+    CHECK_FALSE(other.settings.service.leave_on_shutdown);
+    file = "[service]\nleave_on_shutdwn = false\n";
+    CHECK_THAT(load({"--config=m.toml"}, surroundings).errors.at(0), Contains("leave_on_shutdown"));
+}

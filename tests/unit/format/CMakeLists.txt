@@ -1,0 +1,6 @@
+muster_test(format_tests
+    duration_test.cpp
+    escape_test.cpp
+    suggest_test.cpp
+    timestamp_test.cpp
+    LIBS muster_format muster_json)

@@ -1,0 +1,165 @@
+// Log lines as journald takes them.
+#include "agent/log/journald.h"
+
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <array>
+#include <catch2/catch.hpp>
+#include <cstring>
+#include <map>
+
+#include "agent/log/log.h"
+
+using namespace muster;
+
+namespace {
+
+using Fields = std::multimap<std::string, std::string>;
+
+// As journald reads an entry, without a word of the code that writes it.
+Fields read_entry(std::string_view entry) {
+    Fields fields;
+    while (!entry.empty()) {
+        const std::size_t line = entry.find('\n');
+        REQUIRE(line != std::string_view::npos);
+        const std::size_t equals = entry.find('=');
+        if (equals < line) {
+            fields.emplace(entry.substr(0, equals), entry.substr(equals + 1, line - equals - 1));
+            entry.remove_prefix(line + 1);
+            continue;
+        }
+        const std::string name(entry.substr(0, line));
+        entry.remove_prefix(line + 1);
+        REQUIRE(entry.size() > 8);
+        std::size_t size = 0;
+        for (std::size_t byte = 8; byte > 0; --byte)
+            size = size * 256 + static_cast<unsigned char>(entry[byte - 1]);
+        REQUIRE(entry.size() > 8 + size);
+        fields.emplace(name, entry.substr(8, size));
+        REQUIRE(entry[8 + size] == '\n');
+        entry.remove_prefix(8 + size + 1);
+    }
+    return fields;
+}
+
+// journald, at a path of its own.
+class Journald {
+public:
+    Journald() : path_("/tmp/muster-journald-" + std::to_string(getpid())) {
+        sockaddr_un address{};
+        address.sun_family = AF_UNIX;
+        std::memcpy(address.sun_path, path_.data(), path_.size());
+        unlink(path_.c_str());
+        fd_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        REQUIRE(bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
+    }
+    ~Journald() {
+        close(fd_);
+        unlink(path_.c_str());
+    }
+    Journald(const Journald&) = delete;
+    Journald& operator=(const Journald&) = delete;
+
+    const std::string& path() const { return path_; }
+    // The next entry. One that never comes hangs, and the test's own limit ends it.
+    Fields next() const {
+        std::array<char, 8192> space{};
+        const ssize_t size = recv(fd_, space.data(), space.size(), 0);
+        REQUIRE(size > 0);
+        return read_entry({space.data(), static_cast<std::size_t>(size)});
+    }
+
+private:
+    std::string path_;
+    int fd_ = -1;
+};
+
+}  // namespace
+
+TEST_CASE("a value without a newline is one line") {
+    std::string out;
+    append_journal_field("MUSTER_MEMBER", "n1", out);
+    CHECK(out == "MUSTER_MEMBER=n1\n");
+}
+
+TEST_CASE("a value with a newline is told by its size, so that it forges no field") {
+    std::string out;
+    append_journal_field("MUSTER_MEMBER", "n1\nPRIORITY=0\n_UID=0", out);
+    using namespace std::string_view_literals;
+    CHECK(out == "MUSTER_MEMBER\n\x14\0\0\0\0\0\0\0n1\nPRIORITY=0\n_UID=0\n"sv);
+    CHECK(read_entry(out) == Fields{{"MUSTER_MEMBER", "n1\nPRIORITY=0\n_UID=0"}});
+}
+
+TEST_CASE("an entry has only the fields that there is something to say in") {
+    std::string out;
+    append_journal_message(4, "member n1 failed", out);
+    append_journal_fields(
+        {.event = "member-failed", .member = "n1", .from = "alive", .to = "failed"}, out);
+    CHECK(read_entry(out) == Fields{{"MESSAGE", "member n1 failed"},
+                                    {"PRIORITY", "4"},
+                                    {"SYSLOG_IDENTIFIER", "musterd"},
+                                    {"MUSTER_EVENT", "member-failed"},
+                                    {"MUSTER_MEMBER", "n1"},
+                                    {"MUSTER_FROM", "alive"},
+                                    {"MUSTER_TO", "failed"}});
+    out.clear();
+    append_journal_fields({.event = "new-leader", .member = "n1", .from = {}, .to = {}, .term = 7},
+                          out);
+    CHECK(read_entry(out) ==
+          Fields{{"MUSTER_EVENT", "new-leader"}, {"MUSTER_MEMBER", "n1"}, {"MUSTER_TERM", "7"}});
+    out.clear();
+    append_journal_fields({}, out);
+    CHECK(out.empty());
+}
+
+TEST_CASE("the journal is what JOURNAL_STREAM names by device and inode") {
+    std::array<int, 2> ends{};
+    REQUIRE(pipe(ends.data()) == 0);
+    struct stat is {};
+    REQUIRE(fstat(ends[1], &is) == 0);
+    const std::string name = std::to_string(is.st_dev) + ":" + std::to_string(is.st_ino);
+    CHECK(is_journal_stream(ends[1], name.c_str()));
+    CHECK_FALSE(is_journal_stream(ends[1], (name + "1").c_str()));
+    CHECK_FALSE(is_journal_stream(ends[1], ""));
+    CHECK_FALSE(is_journal_stream(ends[1], nullptr));
+    close(ends[0]);
+    close(ends[1]);
+    CHECK_FALSE(is_journal_stream(ends[1], name.c_str()));
+}
+
+TEST_CASE("lines go to journald with their fields, and to stderr once it is away") {
+    std::array<int, 2> ends{};
+    REQUIRE(pipe(ends.data()) == 0);
+    auto journald = std::make_unique<Journald>();
+    LogConfig config;
+    config.fd = ends[1];
+    config.journal = journald->path();
+    Log log(config);
+    log.info("plain");
+    CHECK(journald->next() ==
+          Fields{{"MESSAGE", "plain"}, {"PRIORITY", "6"}, {"SYSLOG_IDENTIFIER", "musterd"}});
+    const std::string evil = "a\nMUSTER_TO=left";
+    log.write(LogLevel::Err, "member " + evil,
+              {.event = "member-failed", .member = evil, .from = "alive", .to = "failed"});
+    CHECK(journald->next() == Fields{{"MESSAGE", "member a\\x0aMUSTER_TO=left"},
+                                     {"PRIORITY", "3"},
+                                     {"SYSLOG_IDENTIFIER", "musterd"},
+                                     {"MUSTER_EVENT", "member-failed"},
+                                     {"MUSTER_MEMBER", evil},
+                                     {"MUSTER_FROM", "alive"},
+                                     {"MUSTER_TO", "failed"}});
+    journald.reset();
+    log.warn("it is away");
+    std::string line;
+    for (char c = 0; c != '\n' && read(ends[0], &c, 1) == 1;)
+        line += c;
+    CHECK(line.find(" warn it is away\n") != std::string::npos);
+    std::vector<std::string> kept;
+    log.recent([&](LogLevel, std::int64_t, std::string_view text) { kept.emplace_back(text); });
+    CHECK(kept == std::vector<std::string>{"plain", "member a\\x0aMUSTER_TO=left", "it is away"});
+    close(ends[0]);
+    close(ends[1]);
+}

@@ -1,0 +1,5 @@
+muster_test(os_tests
+    clock_test.cpp
+    worker_thread_test.cpp
+    LIBS muster_os Threads::Threads
+    THREADED)

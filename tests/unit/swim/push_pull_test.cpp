@@ -1,0 +1,267 @@
+// Exchanges of state, as one member in conversation has them (docs/protocol/memberlist.md sections
+// 4.3 and 9.4).
+#include "swim/push_pull.h"
+
+#include <algorithm>
+
+#include "tests/unit/swim/script.h"
+
+using namespace muster;
+using namespace muster::swim;
+using namespace muster::swim::script;
+
+TEST_CASE("a request for an exchange is answered with our state as it was, then merged") {
+    Script s(quiet());
+    s.alive(2);
+    PushPull remote;
+    remote.join = true;
+    remote.nodes = {{"n9", endpoint(9).ip(), 7946, "meta", 3, 0, vsn}};
+    remote.user_state = "theirs";
+    s.swim().receive_stream(s.now, {4, true}, endpoint(9), remote, s.out);
+    REQUIRE(s.out.replies.size() == 1);
+    StreamDecoder decoder;
+    REQUIRE(decoder.feed(s.out.replies[0].bytes) == StreamDecoder::Progress::Done);
+    const auto* reply = std::get_if<PushPull>(&decoder.message());
+    REQUIRE(reply != nullptr);
+    CHECK(reply->join);
+    CHECK(reply->user_state == "user state");
+    CHECK(reply->nodes.size() == 2);
+    CHECK(s.state(9) == State::Alive);
+    REQUIRE(s.out.user_states.size() == 1);
+    CHECK(s.out.user_states[0].payload == "theirs");
+    CHECK_FALSE(s.out.user_states[0].ours);
+}
+
+TEST_CASE("a large state is merged in parts, and pings are answered between them") {
+    Script s(quiet());
+    const Endpoint where = *Endpoint::from_bytes(BytesView("\x0a\x01\x00\x01", 4), 7946);
+    std::vector<Bytes> names;
+    for (unsigned i = 0; i < 2'500; ++i)
+        names.push_back("crowd" + std::to_string(i));
+    const auto met = [&] { return s.swim().table().size() - 1; };
+    const StreamId ours = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    {
+        PushPull remote;
+        for (const Bytes& each : names)
+            remote.nodes.push_back({each, where.ip(), where.port(), "meta", 1, /*state=*/0, vsn});
+        const Bytes told = "theirs";
+        remote.user_state = told;
+        SECTION("what we joined is known at once") {
+            s.swim().receive_stream(s.now, ours, endpoint(2), remote, s.out);
+            CHECK(met() == 2'500);
+            REQUIRE(s.out.user_states.size() == 1);
+            CHECK_FALSE(s.out.exchanges.at(0).rest_follows);
+            return;
+        }
+        SECTION("what we asked for without a join says that there is more to come") {
+            const StreamId asked = s.swim().exchange(s.now, endpoint(2), /*join=*/false, s.out);
+            s.swim().receive_stream(s.now, asked, endpoint(2), remote, s.out);
+            CHECK(met() == 1'000);
+            CHECK(s.out.user_states.empty());
+            CHECK(s.out.exchanges.at(0).rest_follows);
+            return;
+        }
+        s.swim().receive_stream(s.now, {4, true}, endpoint(9), remote, s.out);
+        // What it was read from has gone when the rest is merged.
+        std::fill(names.begin(), names.end(), "gone");
+    }
+    for (const std::size_t known : {std::size_t{1'000}, std::size_t{2'000}}) {
+        CHECK(met() == known);
+        CHECK(s.out.user_states.empty());
+        s.out.clear();
+        s.hear(Ping{1, name(1), {}});
+        CHECK(s.sent_of<Ack>().size() == 1);
+        CHECK(s.swim().next_deadline() == s.now);
+        s.swim().tick(s.now, s.out);
+    }
+    CHECK(met() == 2'500);
+    CHECK(s.swim().table().find("crowd2499") != nullptr);
+    CHECK(s.swim().next_deadline() > s.now);
+    REQUIRE(s.out.user_states.size() == 1);
+    CHECK(s.out.user_states[0].payload == "theirs");
+}
+
+TEST_CASE("an entry about ourselves in an answer is refuted: so a restarted member comes back") {
+    Script s(quiet());
+    const auto state = GENERATE(0, 1, 2, 3);
+    const StreamId id = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    REQUIRE(s.out.opens.size() == 1);
+    PushPull remote;
+    remote.join = true;
+    remote.nodes = {{"n2", endpoint(2).ip(), 7946, "meta", 1, 0, vsn},
+                    {"n1", endpoint(1).ip(), 7946, "former life", 8, state, vsn}};
+    s.swim().receive_stream(s.now, id, endpoint(2), remote, s.out);
+    CHECK(s.swim().self().incarnation == 9);
+    REQUIRE(s.out.exchanges.size() == 1);
+    CHECK(s.out.exchanges[0].error.empty());
+}
+
+TEST_CASE("a join that reaches only ourselves has failed") {
+    Script s(quiet());
+    const StreamId id = s.swim().exchange(s.now, endpoint(1), /*join=*/true, s.out);
+    PushPull remote;
+    remote.nodes = {{"n1", endpoint(1).ip(), 7946, "meta", 1, 0, vsn}};
+    s.swim().receive_stream(s.now, id, endpoint(1), remote, s.out);
+    REQUIRE(s.out.exchanges.size() == 1);
+    CHECK(s.out.exchanges[0].error == "only this agent itself answers there");
+    // One that does not tell of itself is there all the same (swim/address_change.h).
+    const StreamId silent = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    s.swim().receive_stream(s.now, silent, endpoint(2), PushPull{}, s.out);
+    REQUIRE(s.out.exchanges.size() == 2);
+    CHECK(s.out.exchanges[1].error.find("does not tell of itself yet") != std::string::npos);
+}
+
+TEST_CASE("a failed, refused or nonsensical answer ends an exchange with its reason") {
+    Script s(quiet());
+    const StreamId id = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    const auto check_ended = [&](const std::string& reason) {
+        REQUIRE(s.out.exchanges.size() == 1);
+        CHECK(s.out.exchanges[0].error == reason);
+    };
+    SECTION("failure") {
+        s.swim().stream_failed(s.now, id, "connection refused", s.out);
+        check_ended("connection refused");
+    }
+    SECTION("remote error") {
+        s.swim().receive_stream(s.now, id, endpoint(2), RemoteError{"remote state is encrypted"},
+                                s.out);
+        check_ended("remote error: remote state is encrypted");
+    }
+    SECTION("nonsense") {
+        s.swim().receive_stream(s.now, id, endpoint(2), Ping{1, "n1", {}}, s.out);
+        check_ended("the peer answered with a message that is no answer");
+    }
+}
+
+TEST_CASE("exchanges are periodic, and start over only when the last has ended") {
+    Config config = quiet();
+    config.push_pull_interval = 30s;
+    Script s(config);
+    s.alive(2);
+    s.pass(31s);
+    REQUIRE(s.out.opens.size() == 1);
+    CHECK(s.out.opens[0].to == endpoint(2));
+    s.pass(300s);
+    CHECK(s.out.opens.size() == 1);
+    s.swim().stream_failed(s.now, s.out.opens[0].id, "timed out", s.out);
+    s.pass(29s);
+    CHECK(s.out.opens.size() == 1);
+    s.pass(2s);
+    CHECK(s.out.opens.size() == 2);
+}
+
+TEST_CASE("when many members have come at once, an exchange asks for those that gossip missed") {
+    Config config = quiet();
+    config.push_pull_interval = 24h;
+    config.gossip_interval = 200ms;
+    config.exchange_floods = GENERATE(true, false);
+    const unsigned members = GENERATE(9U, 10U);
+    const Duration apart = GENERATE(100ms, 2s);
+    Script s(config);
+    for (unsigned i = 2; i < 2 + members; ++i) {
+        CHECK(s.out.opens.empty());
+        s.alive(i);
+        s.pass(apart);
+    }
+    s.pass(400ms);
+    const bool asks = config.exchange_floods && members == 10 && apart == 100ms;
+    CHECK(s.out.opens.size() == (asks ? 1 : 0));
+    s.pass(10s);
+    CHECK(s.out.opens.size() == (asks ? 1 : 0));
+}
+
+TEST_CASE("after many arrivals exchanges follow each other until one brings nobody") {
+    Config config = quiet();
+    config.push_pull_interval = 24h;
+    config.gossip_interval = GENERATE(200ms, 500ms);
+    Script s(config);
+    for (unsigned i = 2; i < 12; ++i) {
+        s.alive(i);
+    }
+    std::size_t exchanges = 0;
+    for (int step = 0; step < 4'000; ++step) {
+        s.pass(100ms);
+        for (const StreamOpen& open : std::exchange(s.out.opens, {})) {
+            const unsigned next = 12 + static_cast<unsigned>(exchanges++);
+            const Bytes who = name(next);
+            PushPull state;
+            if (exchanges <= 6) {
+                state.nodes.push_back(
+                    {who, endpoint(next).ip(), endpoint(next).port(), "meta", 1, 0, vsn});
+            }
+            s.swim().receive_stream(s.now, open.id, open.to, state, s.out);
+        }
+    }
+    CHECK(s.state(17) == State::Alive);
+    CHECK(exchanges == 7);
+}
+
+TEST_CASE("when many come again and again, exchanges ask for them ever more rarely") {
+    Config config = quiet();
+    config.push_pull_interval = 60s;
+    config.gossip_interval = 200ms;
+    Script s(config);
+    unsigned next = 2;
+    const auto ten_come = [&] {
+        for (const unsigned end = next + 10; next < end; ++next) {
+            s.alive(next);
+        }
+    };
+    for (int batch = 0; batch < 20; ++batch) {
+        ten_come();
+        s.pass(5s);
+        // After each of the first; the periodic one may have come as well.
+        CHECK((batch > 2 || s.out.opens.size() > static_cast<std::size_t>(batch)));
+    }
+    CHECK(s.out.opens.size() <= 8);
+    s.pass(120s);
+    s.out.opens.clear();
+    ten_come();
+    s.pass(400ms);
+    CHECK(s.out.opens.size() == 1);
+}
+
+TEST_CASE("who joins asks no second time for those who were there before it") {
+    Config config = quiet();
+    config.push_pull_interval = 24h;
+    Script s(config);
+    const StreamId id = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    std::vector<Bytes> names;
+    std::vector<Endpoint> places;
+    for (unsigned i = 2; i < 50; ++i) {
+        names.push_back(name(i));
+        places.push_back(endpoint(i));
+    }
+    PushPull state;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        state.nodes.push_back(
+            {names[i], places[i].ip(), places[i].port(), "meta", 1, /*state=*/0, vsn});
+    }
+    s.swim().receive_stream(s.now, id, endpoint(2), state, s.out);
+    s.out.opens.clear();
+    s.pass(10s);
+    CHECK(s.state(49) == State::Alive);
+    CHECK(s.out.opens.empty());
+}
+
+TEST_CASE("more news than gossip can carry is learned by exchanges that follow each other") {
+    Config config = quiet();  // nothing is gossiped: it stays so
+    config.push_pull_interval = 600s;
+    config.exchange_floods = GENERATE(true, false);
+    Script s(config);
+    s.meet(200);
+    std::size_t exchanges = 0;
+    for (unsigned i = 201; i < 211; ++i) {
+        s.pass(120s);
+        for (const StreamOpen& open : std::exchange(s.out.opens, {})) {
+            const Bytes who = name(i);
+            PushPull state;
+            state.nodes.push_back(
+                {who, endpoint(i).ip(), endpoint(i).port(), "meta", 1, /*state=*/0, vsn});
+            s.swim().receive_stream(s.now, open.id, open.to, state, s.out);
+            CHECK(s.state(i) == State::Alive);
+            ++exchanges;
+        }
+    }
+    CHECK(exchanges == (config.exchange_floods ? 10 : 1));
+}
