@@ -11,7 +11,7 @@ namespace muster::swim {
 
 namespace {
 
-// nettle's three contexts, with their functions under one name each.
+// Adapters that give nettle's three GCM contexts a common interface.
 struct Aes128 {
     gcm_aes128_ctx context;
     static constexpr auto set_key = gcm_aes128_set_key;
@@ -75,7 +75,7 @@ std::span<const char> Cipher::tables() const {
 
 Cipher::~Cipher() {
     if (state_ != nullptr) {
-        // The round keys are the key in another form, and the hash's table gives it away too.
+        // Wipe the whole context: both the round keys and the GHASH table are secret.
         std::visit([](auto& aes) { wipe(std::span(reinterpret_cast<char*>(&aes), sizeof aes)); },
                    state_->aes);
     }
@@ -113,7 +113,7 @@ bool Cipher::decrypt(BytesView nonce, BytesView authenticated, BytesView ciphert
             aes.digest(&aes.context, expected.size(), octets(std::span(expected)));
         },
         state_->aes);
-    // In a time that does not tell how much of it was right.
+    // Compare in constant time, so that timing does not reveal how much of the tag matched.
     return nettle_memeql_sec(expected.data(), tag.data(), tag.size()) != 0;
 }
 

@@ -1,6 +1,6 @@
-// AES in GCM mode under one key, with a nonce of 12 bytes and a tag of 16
-// (docs/protocol/memberlist.md section 5). The library's tables are made once, and used for every
-// message: nothing is allocated after the constructor. Pure; the nonce is handed in.
+// Cipher encrypts and decrypts with AES-GCM under one key, using a 12-byte nonce and a 16-byte tag
+// (docs/protocol/memberlist.md section 5). The constructor computes the key schedule, and nothing
+// is allocated afterwards. The class performs no I/O: the caller supplies the nonce.
 #pragma once
 
 #include <array>
@@ -15,7 +15,8 @@ namespace muster::swim {
 inline constexpr std::size_t nonce_size = 12;
 inline constexpr std::size_t tag_size = 16;
 
-// Never twice with one key: whoever sees two messages under one nonce can forge others.
+// A nonce must never be reused with the same key. An attacker who sees two messages with the same
+// nonce can forge others.
 using Nonce = std::array<char, nonce_size>;
 
 class Cipher {
@@ -26,14 +27,16 @@ public:
     Cipher& operator=(Cipher&&) noexcept;
 
     const Key& key() const { return key_; }
-    // What could be computed back to the key: for whoever keeps that out of swap.
+    // Returns the memory from which the key could be recovered, so that the caller can keep it out
+    // of swap.
     std::span<const char> tables() const;
 
-    // Enciphers `text` where it stands, and answers its tag over it and `authenticated`.
+    // Encrypts `text` in place. Returns the tag that authenticates it together with `aad`.
     std::array<char, tag_size> encrypt(const Nonce& nonce, BytesView authenticated,
                                        std::span<char> text);
-    // Deciphers into `text`, which is as long and does not overlap. False, and nothing said about
-    // what is in `text`: the tag is not this key's for these bytes.
+    // Decrypts `ciphertext` into `text`. Returns false if the tag does not verify, in which case
+    // the contents of `text` are unspecified.
+    // REQUIRES: `text` has the size of `ciphertext` and does not overlap it.
     bool decrypt(BytesView nonce, BytesView authenticated, BytesView ciphertext, BytesView tag,
                  std::span<char> text);
 

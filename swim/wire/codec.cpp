@@ -13,7 +13,7 @@ namespace muster::swim {
 
 namespace {
 
-// ---- writing ----
+// ---- Encoding ----
 
 void begin(MessageType type, std::size_t fields, Bytes& out) {
     out.push_back(static_cast<char>(type));
@@ -61,7 +61,7 @@ void write_accusation(MessageType type, const Accusation& accusation, Bytes& out
     write_text("Node", accusation.node, out);
 }
 
-// ---- reading ----
+// ---- Decoding ----
 
 template <std::unsigned_integral Width>
 bool read(MsgpackReader& in, Width& value) {
@@ -73,15 +73,15 @@ bool read(MsgpackReader& in, Width& value) {
 
 using In = MsgpackReader;
 
-// One field of a body: its name on the wire, and how its value is read.
+// A field's name on the wire and the function that reads its value.
 template <class T>
 struct Field {
     BytesView name;
     bool (*read)(In& in, T& body);
 };
 
-// The fields of each body, in the order in which the reference declares them: that is the order of
-// the array form (docs/protocol/memberlist.md section 2.3).
+// Lists the fields of each body in memberlist's declaration order, which the array form depends on
+// (docs/protocol/memberlist.md section 2.3).
 template <class T>
 struct Layout;
 
@@ -212,7 +212,7 @@ struct Layout<CompressBody> {
     };
 };
 
-// What stopped a reader, with the body and the field in which it did.
+// Returns the reader's error, prefixed with the names of the body and the field.
 Error trouble(const char* body, BytesView field, const MsgpackReader& in) {
     std::string text = body;
     if (!field.empty()) {

@@ -1,8 +1,10 @@
-// memberlist's messages as bytes: type byte and msgpack body, written exactly as the reference
-// writes them (keys sorted, shortest forms, the old raw family), read as leniently as it reads them
-// (docs/protocol/memberlist.md sections 2 and 3).
+// Encodes and decodes memberlist's messages, each a type byte followed by a msgpack body
+// (docs/protocol/memberlist.md sections 2 and 3). The encoder produces the same bytes as
+// memberlist: sorted keys, shortest forms and the old "raw" string family. The decoder is as
+// lenient as memberlist's.
 //
-// All of it is by hand: ping, ack, nack, suspect, alive and dead are the hot path of the daemon.
+// The codec is hand-written because ping, ack, nack, suspect, alive and dead messages are the
+// daemon's hot path.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +17,7 @@
 
 namespace muster::swim {
 
-// Each appends one complete message, type byte included.
+// Each overload appends one complete message, including its type byte.
 void encode(const Ping& ping, Bytes& out);
 void encode(const IndirectPing& ping, Bytes& out);
 void encode(const Ack& ack, Bytes& out);  // an empty payload is written as nil
@@ -26,22 +28,24 @@ void encode(const Dead& dead, Bytes& out);
 void encode(const User& user, Bytes& out);
 void encode(const RemoteError& error, Bytes& out);
 
-// Appends a push/pull's type byte and header; nodes and user_state follow it on the stream.
+// Appends the type byte and header of a push/pull message. The caller then appends the node states
+// and the user state.
 void encode_push_pull_header(bool join, std::size_t nodes, std::size_t user_state_size, Bytes& out);
 void encode(const NodeState& node, Bytes& out);  // REQUIRES: node.state >= 0
-// Appends a user message as a stream carries it: header, then the payload.
+// Appends a user message in its stream form: a header followed by the payload. The agent never
+// sends one. Tests use it to act as a peer.
 void encode_stream_user(BytesView payload, Bytes& out);
 
-// Appends the compression wrapper around the LZW stream that follows it: type byte, fields, and the
-// head of the last one.
+// Appends the start of a compression wrapper: the type byte, the Algo field and the head of the Buf
+// field. The `lzw_size` bytes of LZW data must follow it.
 void encode_compress_header(std::size_t lzw_size, Bytes& out);
 
-// Decodes one message that is not a wrapper, type byte first. Bytes after its body are ignored.
-// Errors name message, field, expectation and what was found.
+// Decodes one message that starts with its type byte and is not a wrapper. Trailing bytes are
+// ignored. An error names the message, the field, what was expected and what was found.
 Result<Message> decode_message(BytesView bytes, Scratch& scratch);
 
-// The bodies that only wrappers and streams have. The numbers are as sent: the decoder that uses
-// them holds them against its limits.
+// Bodies that occur only in wrappers and streams. Their numbers are unvalidated, so the caller must
+// check them against its limits.
 struct CompressBody {
     std::uint8_t algorithm = 0;
     BytesView buffer;
@@ -55,11 +59,11 @@ struct StreamUserHeader {
     std::int64_t size = 0;
 };
 
-inline constexpr std::uint8_t lzw_algorithm = 0;  // the only one there is (section 6.1)
+inline constexpr std::uint8_t lzw_algorithm = 0;  // the only algorithm defined (section 6.1)
 
-// Reads one body (a map, an array or nil, without a type byte) and leaves `in` behind it. T is any
-// message above but User, or NodeState, RemoteError, or one of these three structs. Errors are
-// those of decode_message.
+// Reads one body (a map, an array or nil, without a type byte) and advances `in` past it. T is
+// NodeState, RemoteError, one of the three structs above, or any alternative of Message except
+// User. Errors have the same form as in decode_message().
 template <class T>
 Result<T> read_body(MsgpackReader& in);
 

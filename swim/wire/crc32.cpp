@@ -10,8 +10,9 @@ namespace {
 constexpr std::size_t slices = 4;
 using Tables = std::array<std::array<std::uint32_t, 256>, slices>;
 
-// tables[k][b] is the checksum's change by byte b with k zero bytes after it, so that four bytes
-// are taken per step ("slicing"): every packet that is gossiped passes through here twice.
+// Slicing-by-4: tables[k][b] is the CRC contribution of byte b followed by k zero bytes, so each
+// step consumes four bytes. Speed matters because both the sender and the receiver checksum every
+// gossip packet.
 constexpr Tables make_tables() {
     Tables tables{};
     for (std::uint32_t byte = 0; byte < 256; ++byte) {
@@ -38,7 +39,8 @@ std::uint32_t crc32(BytesView bytes) {
     std::uint32_t crc = 0xFFFFFFFFU;
     std::size_t i = 0;
     for (; bytes.size() - i >= slices; i += slices) {
-        const char* const four = bytes.data() + i;  // unchecked each: then it is one load
+        // A raw pointer avoids bounds checks, so the four reads compile to one load.
+        const char* const four = bytes.data() + i;
         crc ^= static_cast<std::uint32_t>(octet(four[0])) |
                static_cast<std::uint32_t>(octet(four[1])) << 8U |
                static_cast<std::uint32_t>(octet(four[2])) << 16U |

@@ -1,5 +1,5 @@
-// CRC-32 as zlib computes it (IEEE, reflected polynomial 0xEDB88320): the checksum of memberlist's
-// CRC wrapper (docs/protocol/memberlist.md section 1.3). It finds line noise; it keeps nobody out.
+// CRC-32 as computed by zlib (IEEE, reflected polynomial 0xEDB88320), used by memberlist's CRC
+// wrapper (docs/protocol/memberlist.md section 1.3). It detects corruption but not tampering.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view alphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::size_t group_text = 4;  // characters that hold
+constexpr std::size_t group_text = 4;
 constexpr std::size_t group_bytes = 3;
 constexpr std::size_t largest_text = (max_key_size + group_bytes - 1) / group_bytes * group_text;
 
@@ -17,7 +17,7 @@ Error not_base64() {
     return Error{"expected a key of 16, 24 or 32 bytes in base64, with its padding"};
 }
 
-// The JSON array, from its first byte to its last. Every text that it hands out is without escapes.
+// A minimal parser for the JSON array of a keyring file.
 class ArrayReader {
 public:
     explicit ArrayReader(std::string_view text) : left_(text) {}
@@ -31,7 +31,8 @@ public:
         return true;
     }
 
-    // A string of at most a key's length; its text goes to `out`. False: there is none.
+    // Reads a JSON string into `out`, unescaped. Returns false if the next token is not a string or
+    // is longer than a base64 key.
     bool take_string(Bytes& out) {
         out.clear();
         if (!take('"')) {
@@ -44,7 +45,7 @@ public:
                 return true;
             }
             if (c == '\\') {
-                // The one escape that a JSON writer may make of a base64 character.
+                // "\/" is the only escape that a JSON writer uses for a base64 character.
                 if (left_.empty() || left_.front() != '/') {
                     return false;
                 }
@@ -222,7 +223,7 @@ Result<Keyring> read_keyring(std::string_view text) {
 
 std::string write_keyring(const Keyring& ring) {
     std::string text;
-    // Without a reallocation, which would leave keys behind.
+    // Reserve up front. A reallocation would leave copies of the keys in freed memory.
     text.reserve(max_keyring_text);
     text += '[';
     const char* separator = "\n  \"";

@@ -1,11 +1,13 @@
-// The keys of the gossip: an ordered list whose first is the primary, with which everything is
-// sealed; all are tried when something is opened (docs/protocol/memberlist.md section 5.4,
-// docs/protocol/serf.md section 9.4). Here too: their text, as people and the keyring file have it.
+// The gossip keyring and its text formats (base64 keys and the keyring file). A keyring is an
+// ordered list of keys. The first is the primary key, which encrypts all outgoing messages. Every
+// key is tried for decryption (docs/protocol/memberlist.md section 5.4, docs/protocol/serf.md
+// section 9.4).
 //
-// Pure values. Who keeps the file is agent/store/keyring_file.h; who ciphers is swim/wire/seal.h.
+// These are value types and perform no I/O. agent/store/keyring_file.h stores the file, and
+// swim/wire/seal.h encrypts messages.
 //
-// A key's bytes lie in a Key and nowhere on the heap but in a ring's vector, and each Key wipes
-// itself when it goes. No error text here ever contains one.
+// A Key holds its bytes inline and wipes them when it is destroyed. Error messages never contain
+// key material.
 #pragma once
 
 #include <array>
@@ -21,21 +23,22 @@
 namespace muster::swim {
 
 inline constexpr std::size_t max_key_size = 32;
-inline constexpr std::size_t max_keys = 32;  // ours: a stranger can make us try all of them
-inline constexpr std::size_t max_keyring_text = std::size_t{16} * 1024;  // of the file
+// muster's own limit. An unauthenticated sender can force the agent to try every key.
+inline constexpr std::size_t max_keys = 32;
+inline constexpr std::size_t max_keyring_text = std::size_t{16} * 1024;  // bytes
 
-// Overwrites memory that held a key, where the compiler would see no reason to.
+// Zeroes memory that held a key. The compiler cannot optimize the write away.
 void wipe(std::span<char> memory);
-// Wipes all that the string has reserved, and empties it.
+// Zeroes the string's entire capacity and clears it.
 void wipe(Bytes& bytes);
 
 // One AES key, of 16, 24 or 32 bytes.
 class Key {
 public:
-    // The error: "key size must be 16, 24 or 32 bytes".
+    // Fails with "key size must be 16, 24 or 32 bytes" for any other size.
     static Result<Key> from_bytes(BytesView raw);
-    // Standard alphabet, padded; nothing else in the text, not even white space. Bits that the
-    // padding leaves over are ignored, as the reference does.
+    // Parses padded base64 in the standard alphabet. Any other character is an error, including
+    // white space. Unused bits before the padding are ignored, as in Serf.
     static Result<Key> from_base64(std::string_view text);
 
     Key(const Key&) = default;
@@ -53,33 +56,35 @@ private:
     std::size_t size_ = 0;
 };
 
-// Empty: encryption is off. A refused change changes nothing; its error is what the reference tells
-// the operator.
+// An empty keyring means that encryption is off. A failed operation leaves the keyring unchanged
+// and, where Serf has the same error, returns Serf's text.
 class Keyring {
 public:
     bool empty() const { return keys_.empty(); }
-    // The primary first.
+    // Returns all keys, the primary first.
     std::span<const Key> keys() const { return keys_; }
     std::vector<std::string> base64() const;
     bool operator==(const Keyring&) const = default;
 
-    // Adds the key at the end; one that is there stays where it is. The first becomes the primary.
+    // Appends `key` unless it is already installed. The first key installed becomes the primary.
+    // Fails if the keyring is full.
     std::optional<Error> install(const Key& key);
-    // Makes it the primary.
+    // Makes `key` the primary. Fails if it is not installed.
     std::optional<Error> use(const Key& key);
-    // One that is not there is no error.
+    // Removes `key` if it is installed. Fails if it is the primary.
     std::optional<Error> remove(const Key& key);
 
 private:
     std::vector<Key> keys_;
 };
 
-// The keyring file: a JSON array of base64 strings, the primary first.
+// Parses a keyring file: a JSON array of base64 strings, the primary key first.
 //
-// Reads what any JSON writer makes of that. The error says what was expected and where, after the
-// words "the keyring"; an empty array is one too, since a file without a key protects nothing.
+// Accepts the output of any JSON writer. An error starts with "the keyring" and states what was
+// expected and where. An empty array is an error, because it would leave gossip unencrypted.
 Result<Keyring> read_keyring(std::string_view text);
-// Two spaces of indentation, no final newline: the reference's bytes. To be wiped by the caller.
+// Returns the contents of a keyring file exactly as Serf writes it, with two-space indentation and
+// no final newline. The caller must wipe the result.
 std::string write_keyring(const Keyring& ring);
 
 }  // namespace muster::swim

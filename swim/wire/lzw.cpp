@@ -20,14 +20,15 @@ constexpr unsigned end_code = 257;
 constexpr unsigned last_width = 12;
 constexpr unsigned table_end = 1U << last_width;
 constexpr unsigned first_code = end_code + 1;
-constexpr std::size_t codes_max = table_end - first_code;  // Go clears one before the table is full
+// Go clears the table one entry before it is full.
+constexpr std::size_t codes_max = table_end - first_code;
 
-// Of the code that follows so many since the table was cleared.
+// Returns the width of the next code, given the number of codes written since the last clear.
 unsigned width_after(std::size_t codes) {
     return static_cast<unsigned>(std::bit_width(end_code + codes));
 }
 
-// Writes codes, the lowest bit first, and up to `slack` bytes beyond them.
+// Writes codes, least significant bit first. May overwrite up to `slack` bytes past the last code.
 class BitWriter {
 public:
     static constexpr std::size_t slack = 4;
@@ -51,17 +52,17 @@ public:
     }
 
 private:
-    char* at_;  // the byte that is not full yet
+    char* at_;  // the partially filled byte
     std::uint32_t bits_ = 0;
     unsigned count_ = 0;
 };
 
-// The codes from one clearing of the table to the next. On the stack, of which only as much is
-// touched as the input can fill: for a gossip packet clearing it costs less than keeping a table
-// between packets would.
+// The codes between two clears of the table. The table lives on the stack, and only as much of it
+// is initialized as the input can fill. For a gossip packet this is cheaper than keeping a table
+// between packets.
 class Codes {
 public:
-    // Takes from the front of `plain`, until it is empty or there are codes_max.
+    // Consumes bytes from the front of `plain` until it is empty or max_codes codes exist.
     // REQUIRES: !plain.empty()
     explicit Codes(BytesView& plain);
 
@@ -69,21 +70,21 @@ public:
     std::uint32_t operator[](std::size_t i) const { return pairs_[first_code + i] >> 8U; }
 
 private:
-    // By code, what it stands for: prefix << 8 | next byte. Each that is written defines one, and
-    // is its prefix.
+    // Maps a code to its pair, prefix << 8 | next byte. Every emitted code is the prefix of one new
+    // entry, so the prefixes also form the output sequence.
     std::array<std::uint32_t, table_end> pairs_;
-    std::array<std::uint16_t, 4 * table_end> slots_;  // codes, by the hash of their pair; 0: free
+    std::array<std::uint16_t, 4 * table_end> slots_;  // hash table from pair to code; 0 is free
     std::size_t size_ = 0;
 };
 
-// Whether a pair is new is as good as chance, so that is no branch. And as each code is the next
-// one's prefix, the way from one to the other is kept short: a load, a maximum, an exclusive or.
+// Whether a pair is new is unpredictable, so the loop does not branch on it. Each code is the
+// prefix of the next pair, so that dependency chain is kept to a load, a max and an xor.
 Codes::Codes(BytesView& plain) {
     const std::size_t mask =
         std::min(slots_.size(), std::bit_ceil(first_code + 4 * plain.size())) - 1;
     std::fill_n(slots_.begin(), mask + 1, 0);
     pairs_[0] = 0;
-    std::size_t defined = first_code;  // by the next pair that is new
+    std::size_t defined = first_code;  // the code that the next new pair gets
     std::size_t prefix = octet(plain.front());
     const auto* byte = plain.begin() + 1;
     for (; byte != plain.end() && defined < table_end; ++byte) {
@@ -91,21 +92,21 @@ Codes::Codes(BytesView& plain) {
         const std::size_t pair = prefix << 8U | next;
         std::size_t at = prefix ^ (next * 0x9E3779B1U >> 16U & mask);
         std::size_t code = slots_[at];
-        while ((pairs_[code] ^ pair) * code != 0) {  // taken, by another
+        while ((pairs_[code] ^ pair) * code != 0) {  // the slot holds a different pair
             at = (at + 1) & mask;
             code = slots_[at];
         }
-        // Of a comparison with 0 the compiler would make a branch again.
-        const std::size_t if_new = (code - 1) >> last_width;  // ones, or none
+        // A comparison with 0 would be compiled to a branch.
+        const std::size_t if_new = (code - 1) >> last_width;  // all ones if new, otherwise 0
         pairs_[defined] = static_cast<std::uint32_t>(pair);
         slots_[at] = static_cast<std::uint16_t>(code | (defined & if_new));
         defined += if_new & 1U;
-        prefix = std::max(code, next);  // a code is above every byte
+        prefix = std::max(code, next);  // any code is greater than any byte
     }
     if (defined < table_end) {
         pairs_[defined++] = static_cast<std::uint32_t>(prefix << 8U);
     } else {
-        --byte;  // it made the last pair new, and begins the next table
+        --byte;  // this byte completed the last pair and also starts the next table
     }
     size_ = defined - first_code;
     plain = {byte, plain.end()};
@@ -118,7 +119,7 @@ void lzw_compress(BytesView plain, Bytes& out) {
     out.resize(before + lzw_bound(plain.size()));
     BitWriter bits(out.data() + before);
     bits.put(clear_code, width_after(0));
-    std::size_t written = 0;  // since the table was cleared
+    std::size_t written = 0;  // codes since the last clear
     while (!plain.empty()) {
         const Codes codes(plain);
         for (written = 0; written < codes.size(); ++written) {
@@ -135,7 +136,8 @@ void lzw_compress(BytesView plain, Bytes& out) {
 
 namespace {
 
-// The bits from bit `at` on, 17 at least; zeros beyond the end. REQUIRES: at / 8 < bytes.size()
+// Returns at least 17 bits starting at bit offset `at`. Bits past the end of the input are zero.
+// REQUIRES: at / 8 < bytes.size()
 std::uint32_t bits_at(BytesView bytes, std::size_t at) {
     std::array<unsigned char, 4> word{};
     const char* const first = bytes.data() + at / 8;
@@ -148,29 +150,31 @@ std::uint32_t bits_at(BytesView bytes, std::size_t at) {
     return (word[0] | Word{word[1]} << 8U | Word{word[2]} << 16U | Word{word[3]} << 24U) >> at % 8;
 }
 
-// A stretch of the plaintext so far. A code's string is always the string of the code before it and
-// the byte that came next, so it stands in the plaintext already: an entry need only say where.
+// A range of the output decoded so far. A table entry is always the previous code's string plus the
+// byte that followed it. That string is already in the output, so the entry stores only its
+// location.
 struct Stretch {
     std::uint32_t offset;
     std::uint32_t size;
 };
 
-constexpr std::size_t at_once = 16;  // bytes are copied, of which the next code overwrites the rest
+// Short strings are copied in one chunk of this many bytes. Later codes overwrite the excess.
+constexpr std::size_t at_once = 16;
 
-// Appends to `out`. Answers what is wrong with the stream; empty if it was good.
+// Appends the decompressed data to `out`. Returns an error message, or an empty string on success.
 //
-// Whether a code is a literal, and whether its bits begin a byte, is as good as chance: so neither
-// is a branch, which would be mispredicted for every other code.
+// Whether a code is a literal and whether it starts on a byte boundary are both unpredictable. The
+// loop branches on neither, because half of those branches would be mispredicted.
 std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
-    std::array<Stretch, table_end> table;  // of which [258, next) is defined
+    std::array<Stretch, table_end> table;  // entries [258, next) are defined
     std::fill_n(table.begin(), clear_code, Stretch{0, 1});
     const std::size_t base = out.size();
     std::size_t room = std::min(limit, 3 * compressed.size());
     out.resize(base + room + at_once);
     char* plain = out.data() + base;
-    std::size_t size = 0;      // of the plaintext
-    unsigned next = end_code;  // the code that the one in hand defines
-    Stretch last{};            // what the code before stood for
+    std::size_t size = 0;      // bytes decoded so far
+    unsigned next = end_code;  // the entry that the current code defines
+    Stretch last{};            // the previous code's string
     for (std::size_t at = 0;;) {
         const unsigned width = std::min(static_cast<unsigned>(std::bit_width(next)), last_width);
         if (at + width > 8 * compressed.size()) {
@@ -190,7 +194,8 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
             return "LZW: code " + std::to_string(code) + " stands where " + std::to_string(next) +
                    " is the highest";
         }
-        // When it is full the encoder is free not to clear, and then nothing more is defined.
+        // An encoder may continue with a full table instead of clearing it. No entries are added
+        // then.
         if (next < table_end) {
             table[next++] = {last.offset, last.size + 1};
         }
@@ -208,7 +213,8 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
         const std::uint32_t is_literal = 0U - static_cast<std::uint32_t>(code < clear_code);
         const std::uint32_t first = (code & is_literal) | (octet(*from) & ~is_literal);
         if (source.size > at_once || code + 1 == next) {
-            // A code may define itself: then its last byte is the first that is copied here.
+            // A code may refer to the entry that it defines. Its last byte is then the first byte
+            // copied here.
             std::memcpy(end, from, source.size - 1);
             end[source.size - 1] = from[source.size - 1];
         } else {

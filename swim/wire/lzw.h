@@ -1,10 +1,10 @@
-// LZW as Go's compress/lzw writes it: least significant bit first, 8-bit literals, codes of 9 to 12
-// bits. Not the TIFF variant, not compress(1)'s. No C or C++ library has it
-// (docs/protocol/memberlist.md section 6).
+// LZW compression compatible with Go's compress/lzw: least significant bit first, 8-bit literals
+// and codes of 9 to 12 bits (docs/protocol/memberlist.md section 6). It differs from the TIFF and
+// compress(1) variants, and no C or C++ library implements it.
 //
-// Both directions keep their tables on the stack (48 KiB at most) and nothing between calls, so
-// they may be called from any thread. A kilobyte of hostile bytes can hold a megabyte: hence the
-// limit.
+// Both functions keep their tables on the stack (at most 48 KiB) and hold no state between calls,
+// so they are thread-safe. Decompression takes a size limit because a kilobyte of malicious input
+// can expand to a megabyte.
 #pragma once
 
 #include <cstddef>
@@ -14,17 +14,19 @@
 
 namespace muster::swim {
 
-// The most that lzw_compress() appends for `size` bytes: 12 bits each, and some for clear and end.
+// Returns an upper bound on what lzw_compress() appends for `size` input bytes. Each byte takes at
+// most 12 bits, and the rest covers the clear and end codes.
 constexpr std::size_t lzw_bound(std::size_t size) {
     return 2 * size + 8;
 }
 
-// Appends the compressed form of `plain`, byte for byte what Go's encoder writes. `plain` may stand
-// in `out` itself if `out` has room for lzw_bound() more.
+// Appends the compressed form of `plain`, byte-identical to the output of Go's encoder. `plain` may
+// point into `out` if `out` has spare capacity for lzw_bound() more bytes.
 void lzw_compress(BytesView plain, Bytes& out);
 
-// Appends the plaintext of `compressed` to out. An error, with out as it was, if the stream is
-// broken or its plaintext exceeds `limit` bytes. Bytes after the end code are ignored.
+// Appends the decompressed data to `out` and returns its size. Fails and leaves `out` unchanged if
+// the input is malformed or expands to more than `limit` bytes. Bytes after the end code are
+// ignored.
 // REQUIRES: limit < 4 GiB
 Result<std::size_t> lzw_decompress(BytesView compressed, std::size_t limit, Bytes& out);
 

@@ -1,9 +1,8 @@
-// memberlist's messages as values: what each field means, its range, and what its absence means.
-// docs/protocol/memberlist.md section 3 is the specification.
+// memberlist's messages as structs. docs/protocol/memberlist.md section 3 is the specification.
 //
-// Decoded messages are views into the packet they came from (or into the decoder's scratch space)
-// and die with it. Nothing here is checked beyond the field's type: an address or a name may have
-// any length, Vsn any number of bytes; the rules that use a field check it.
+// A decoded message holds views into its packet or into the decoder's scratch space, and is valid
+// only as long as they are. Decoding checks only the type of each field. Addresses, names and `vsn`
+// may have any length, so the code that uses a field must validate it.
 #pragma once
 
 #include <array>
@@ -35,8 +34,8 @@ enum class MessageType : std::uint8_t {
 };
 const char* to_string(MessageType type);  // "ping", "indirect-ping", ...
 
-// The six version bytes of a member: which protocol versions it understands, and which it speaks
-// (section 3.12). "Delegate" versions are Serf's.
+// A member's six version bytes: the range of protocol versions that it understands and the one that
+// it speaks (section 3.12). The delegate versions are Serf's.
 struct Versions {
     std::uint8_t protocol_min = 0;
     std::uint8_t protocol_max = 0;
@@ -45,20 +44,19 @@ struct Versions {
     std::uint8_t delegate_max = 0;
     std::uint8_t delegate_current = 0;
 
-    // The bytes beyond the sixth are ignored; missing ones are 0.
+    // Ignores bytes after the sixth. Missing bytes are read as 0.
     static Versions from_bytes(BytesView vsn);
     std::array<char, 6> to_bytes() const;
-    // NOLINTNEXTLINE(modernize-use-nullptr): of its zero
+    // NOLINTNEXTLINE(modernize-use-nullptr): false positive on the generated comparison with 0
     auto operator<=>(const Versions&) const = default;
 };
 
-// The versions by which a peer's features are told (section 3.12): used when protocol_max is at
-// least this.
+// A peer supports a feature if its protocol_max is at least this version (section 3.12).
 inline constexpr std::uint8_t version_with_stream_ping = 3;
 inline constexpr std::uint8_t version_with_nack = 4;
 inline constexpr std::uint8_t version_with_crc = 5;
 
-// Who asks, so that answers find their way: empty or 0 when the sender left it out.
+// The sender of a ping, used as the reply address. Fields that the sender omitted are empty or 0.
 struct Source {
     BytesView ip;
     std::uint16_t port = 0;
@@ -67,16 +65,16 @@ struct Source {
 
 struct Ping {
     std::uint32_t sequence = 0;
-    BytesView node;  // whom it is meant for; empty: whoever receives it
+    BytesView node;  // the intended recipient; empty matches any
     Source source;
 };
 
 struct IndirectPing {
-    std::uint32_t sequence = 0;  // the requester's
+    std::uint32_t sequence = 0;  // the requester's sequence number
     BytesView target_ip;
-    std::uint16_t target_port = 0;  // 0: the receiver's own bind port
+    std::uint16_t target_port = 0;  // 0 means the receiver's own bind port
     BytesView node;
-    bool nack = false;  // the requester wants to hear of a failure too
+    bool nack = false;  // whether the requester wants a nack if the target does not respond
     Source source;
 };
 
@@ -99,36 +97,37 @@ struct Alive {
     std::uint32_t incarnation = 0;
     BytesView node;
     BytesView ip;
-    std::uint16_t port = 0;  // 0: the receiver's own bind port
+    std::uint16_t port = 0;  // 0 means the receiver's own bind port
     BytesView meta;
     BytesView vsn;
 };
 
-// A member is dead, or has left on purpose: that is said by from == node.
+// Declares a member dead. If from == node, the member left gracefully.
 struct Dead {
     std::uint32_t incarnation = 0;
     BytesView node;
     BytesView from;
 };
 
-// Opaque to this layer; Serf's messages travel in it.
+// A payload that is opaque to this layer. It carries Serf's messages.
 struct User {
     BytesView payload;
 };
 
-// The longest name and metadata of a member, in bytes. Whatever is longer is no member's: a few
-// hundred bytes can claim a megabyte (compressed), which all others would have to pass on.
+// The maximum sizes of a member's name and metadata, in bytes. Longer values are rejected.
+// Otherwise a few hundred compressed bytes could expand to a megabyte that every member would have
+// to gossip.
 inline constexpr std::size_t max_name = 255;
 inline constexpr std::size_t max_meta = 512;
 
-// What can stand in a packet, inside the wrappers.
+// A message in a packet, after the wrappers have been removed.
 using Message = std::variant<Ping, IndirectPing, Ack, Nack, Suspect, Alive, Dead, User>;
 
-// The states of a member, with their numbers on the wire.
+// A member's state. The numbers are the wire values.
 enum class State : std::uint8_t { Alive = 0, Suspect = 1, Dead = 2, Left = 3 };
 
-// One member in a push/pull, as sent: state is not range-checked (others than 0..3 are to be
-// ignored).
+// One member's entry in a push/pull message, as received. `state` is not range-checked, and the
+// caller must ignore entries whose state is outside 0..3.
 struct NodeState {
     BytesView name;
     BytesView ip;
@@ -139,19 +138,20 @@ struct NodeState {
     BytesView vsn;
 };
 
-// The exchange of everything that two members know (section 3.9).
+// One side's full state in a push/pull (section 3.9).
 struct PushPull {
     bool join = false;
     std::vector<NodeState> nodes;
     BytesView user_state;
 };
 
-// The answer to a stream request whose outer layers could not be read (section 4.3).
+// The response to a stream request whose encryption or compression could not be undone (section
+// 4.3).
 struct RemoteError {
     BytesView text;
 };
 
-// What one side of a stream can say.
+// A request or response on a stream.
 using StreamMessage = std::variant<Ping, Ack, PushPull, User, RemoteError>;
 MessageType type_of(const StreamMessage& message);
 

@@ -1,6 +1,6 @@
-// How many messages of each kind there were, and their bytes: what an agent's traffic is made of.
-// In a packet a message counts as it is encoded, without the wrappers around it; on a stream, where
-// it is alone, with them. Pure; counting costs two additions.
+// MessageCounts counts messages and their bytes by message type. A message in a packet counts with
+// its encoded size, excluding wrappers. A stream carries a single message, so its size includes the
+// wrappers.
 #pragma once
 
 #include <array>
@@ -11,12 +11,12 @@
 
 namespace muster::swim {
 
-// The kinds that stand in packets, wrappers left out.
+// The message types that occur in packets, excluding wrappers.
 inline constexpr std::array packet_messages{
     MessageType::Ping,    MessageType::IndirectPing, MessageType::Ack,  MessageType::Nack,
     MessageType::Suspect, MessageType::Alive,        MessageType::Dead, MessageType::User};
 
-// Those of streams.
+// The message types that occur in streams.
 inline constexpr std::array stream_messages{MessageType::PushPull, MessageType::Ping,
                                             MessageType::Ack, MessageType::User,
                                             MessageType::Error};
@@ -28,7 +28,7 @@ public:
         std::uint64_t bytes = 0;
     };
 
-    // REQUIRES: a whole message of one of packet_messages.
+    // REQUIRES: `message` is a complete message whose type is in packet_messages.
     void note(BytesView message) {
         note(static_cast<MessageType>(octet(message.front())), message.size());
     }
@@ -42,7 +42,7 @@ public:
     }
 
 private:
-    std::array<Count, 16> counts_{};  // by type: those of packets are below 12
+    std::array<Count, 16> counts_{};  // indexed by type; every counted type is below 16
 };
 
 }  // namespace muster::swim

@@ -1,19 +1,19 @@
 #include "swim/wire/msgpack.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <limits>
 
-#include <array>
 #include "swim/base/assert.h"
 
 namespace muster::swim {
 
 namespace {
 
-// What a lead byte from 0xC0 to 0xDF announces: the kind, how many bytes of number follow it, and
-// what is to be added to that number. (Fixed extensions have no number: their size, and one for the
-// extension's type, is all in `add`.)
+// Describes a lead byte from 0xC0 to 0xDF. A number of `width` bytes follows the lead byte, and
+// `add` is added to it. For extensions, `add` includes the type byte. Fixed-size extensions have no
+// number, so `add` holds their entire payload size.
 struct Form {
     MsgpackKind kind;
     std::uint8_t width;
@@ -47,7 +47,7 @@ std::uint64_t read_number(BytesView bytes) {
     return value;
 }
 
-// The forms whose value is in the lead byte.
+// Decodes a lead byte that holds its own value or length.
 MsgpackHead fixed_head(unsigned lead) {
     if (lead <= 0x7F) {
         return {Kind::Unsigned, true, 1, lead};
@@ -168,7 +168,7 @@ bool read_head(BytesView bytes, MsgpackHead& head) {
         const std::size_t size = head.size + payload_size(head);
         const std::uint64_t owed = pending_ - 1 + children(head);
         if (position_ + size + owed > limit_) {
-            return Progress::TooLong;  // each value owed takes a byte at least
+            return Progress::TooLong;  // each pending value takes at least one byte
         }
         if (bytes.size() - position_ < size) {
             return Progress::More;
@@ -247,7 +247,7 @@ bool MsgpackReader::read_array(std::size_t& elements) {
     return true;
 }
 
-// Flattened, as all that every field goes through: then its head stays in registers.
+// The functions on the path of every field are flattened so that the head stays in registers.
 [[gnu::flatten]] bool MsgpackReader::read_string(BytesView& value) {
     MsgpackHead head;
     return peek(bit(Kind::String) | bit(Kind::Binary), "a string", head) &&
@@ -265,7 +265,7 @@ bool MsgpackReader::read_array(std::size_t& elements) {
     if (scratch_->size() >= max_scratch) {
         return fail("bytes, and no more of them as arrays");
     }
-    // The number of elements is only a claim: nothing is reserved for it.
+    // The element count is untrusted, so no memory is reserved for it.
     position_ += head.size;
     Bytes& copy = scratch_->emplace_back();
     for (std::uint64_t i = 0; i < head.number; ++i) {
@@ -359,9 +359,11 @@ bool MsgpackReader::skip() {
     return progress == MsgpackScanner::Progress::Done || fail("a value");
 }
 
+// ---- Writing ----
+
 namespace {
 
-// The last `width` bytes of it. Unrolled, the loop is one instruction.
+// Appends the low `width` bytes of `value`. The unrolled loop compiles to one byte swap.
 void append_big_endian(std::uint64_t value, std::size_t width, Bytes& out) {
     std::array<char, sizeof value> bytes;
 #pragma GCC unroll 8

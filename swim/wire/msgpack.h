@@ -1,9 +1,9 @@
-// msgpack in the old "raw" profile of the gossip wire: what go-msgpack writes, and all that it
-// accepts (docs/protocol/memberlist.md section 2, docs/protocol/serf.md section 1).
+// A msgpack reader and writer for the old "raw" profile that gossip uses. The writer produces what
+// go-msgpack writes, and the reader accepts everything that go-msgpack accepts
+// (docs/protocol/memberlist.md section 2, docs/protocol/serf.md section 1).
 //
-// A pull reader over bytes and a writer that appends: no tree, no exception, and an allocation only
-// for a form that nobody sends (see Scratch). The RPC, which speaks the new profile, uses msgpack-c
-// instead (agent/api).
+// The reader is a pull parser. It builds no tree, throws no exceptions and allocates only for one
+// unusual encoding (see Scratch). The RPC API uses the new profile and msgpack-c instead.
 #pragma once
 
 #include <cstddef>
@@ -16,20 +16,20 @@
 
 namespace muster::swim {
 
-// Owns what a decoded value cannot point at in its input: a byte field that was sent as an array of
-// small integers (accepted, never sent by the reference). A list: empty it costs nothing, and its
-// elements never move.
+// Storage for decoded values that cannot be views into the input, namely byte fields encoded as
+// arrays of integers. memberlist accepts that encoding but never sends it. A list does not allocate
+// while empty, and its elements never move.
 using Scratch = std::list<Bytes>;
 
-// Arrays that one scratch takes: an array of a few bytes costs ten times its size in here.
+// The maximum number of arrays in one Scratch. A short array takes ten times its encoded size here.
 inline constexpr std::size_t max_scratch = 65536;
 
-// ---- writing: each appends the shortest form that the reference would write ----
+// ---- Writing: each function appends the shortest form, as go-msgpack does ----
 
 void write_map(std::size_t entries, Bytes& out);
 void write_array(std::size_t elements, Bytes& out);
-void write_string(BytesView value, Bytes& out);  // fixraw, raw16, raw32; never str8, never bin
-// Only the head of a string whose `size` bytes the caller appends.
+void write_string(BytesView value, Bytes& out);  // fixraw, raw16 or raw32; never str8 or bin
+// Appends only the head of a string. The caller appends the `size` bytes.
 void write_string_head(std::size_t size, Bytes& out);
 void write_bytes_or_nil(BytesView value, Bytes& out);  // nil when empty
 void write_uint(std::uint64_t value, Bytes& out);
@@ -37,7 +37,7 @@ void write_bool(bool value, Bytes& out);
 void write_double(double value, Bytes& out);
 void write_nil(Bytes& out);
 
-// ---- reading ----
+// ---- Reading ----
 
 enum class MsgpackKind : std::uint8_t {
     Nil,
@@ -52,59 +52,63 @@ enum class MsgpackKind : std::uint8_t {
     Array,
     Map,
     Extension,
-    Reserved,  // 0xC1: no msgpack at all
+    Reserved,  // 0xC1, which is not valid msgpack
 };
 
-// The part of a value that says what it is and how long.
+// The leading bytes of a value, which give its type and length.
 struct MsgpackHead {
     MsgpackKind kind = MsgpackKind::Nil;
-    bool one_byte = false;  // the value stood in the lead byte itself (fixint, fixraw, ...)
-    std::size_t size = 0;   // bytes of the head; those of a scalar are all in it
-    // The integer (two's complement), the bits of the float, bytes of string, binary or extension
-    // that follow, or elements (entries for a map).
+    bool one_byte = false;  // the lead byte itself holds `number` (fixint, fixraw, ...)
+    std::size_t size = 0;   // size of the head in bytes; a scalar has no further bytes
+    // Depending on `kind`: the integer in two's complement, the bits of the float, the number of
+    // payload bytes that follow, or the number of array elements or map entries.
     std::uint64_t number = 0;
 };
 
-// The head at the front of `bytes`; false if it is cut off.
+// Decodes the head at the front of `bytes`. Returns false if it is truncated.
 bool read_head(BytesView bytes, MsgpackHead& head);
 
-// Finds where one value ends in input that arrives in pieces. Every head is looked at once however
-// the pieces fall (but for the last, once per piece), and depth costs nothing.
+// Finds the end of one msgpack value in input that arrives incrementally. Each head is parsed once,
+// except that an incomplete last item is parsed again on the next call. Memory use does not depend
+// on the nesting depth.
 class MsgpackScanner {
 public:
     enum class Progress : std::uint8_t { More, Done, Bad, TooLong };
 
-    // A value of more than `limit` bytes is refused as soon as a length or count in it claims so.
+    // scan() returns TooLong as soon as a length or count implies more than `limit` bytes.
     explicit MsgpackScanner(std::uint64_t limit = std::numeric_limits<std::uint64_t>::max())
         : limit_(limit) {}
 
-    // `bytes` is the input from the value's first byte on, at least as long as in the call before.
+    // Resumes scanning. `bytes` starts at the value's first byte and must be at least as long as in
+    // the previous call.
     Progress scan(BytesView bytes);
-    // Bytes passed over so far: all of the value after Done, all before the bad byte after Bad.
+    // Returns the number of bytes scanned. After Done this is the size of the value. After Bad it
+    // is the offset of the invalid byte.
     std::size_t position() const { return position_; }
 
 private:
     std::uint64_t limit_;
     std::size_t position_ = 0;
-    std::uint64_t pending_ = 1;  // values still owed, by what was opened so far
+    std::uint64_t pending_ = 1;  // values that must still be read to complete the outermost one
 };
 
-// Reads one value after the other. Every read_* answers false and leaves the reader failed when the
-// bytes are not what was asked for; once failed, it stays so. A nil reads as zero, empty or false
-// everywhere.
+// Reads values in sequence. Each read_* method returns false if the next value is not of the
+// requested type, and all later reads then fail too. Every method reads nil as zero, empty or
+// false.
 class MsgpackReader {
 public:
     explicit MsgpackReader(BytesView bytes, Scratch& scratch) : bytes_(bytes), scratch_(&scratch) {}
 
     bool failed() const { return failed_; }
-    // The input ended inside a value: more bytes might mend it.
+    // Returns true if the input ended in the middle of a value.
     bool truncated() const { return truncated_; }
-    // What was expected and what was found, for a person. REQUIRES: failed()
+    // Returns a human-readable description of what was expected and what was found.
+    // REQUIRES: failed()
     std::string reason() const;
     std::size_t consumed() const { return position_; }
 
-    // The struct forms: a map of fields, an array of fields in declared order, or nil (zero
-    // entries).
+    // The head of an encoded struct: a map of fields, an array of fields in declaration order, or
+    // nil (zero entries).
     struct Container {
         bool is_map = false;
         std::size_t entries = 0;
@@ -112,18 +116,18 @@ public:
     bool read_container(Container& container);
     bool read_map(std::size_t& entries);
     bool read_array(std::size_t& elements);
-    bool read_string(BytesView& value);  // str family or bin
-    bool read_bytes(BytesView& value);   // also an array of small integers, copied to the scratch
+    bool read_string(BytesView& value);  // str or bin
+    bool read_bytes(BytesView& value);   // also an array of integers, copied to the Scratch
     bool read_uint(std::uint64_t& value, std::uint64_t max);
     bool read_int(std::int64_t& value);  // any width and signedness that fits
     bool read_bool(bool& value);         // true, false, nil, fixint 0 and 1
     bool read_double(double& value);     // float32, float64, integers
     bool next_is_nil() const;
-    // Passes over one value of any kind, however nested; no recursion, no memory.
+    // Skips one value of any type and depth, without recursing or allocating.
     bool skip();
 
 private:
-    using Kinds = unsigned;  // a bit for each kind
+    using Kinds = unsigned;  // bit set of MsgpackKind
     bool peek(Kinds kinds, const char* expected, MsgpackHead& head);
     bool take_payload(const MsgpackHead& head, const char* expected, BytesView& value);
     bool fail(const char* expected);
@@ -131,7 +135,7 @@ private:
 
     BytesView bytes_;
     Scratch* scratch_;
-    std::size_t position_ = 0;  // once failed: of the value that was refused
+    std::size_t position_ = 0;  // after a failure, the offset of the rejected value
     bool failed_ = false;
     bool truncated_ = false;
     const char* expected_ = "";

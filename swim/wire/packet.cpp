@@ -15,15 +15,15 @@ namespace {
 
 constexpr std::size_t crc_header_size = 5;
 
-// What is kept from one packet to the next for reuse. More than this is memory that some peer's
-// odd packet took, and is given back.
+// The capacity that is kept for reuse between packets. Buffers that an unusually large packet grew
+// beyond this are freed.
 constexpr std::size_t kept_messages = 256;
 constexpr std::size_t kept_plaintext = std::size_t{64} * 1024;
 
-// Below this LZW cannot pay: the wrapper and the codes for clear and end take 16 bytes, each byte
-// seen for the first time costs 9 bits, and a pair must come back before it saves anything. A ping
-// and an ack with its coordinate (150 bytes), which each probe costs, lie below, and never shrink:
-// to try that took most of the instructions with which a ping was answered.
+// LZW does not pay off below this size. The wrapper and the clear and end codes take 16 bytes, each
+// new byte costs 9 bits, and a pair saves space only when it repeats. Pings and acks with a
+// coordinate (150 bytes) are below the threshold and never shrink. Trying to compress them would
+// dominate the cost of responding to a ping.
 constexpr std::size_t smallest_compressible = 160;
 constexpr std::size_t largest_compress_header = 32;
 
@@ -41,14 +41,14 @@ std::uint32_t read_big_endian(BytesView bytes) {
     return value;
 }
 
-// Replaces the plaintext out[from, end) by its compressed form if that is strictly smaller.
+// Replaces out[from, end) with its compressed form if that is strictly smaller.
 void compress_tail(std::size_t from, Bytes& out) {
     const std::size_t plain_size = out.size() - from;
     if (plain_size < smallest_compressible) {
         return;
     }
-    // For a moment the stream and its header stand behind the plaintext: that takes no buffer of
-    // its own. The reservation keeps the view on the plaintext valid.
+    // Append the LZW data and its header after the plaintext, which avoids a second buffer.
+    // Reserving first keeps the view of the plaintext valid.
     const std::size_t stream_at = out.size();
     out.reserve(stream_at + lzw_bound(plain_size) + largest_compress_header);
     lzw_compress(BytesView(out).substr(from), out);
@@ -93,8 +93,8 @@ const char* to_string(Fault fault) {
 
 struct PacketReader::Space {
     Scratch scratch;
-    // One buffer for each compression wrapper of the packet: the messages point into them. A list,
-    // since they may not move; the first is kept for the next packet.
+    // One buffer per compression wrapper in the packet. Messages point into the buffers, so they
+    // are kept in a list and never move. The first buffer is reused for the next packet.
     std::list<Bytes> plaintexts;
     std::size_t plaintexts_used = 0;
     std::size_t decompressed_left = 0;
@@ -128,7 +128,8 @@ void PacketReader::open(BytesView packet) {
     faults_.clear();
     space_->clear();
 
-    // The only place where a checksum may stand (section 1.3): deeper, type 12 does not exist.
+    // A CRC wrapper is valid only in the outermost position (section 1.3). Anywhere deeper, type 12
+    // is an unknown type.
     if (packet.size() >= crc_header_size &&
         octet(packet[0]) == static_cast<std::uint8_t>(MessageType::Crc)) {
         const std::uint32_t claimed = read_big_endian(packet.substr(1, 4));
@@ -229,8 +230,8 @@ void PacketReader::open_compressed(BytesView body, std::size_t depth) {
     }
     Bytes& plaintext = space_->next_plaintext();
     const auto size = lzw_decompress(compressed->buffer, space_->decompressed_left, plaintext);
-    // A stream that fails is charged with all that was left, as it may have cost that much; nobody
-    // but an attacker sends a second one with it.
+    // A failed decompression uses up the remaining budget, because it may have done that much work.
+    // Only an attacker would send further compressed parts in the same packet.
     space_->decompressed_left -= size ? *size : space_->decompressed_left;
     if (!size) {
         fault(Fault::Compression, "compress Buf: " + size.error().text);

@@ -10,12 +10,12 @@ namespace {
 
 constexpr std::size_t label_header_size = 2;  // 0xF4, and the label's length
 
-// The first byte of what is encrypted (section 5.1). It chooses the padding, and nothing else.
-constexpr std::uint8_t padded = 0;  // to whole blocks, as PKCS#7 has it
+// The version byte of an encrypted payload (section 5.1). It selects only the padding.
+constexpr std::uint8_t padded = 0;  // PKCS#7 padding to whole blocks
 constexpr std::uint8_t unpadded = 1;
 constexpr std::size_t block_size = 16;
 
-// An odd peer's large packet shall not cost memory for ever.
+// The plaintext buffer is freed if an unusually large packet grew it beyond this.
 constexpr std::size_t kept_plain = std::size_t{16} * 1024;
 
 bool begins_label(BytesView bytes) {
@@ -37,7 +37,8 @@ Opened open_label(BytesView datagram, BytesView label) {
         found = datagram.substr(label_header_size, size);
         datagram.remove_prefix(label_header_size + size);
     }
-    // Any difference counts, in both directions: two clusters on one network must not mix.
+    // Reject any mismatch, including a label on only one side. Labels keep two clusters on the same
+    // network from merging.
     if (found != label) {
         return {{}, Fault::Label};
     }
@@ -69,7 +70,7 @@ StreamLabel read_stream_label(BytesView first, BytesView label) {
     if (first.size() < label_header_size) {
         return more;
     }
-    // Refused at the first byte that differs: a stranger need not be listened to.
+    // Reject at the first byte that differs, without waiting for the rest of the label.
     const BytesView found = first.substr(label_header_size, label.size());
     if (octet(first[1]) != label.size() || found != label.substr(0, found.size())) {
         return refused;
@@ -80,7 +81,7 @@ StreamLabel read_stream_label(BytesView first, BytesView label) {
     return {false, label_header_size + label.size(), std::nullopt};
 }
 
-// ---- encryption ----
+// ---- Encryption ----
 
 Seal::Seal(Bytes label, Verify verify) : label_(std::move(label)), verify_(verify) {
     MUSTER_ASSERT(label_.size() <= max_label);
@@ -121,8 +122,9 @@ Opened Seal::open_packet(BytesView datagram) {
     if (open(opened.content, label_, plain_)) {
         return {plain_, std::nullopt};
     }
-    // While a cluster changes over, what no key opens is taken for plaintext, and only then: a
-    // plain ping begins as something encrypted does (section 12, item 23).
+    // While a cluster is switching to encryption, a packet that no key decrypts is treated as
+    // plaintext. Decryption must be tried first, because a plaintext ping starts with the same byte
+    // as an encrypted packet (section 12, item 23).
     if (requires_encryption()) {
         return {{}, Fault::Decrypt};
     }
@@ -184,8 +186,8 @@ bool Seal::open(BytesView payload, BytesView authenticated, Bytes& out) {
         return false;
     }
     if (is_padded) {
-        // The last byte says how many there are. The others are not looked at: they are
-        // authenticated, and the reference does not either.
+        // The last byte gives the padding length. As in memberlist, the other padding bytes are not
+        // checked. They are already authenticated.
         const std::size_t padding = octet(out.back());
         if (padding == 0 || padding > block_size) {
             out.clear();

@@ -1,14 +1,15 @@
-// The edge of the wire: what stands outside the packets and streams that the core reads and writes.
+// The outermost wire layers, which are the label header (docs/protocol/memberlist.md section 1.5)
+// and encryption (sections 4.2 and 5):
 //
-//     label( encrypt( packet ))        label, then 0A length encrypt( message )
+//     packet:  label( encrypt( packet ))
+//     stream:  label, then 0A length encrypt( message )
 //
-// Label header (docs/protocol/memberlist.md section 1.5) and encryption (sections 4.2 and 5), by
-// the rules of the reference's GossipVerifyIncoming and GossipVerifyOutgoing. Everything is sealed
-// under the ring's primary key; what comes in is tried with every key, the primary first.
+// Outgoing data is sealed with the primary key. Incoming data is tried with every key, the primary
+// first. Plaintext is handled as with memberlist's GossipVerifyIncoming and GossipVerifyOutgoing.
 //
-// Pure: a function of keys, nonce and bytes. The agent calls it between its sockets and the node,
-// and takes the nonces from the operating system; the simulator calls it between its links and its
-// nodes. Steady state: no allocation. What comes in on a stream is swim/wire/stream_reader.h.
+// This code performs no I/O. The agent calls it between its sockets and the node, with nonces from
+// the operating system. The simulator calls it between its links and its nodes. Packets cause no
+// allocation in the steady state. swim/wire/stream_reader.h reads incoming streams.
 #pragma once
 
 #include <optional>
@@ -23,25 +24,26 @@
 
 namespace muster::swim {
 
-// ---- the label header ----
+// ---- Label header ----
 
 inline constexpr std::size_t max_label = 255;
 
 struct Opened {
-    BytesView content;  // what the label and the encryption held
+    BytesView content;  // the data inside the label header and the encryption
     std::optional<Fault> fault;
 };
 
-// Takes the label header off a datagram. The label found (empty: none) must equal `label`.
+// Strips the label header from a datagram. Rejects the datagram unless its label equals `label`. A
+// missing header counts as the empty label.
 Opened open_label(BytesView datagram, BytesView label);
 
-// Appends the header for `label`; nothing when it is empty.
+// Appends the header for `label`, or nothing if `label` is empty.
 // REQUIRES: label.size() <= max_label
 void write_label(BytesView label, Bytes& out);
 
-// The dialing side's stream begins with a label header exactly when a label is configured. Answers
-// how many bytes of `first` the header takes (0 for none), "more" when first is too short to tell,
-// or a fault.
+// The result of read_stream_label(). A dialer's stream starts with a label header if and only if a
+// label is configured. `size` is the size of that header, or 0 if there is none. `need_more` is set
+// if the input is too short to decide.
 struct StreamLabel {
     bool more = false;
     std::size_t size = 0;
@@ -49,18 +51,19 @@ struct StreamLabel {
 };
 StreamLabel read_stream_label(BytesView first, BytesView label);
 
-// ---- encryption ----
+// ---- Encryption ----
 
-inline constexpr std::size_t seal_overhead = 1 + nonce_size + tag_size;  // of version 1
-inline constexpr std::size_t sealed_stream_header = 5;                   // 0A, length
+inline constexpr std::size_t seal_overhead = 1 + nonce_size + tag_size;  // encryption version 1
+inline constexpr std::size_t sealed_stream_header = 5;                   // type byte 0A and length
 inline constexpr std::size_t max_sealed_stream = 20 * 1024 * 1024;       // section 4.2
 
-// How strict an agent with keys is. Both true is the end of the way from a plain cluster to an
-// encrypted one: keys with both false everywhere, then outgoing true everywhere, then incoming.
-// Without keys they mean nothing.
+// Controls how strictly an agent with keys uses encryption. It has no effect without keys.
+//
+// To encrypt a running cluster, first install the keys everywhere with both flags false. Then set
+// `outgoing` everywhere, and finally `incoming`.
 struct Verify {
-    bool incoming = true;  // refuse what is not encrypted
-    bool outgoing = true;  // encrypt what is sent
+    bool incoming = true;  // reject plaintext
+    bool outgoing = true;  // encrypt outgoing data
 };
 
 class Seal {
@@ -68,30 +71,33 @@ public:
     // REQUIRES: label.size() <= max_label
     explicit Seal(Bytes label = {}, Verify verify = {});
 
-    // From now on with these; none: no encryption.
+    // Replaces the keys. An empty keyring turns encryption off.
     void set_keys(const Keyring& ring);
 
-    // One for each key, the primary's first.
+    // Returns one cipher per key, the primary first.
     std::span<const Cipher> ciphers() const { return ciphers_; }
 
     BytesView label() const { return label_; }
     bool has_keys() const { return !ciphers_.empty(); }
-    // Whether what is sent is encrypted: whether seal_packet() and seal_stream() use their nonce.
+    // Returns true if outgoing data is encrypted. Otherwise seal_packet() and seal_stream() ignore
+    // their nonce.
     bool encrypts() const { return has_keys() && verify_.outgoing; }
     bool requires_encryption() const { return has_keys() && verify_.incoming; }
-    // What label and encryption take off the budget of a packet (section 1.7).
+    // Returns the bytes that the label and encryption take from a packet's budget (section 1.7).
     std::size_t packet_overhead() const;
 
-    // Puts the datagram for `packet` into `out`, in the place of what was there.
+    // Replaces the contents of `out` with the datagram for `packet`.
     void seal_packet(BytesView packet, const Nonce& nonce, Bytes& out);
-    // The packet in a datagram. Valid until the next call, and as long as datagram lives.
+    // Returns the packet inside `datagram`. The result stays valid until the next call, provided
+    // that `datagram` does.
     Opened open_packet(BytesView datagram);
 
-    // Appends the frame for one encoded stream message; the message itself when not encrypting. The
-    // label's header, which only the dialing side sends, is the caller's.
+    // Appends the encrypted frame for one encoded stream message, or the message itself if
+    // encrypts() is false. The dialing side must write the label header separately.
     void seal_stream(BytesView message, const Nonce& nonce, Bytes& out);
-    // The message in a frame: `header` is its sealed_stream_header, `payload` all that follows.
-    // Replaces `out`. False: it is under none of the keys.
+    // Decrypts a frame and replaces the contents of `out` with its message. `header` is the first
+    // sealed_stream_header bytes of the frame, and `payload` is the rest. Returns false if no key
+    // decrypts it.
     bool open_stream(BytesView header, BytesView payload, Bytes& out);
 
 private:
@@ -100,8 +106,8 @@ private:
 
     Bytes label_;
     Verify verify_;
-    std::vector<Cipher> ciphers_;  // the primary's first
-    Bytes plain_;                  // of the packet that was opened last
+    std::vector<Cipher> ciphers_;  // the primary first
+    Bytes plain_;                  // plaintext of the most recently opened packet
 };
 
 }  // namespace muster::swim

@@ -13,7 +13,7 @@ namespace muster::swim {
 
 namespace {
 
-// Counts of a header are held against their limits before anything is made of them.
+// Returns an error message if `value` is outside [0, limit], or an empty string otherwise.
 std::string over_limit(const char* field, std::int64_t value, std::size_t limit) {
     if (value >= 0 && static_cast<std::uint64_t>(value) <= limit) {
         return {};
@@ -24,10 +24,10 @@ std::string over_limit(const char* field, std::int64_t value, std::size_t limit)
 
 }  // namespace
 
-// A stream is a type byte, one msgpack body, and for some types more bodies and raw bytes, as the
-// first body says. Bodies are scanned for their ends as bytes come, each byte once; nothing is
-// decoded before it is complete, so that views into the buffer are taken only when it has stopped
-// moving.
+// A stream consists of a type byte and a msgpack body. For some types, that body announces further
+// bodies and raw bytes. Arriving bytes are scanned once to find where each body ends. A body is
+// decoded only when it is complete, and views into the buffer are kept only once it has stopped
+// growing.
 struct StreamDecoder::State {
     enum class Phase : std::uint8_t { Type, Body, Nodes, Raw, Done, Failed };
 
@@ -37,7 +37,7 @@ struct StreamDecoder::State {
 
     Phase phase = Phase::Type;
     MessageType type = MessageType::Ping;
-    std::size_t position = 0;  // of what is being scanned; all before it is complete
+    std::size_t position = 0;  // start of the item being scanned; earlier items are complete
     MsgpackScanner scanner{max_stream_size};
     PushPullHeader header;
     std::size_t nodes_at = 0;
@@ -69,7 +69,7 @@ void StreamDecoder::State::fail(Fault fault, std::string detail, bool outer) {
     phase = Phase::Failed;
 }
 
-// Runs the phases for as long as the bytes suffice.
+// Runs the state machine until it finishes or needs more input.
 void StreamDecoder::State::advance() {
     Phase before = phase;
     do {
@@ -131,7 +131,7 @@ void StreamDecoder::State::take_type() {
          "expected the type of a stream message, found " + std::to_string(octet(buffer[0])));
 }
 
-// True once the body at `position` is complete.
+// Returns true once the body at `position` is complete.
 bool StreamDecoder::State::scan_body(const char* what) {
     switch (scanner.scan(BytesView(buffer).substr(position))) {
         case MsgpackScanner::Progress::Done:
@@ -254,7 +254,7 @@ void StreamDecoder::State::take_raw() {
         phase = Phase::Done;
         return;
     }
-    // All states have been seen to be there: their number is no longer just a claim.
+    // All node states have arrived, so it is safe to reserve memory for the declared count.
     PushPull exchange{header.join, {}, raw};
     exchange.nodes.reserve(nodes_complete);
     MsgpackReader in(BytesView(buffer).substr(nodes_at, position - nodes_at), scratch);
@@ -292,7 +292,7 @@ void StreamDecoder::State::take_compressed(BytesView body) {
         fail(Fault::Empty, "compress Buf: expected a message, found no bytes", /*outer=*/true);
         return;
     }
-    // From here on the plaintext is the stream, and no more of it will come.
+    // Restart the state machine on the decompressed data, which must contain a complete message.
     buffer = std::move(plaintext);
     scratch.clear();
     scanner = MsgpackScanner(max_stream_size);
@@ -338,7 +338,7 @@ const StreamFault& StreamDecoder::fault() const {
 }
 
 void compress_stream(BytesView message, Bytes& out) {
-    // The header says how long the stream is, and stands before it: so it is moved there.
+    // The header contains the compressed size, so compress first and then insert the header.
     const std::size_t start = out.size();
     lzw_compress(message, out);
     Bytes header;

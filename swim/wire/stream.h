@@ -1,10 +1,9 @@
-// Streams: one request and at most one response on a TCP connection, decoded from bytes as they
-// come (docs/protocol/memberlist.md section 4).
+// StreamDecoder incrementally decodes one message of a TCP stream. A stream carries one request and
+// at most one response (docs/protocol/memberlist.md section 4).
 //
-// Plain streams carry no length, so the decoder itself finds the end. Pure: bytes in; a message,
-// "more", or an error out. Limits hold before anything is allocated. Encryption (section 4.2) is
-// undone by the edge, which hands in the plaintext of the one sealed frame; label headers likewise
-// are taken off before.
+// Plaintext streams have no length prefix, so the decoder finds the end of the message itself. It
+// performs no I/O, and it checks declared sizes against their limits before allocating for them.
+// StreamReader removes the label header and the encryption (section 4.2) first.
 #pragma once
 
 #include <cstdint>
@@ -22,16 +21,18 @@ namespace muster::swim {
 inline constexpr std::size_t max_push_pull_nodes = 1048576;       // section 4.3
 inline constexpr std::size_t max_user_state = 20 * 1024 * 1024;   // section 4.3
 inline constexpr std::size_t max_stream_user = 20 * 1024 * 1024;  // section 4.3
-inline constexpr std::size_t max_stream_size = 64 * 1024 * 1024;  // ours: a whole plain stream
+// muster's own limit on a whole plaintext stream.
+inline constexpr std::size_t max_stream_size = 64 * 1024 * 1024;
 
 struct StreamFault {
     Fault fault;
     std::string detail;
-    // The outer layers could not be read: the reference then answers with a RemoteError.
+    // True if the encryption or compression could not be undone. memberlist responds to such a
+    // request with a RemoteError.
     bool outer = false;
 };
 
-// Decodes one message from one side of a stream. Feed it until it has an outcome.
+// Decodes one direction of a stream. Call feed() until it returns Done or Failed.
 class StreamDecoder {
 public:
     StreamDecoder();
@@ -41,12 +42,13 @@ public:
 
     enum class Progress : std::uint8_t { More, Done, Failed };
 
-    // Takes the next bytes. After Done or Failed further bytes are ignored.
+    // Consumes the next bytes. Input after Done or Failed is ignored.
     Progress feed(BytesView bytes);
 
-    // REQUIRES: the last feed() said Done. The message's views live as long as the decoder.
+    // Returns the decoded message. Its views stay valid for the lifetime of the decoder.
+    // REQUIRES: the last feed() returned Done.
     const StreamMessage& message() const;
-    // REQUIRES: the last feed() said Failed.
+    // REQUIRES: the last feed() returned Failed.
     const StreamFault& fault() const;
 
 private:
@@ -54,8 +56,8 @@ private:
     std::unique_ptr<State> state_;
 };
 
-// Wraps one complete encoded stream message in compression, as a sender with compression enabled
-// always does on streams, also when it grows (section 4.1). Appends to out.
+// Appends one complete encoded stream message inside a compression wrapper. With compression
+// enabled, every stream message is compressed, even if that makes it larger (section 4.1).
 void compress_stream(BytesView message, Bytes& out);
 
 }  // namespace muster::swim

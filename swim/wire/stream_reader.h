@@ -1,9 +1,10 @@
-// What comes in on one side of a stream, from its first byte: label header, seal, message
-// (docs/protocol/memberlist.md section 4.1). swim/wire/stream.h reads what is inside.
+// StreamReader incrementally reads one direction of a stream: the label header, the encrypted frame
+// and the message (docs/protocol/memberlist.md section 4.1). It passes the plaintext to a
+// StreamDecoder (swim/wire/stream.h) and performs no I/O.
 //
-// Pure: bytes in, as they come; a message, "more", or a fault out. A sealed frame's length is held
-// against its limit before a byte of it is kept, and memory grows with what has come, not with what
-// was claimed. Nothing of it is believed before its tag has been checked.
+// A frame's length is checked as soon as its header arrives. Memory grows with the bytes received,
+// not with the declared length. A frame's contents are decoded only after its tag has been
+// verified.
 #pragma once
 
 #include "swim/base/bytes.h"
@@ -14,22 +15,24 @@ namespace muster::swim {
 
 class StreamReader {
 public:
-    // Who wrote the bytes: only the dialing side sends a label header.
+    // The side that wrote the bytes. Only the dialer sends a label header.
     enum class From : std::uint8_t { Dialer, Listener };
     using Progress = StreamDecoder::Progress;
 
     explicit StreamReader(From from) : layer_(from == From::Dialer ? Layer::Label : Layer::Type) {}
 
-    // Takes the next bytes. After Done or Failed further bytes are ignored.
+    // Consumes the next bytes. Input after Done or Failed is ignored.
     Progress feed(Seal& seal, BytesView bytes);
 
-    // REQUIRES: the last feed() said Done. The message's views live as long as the reader.
+    // Returns the decoded message. Its views stay valid for the lifetime of the reader.
+    // REQUIRES: the last feed() returned Done.
     const StreamMessage& message() const { return decoder_.message(); }
-    // REQUIRES: the last feed() said Failed. Fault::Label: nothing may be answered.
+    // Returns the error. If its reason is RejectReason::Label, the caller must not send a response.
+    // REQUIRES: the last feed() returned Failed.
     const StreamFault& fault() const;
 
 private:
-    // Which of them is being read.
+    // The layer that is being read.
     enum class Layer : std::uint8_t { Label, Type, Frame, Content, Failed };
 
     Progress take_label(Seal& seal);
@@ -38,7 +41,7 @@ private:
     Progress fail(Fault fault, std::string detail, bool outer);
 
     Layer layer_;
-    Bytes held_;  // what came of the layers before the message
+    Bytes held_;  // input that has not been passed to the decoder yet
     StreamDecoder decoder_;
     StreamFault trouble_{};
 };
