@@ -1,5 +1,6 @@
-// A change of what a ring uses: what the deciding side tells. For agent/node/effects.h, which
-// everybody includes; agent/ring/tracker.h says when one comes.
+// Change reports that a ring has switched to a different member set. agent/ring/tracker.h describes
+// when that happens. It has its own header because the widely included agent/node/effects.h needs
+// it.
 #pragma once
 
 #include <memory>
@@ -12,7 +13,7 @@ class MemberSet;
 using SharedMembers = std::shared_ptr<const MemberSet>;
 
 struct Adoption {
-    Bytes ring;  // its name
+    Bytes ring;  // the ring's name
     SharedMembers before;
     SharedMembers after;
 };

@@ -11,13 +11,13 @@ namespace {
 
 __extension__ using Wide = unsigned __int128;
 
-constexpr std::uint32_t gone = nobody - 1;  // no rank in the ring after
+constexpr std::uint32_t gone = nobody - 1;  // the member is not in the new ring
 
 std::uint64_t product(std::uint64_t share, std::uint64_t other) {
     return static_cast<std::uint64_t>(Wide{share} * other / circle);
 }
 
-// The rank after of each rank before.
+// Maps each rank in `before` to the same member's rank in `after`, or to removed_rank.
 std::vector<std::uint32_t> ranks_after(const MemberSet& before, const MemberSet& after) {
     std::vector<std::uint32_t> ranks;
     ranks.reserve(before.members().size());
@@ -32,10 +32,10 @@ std::vector<std::uint32_t> ranks_after(const MemberSet& before, const MemberSet&
     return ranks;
 }
 
-// Gathers moves, of which each pair may come many times.
+// Sums up moves. The same (from, to) pair may be added many times.
 class Ledger {
 public:
-    // With a limit of 0 only the sum is kept.
+    // With a limit of 0, only the total is kept.
     explicit Ledger(std::size_t most_moves) : most_moves_(most_moves) {
         result_.listed = most_moves > 0;
     }
@@ -85,15 +85,15 @@ private:
     Difference result_;
 };
 
-// One of the two lists of points while both are walked.
+// A cursor into one of the two point lists that are traversed together.
 class Walk {
 public:
-    // REQUIRES: there are points
+    // REQUIRES: points.size() > 0
     explicit Walk(const Points& points) : points_(&points) {}
 
     std::uint64_t position() const { return ended() ? circle : points_->position(next_); }
     std::uint32_t owner() const { return points_->rank(ended() ? 0 : next_); }
-    // Of points at one position only the first owns anything.
+    // Skips all points at `position`. Only the first of them owns any keys.
     void pass(std::uint64_t position) {
         while (!ended() && points_->position(next_) == position) {
             ++next_;
@@ -112,7 +112,7 @@ Difference walk_points(const Ring& before, const Ring& after, std::size_t most_m
     Ledger ledger(most_moves);
     Walk old_walk(before.points());
     Walk new_walk(after.points());
-    std::uint64_t next = 0;  // the first position that is not accounted for
+    std::uint64_t next = 0;  // the first position not yet accounted for
     while (next < circle) {
         const std::uint64_t end = std::min({old_walk.position(), new_walk.position(), circle - 1});
         if (later[old_walk.owner()] != new_walk.owner()) {
@@ -125,9 +125,9 @@ Difference walk_points(const Ring& before, const Ring& after, std::size_t most_m
     return std::move(ledger).finish();
 }
 
-// The weights of one member in both rings.
+// One member's weight, which is its number of rendezvous tickets, in the old and the new ring.
 struct Tickets {
-    std::uint32_t from = nobody, to = nobody;  // its ranks
+    std::uint32_t from = nobody, to = nobody;  // its old and new rank
     std::uint64_t before = 0, after = 0;
 
     std::uint64_t lost() const { return before > after ? before - after : 0; }
@@ -157,9 +157,11 @@ struct Totals {
     std::uint64_t before = 0, after = 0, either = 0;
 };
 
-// Of all tickets of either ring, each is the highest of a key with equal chance. If it is one that
-// was lost, the key moves to the highest of those after; if one that was won, it came from the
-// highest of those before:
+// Returns the expected share that moves from one member to another.
+//
+// Every ticket of either ring is equally likely to be a key's highest. If the highest ticket was
+// removed, the key moves to the highest ticket of the new ring. If it was added, the key comes from
+// the highest ticket of the old ring:
 //
 //     lost(from) * after(to) / (either * after) + before(from) * won(to) / (either * before)
 std::uint64_t expected_move(const Tickets& from, const Tickets& to, const Totals& totals) {
@@ -167,7 +169,7 @@ std::uint64_t expected_move(const Tickets& from, const Tickets& to, const Totals
            circle * from.before * to.won() / (totals.either * totals.before);
 }
 
-// The same, from all to all others.
+// Returns the sum of expected_move() over all pairs of distinct members.
 std::uint64_t expected_moved(const std::vector<Tickets>& all, const Totals& totals) {
     Wide to_those_after = 0;
     Wide from_those_before = 0;
@@ -194,7 +196,7 @@ Difference expect_tickets(const Ring& before, const Ring& after, std::size_t mos
         }
     }
     MUSTER_ASSERT(totals.before > 0 && totals.after > 0 && totals.either > 0);
-    // Some of them are counted twice.
+    // An upper bound, because some pairs are counted twice.
     const std::size_t pairs = (losers + winners.size()) * all.size();
     Ledger ledger(pairs / 2 <= most_moves ? most_moves : 0);
     for (std::size_t i = 0; i < all.size() && ledger.listed(); ++i) {
@@ -210,7 +212,7 @@ Difference expect_tickets(const Ring& before, const Ring& after, std::size_t mos
     return result;
 }
 
-// Two different functions: who owned a key says nothing of who will.
+// Compares rings with different algorithms. A key's old and new owners are then independent.
 Difference expect_independent(const Ring& before, const Ring& after, std::size_t most_moves) {
     std::vector<std::uint64_t> old_shares = before.shares();
     std::vector<std::uint64_t> new_shares = after.shares();
@@ -233,7 +235,7 @@ Difference expect_independent(const Ring& before, const Ring& after, std::size_t
     return result;
 }
 
-// All comes from nobody, or goes to nobody.
+// Compares an empty ring with a non-empty one. Every key moves from or to no_rank.
 Difference all_moves(const Ring& before, const Ring& after, std::size_t most_moves) {
     const bool filled = before.set().total_weight() == 0;
     const std::vector<std::uint64_t> shares = (filled ? after : before).shares();
@@ -277,7 +279,7 @@ Difference difference(const Ring& before, const Ring& after, std::size_t most_mo
 }
 
 std::uint64_t moved_share(const Ring& before, const Ring& after) {
-    return compare(before, after, /*most_moves=*/0).moved;
+    return compare(before, after, /*move_limit=*/0).moved;
 }
 
 }  // namespace muster::ring

@@ -1,8 +1,8 @@
-// What moves between two rings: which share of all keys, from whom to whom (docs/ring.md, "What a
-// change moves").
+// Computes which share of the keys moves between two rings, and between which members
+// (docs/ring.md, "What a change moves").
 //
-// Between two vnode rings it is exact: both lists of points are walked, nothing is sampled. Where
-// rendezvous is involved no list exists, and it is what is to be expected of a good hash.
+// For two vnode rings the result is exact, because both point lists are traversed in full. If
+// either ring uses rendezvous hashing, the result is the expected value for a uniform hash.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +13,18 @@
 namespace muster::ring {
 
 struct Move {
-    std::uint32_t from = nobody;  // a rank in the ring before; nobody if that is empty
-    std::uint32_t to = nobody;    // a rank in the ring after; nobody if that is empty
-    std::uint64_t share = 0;      // of `circle`
+    std::uint32_t from = nobody;  // rank in the old ring; no_rank if that ring is empty
+    std::uint32_t to = nobody;    // rank in the new ring; no_rank if that ring is empty
+    std::uint64_t share = 0;      // out of circle_size
 
     bool operator==(const Move&) const = default;
 };
 
 struct Difference {
-    std::uint64_t moved = 0;  // of `circle`: what has another owner after
+    std::uint64_t moved = 0;  // the share that changes owner, out of circle_size
     bool exact = true;
-    // By share descending, then from, then to; each pair once. Left out, with `listed` false, when
-    // there are more than was asked for.
+    // One entry per (from, to) pair, sorted by descending share, then `from`, then `to`. If there
+    // would be more entries than the limit, this is empty and `listed` is false.
     std::vector<Move> moves;
     bool listed = true;
 };
@@ -32,7 +32,7 @@ struct Difference {
 inline constexpr std::size_t max_moves = 1U << 20;  // 16 MiB
 
 Difference difference(const Ring& before, const Ring& after, std::size_t most_moves = max_moves);
-// Only Difference::moved, without the list: for the event of each change.
+// Returns Difference::moved without building the list of moves. Used for ring-changed events.
 std::uint64_t moved_share(const Ring& before, const Ring& after);
 
 }  // namespace muster::ring

@@ -1,5 +1,5 @@
-// What the ring's one hash (swim/base/hash.h) is fed with (docs/ring.md, "Hash"): part of the
-// function's specification.
+// Builds the inputs of the ring's hash function, XXH3 (swim/base/hash.h). Their byte layout is part
+// of the specification (docs/ring.md, "Hash").
 #pragma once
 
 #include <cstdint>
@@ -11,21 +11,21 @@ namespace muster::ring {
 
 using muster::xxh3_64;
 
-// Appends little-endian, as everything that is hashed here is written.
+// Each function appends `value` in little-endian order.
 void append_u16(std::uint64_t value, Bytes& out);
 void append_u32(std::uint64_t value, Bytes& out);
 void append_u64(std::uint64_t value, Bytes& out);
 
-// XXH3(prefix || u32le(j)) for one prefix and many j, without copying the prefix again.
+// Computes XXH3(prefix || u32le(j)) for many values of j without copying the prefix each time.
 class HashSeries {
 public:
-    // The prefix is one after the other.
+    // Sets the prefix to the concatenation of `first` and `second`.
     void begin(BytesView first, BytesView second = {});
-    // REQUIRES: begin()
+    // REQUIRES: begin() has been called.
     std::uint64_t operator()(std::uint32_t j);
 
 private:
-    Bytes buffer_;  // the prefix, and the last j
+    Bytes buffer_;  // the prefix followed by the most recent j
 };
 
 }  // namespace muster::ring

@@ -106,7 +106,7 @@ std::uint32_t MemberSet::find(BytesView name) const {
 }
 
 std::size_t MemberSet::memory() const {
-    const std::size_t inside = Bytes().capacity();  // what a string holds without the heap
+    const std::size_t inside = Bytes().capacity();  // small-string capacity
     std::size_t bytes = sizeof(MemberSet) + members_.capacity() * sizeof(Member);
     for (const Member& member : members_) {
         for (const Bytes* text : {&member.name, &member.zone}) {

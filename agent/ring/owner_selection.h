@@ -1,7 +1,8 @@
-// Which members of a walk become the owners of a key: each one once, and with distinct zones the
-// first of each zone before a second of any (docs/ring.md, "Several owners").
+// OwnerSelector picks a key's owners from a sequence of candidates. Each member is picked at most
+// once. With distinct zones, every zone gets one owner before any zone gets a second (docs/ring.md,
+// "Several owners").
 //
-// The one place of this rule: both algorithms only say in which order members come.
+// Both algorithms share this rule and differ only in the order of the candidates.
 #pragma once
 
 #include <cstddef>
@@ -11,33 +12,34 @@
 namespace muster::ring {
 
 struct Wanted {
-    std::size_t owners = 1;  // fewer when the ring has fewer
+    std::size_t owners = 1;  // capped at the number of members with a positive weight
     bool distinct_zones = false;
 };
 
-// Who can be chosen at all.
+// Describes the members that can be selected.
 struct Field {
-    const std::vector<std::uint32_t>* zones = nullptr;  // a number for the zone of each rank
-    std::size_t members = 0;                            // that own anything
-    std::size_t distinct_zones = 0;                     // of those
+    const std::vector<std::uint32_t>* zones = nullptr;  // zone number by rank
+    std::size_t members = 0;                            // members with a positive weight
+    std::size_t distinct_zones = 0;                     // zones among those members
 };
 
 class Choice {
 public:
     Choice(const Field& field, Wanted wanted, std::vector<std::uint32_t>& chosen);
 
-    // The next member of the walk, which may have come before.
+    // Considers the next candidate. Members that were already offered are ignored.
     void offer(std::uint32_t rank);
     bool complete() const { return chosen_->size() == wanted_; }
 
 private:
     const Field* field_;
     std::vector<std::uint32_t>* chosen_;
-    std::vector<std::uint32_t> passed_over_;  // their zone was taken; in the order of the walk
-    std::vector<bool> seen_;                  // by rank
-    std::vector<bool> taken_;                 // by zone
+    // Candidates whose zone was taken, in the order offered.
+    std::vector<std::uint32_t> passed_over_;
+    std::vector<bool> seen_;   // by rank
+    std::vector<bool> taken_;  // by zone
     std::size_t wanted_;
-    std::size_t zones_left_;  // 0: the zone is not asked for any more
+    std::size_t zones_left_;  // zones without an owner; at 0, zones are ignored
 };
 
 }  // namespace muster::ring

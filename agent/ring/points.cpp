@@ -12,7 +12,7 @@ namespace {
 
 using Packed = std::vector<std::uint64_t>;
 
-// Appends the points j in [first, last) of a member.
+// Appends the member's points number `first` up to, but not including, `last`.
 void append_points(BytesView name, std::uint32_t rank, std::uint32_t first, std::uint32_t last,
                    Packed& out) {
     HashSeries hash;
@@ -22,17 +22,17 @@ void append_points(BytesView name, std::uint32_t rank, std::uint32_t first, std:
     }
 }
 
-// What differs between two sets, as points: those to leave out have their old ranks, those to merge
-// in their new ones. Both sorted, and ended by a number that is no point.
+// The points that differ between two member sets. Removed points carry their old ranks and added
+// points their new ranks. Both lists are sorted and end with the sentinel no_point.
 struct Changes {
     Packed gone;
     Packed fresh;
-    Packed new_rank;  // by old rank; 0 where it is gone
+    Packed new_rank;  // indexed by old rank; 0 for a removed member
 };
-constexpr std::uint64_t no_point = ~std::uint64_t{0};  // its rank would be max_members
+constexpr std::uint64_t no_point = ~std::uint64_t{0};  // no member has the rank 0xFFFF
 
-// A member whose weight falls loses its last points, one whose weight rises has new ones after
-// them.
+// Records the effect of a weight change. A lower weight removes the member's highest-numbered
+// points, and a higher weight adds points after them.
 void compare_member(const Member& member, std::uint32_t vnodes, std::uint32_t old_rank,
                     std::uint32_t new_rank, std::uint32_t old_weight, Changes& changes) {
     const std::uint32_t before = vnodes * old_weight;
@@ -90,8 +90,8 @@ Points::Points(const MemberSet& set) {
     scatter(unsorted);
 }
 
-// Positions are spread evenly by the hash: thrown into the stretches of the index they are almost
-// sorted, and each stretch is short.
+// Sorts the points with a bucket sort and builds the index. The hash spreads positions evenly, so
+// each bucket is short.
 void Points::scatter(const Packed& unsorted) {
     size_index(unsorted.size());
     for (const std::uint64_t point : unsorted) {
@@ -105,7 +105,7 @@ void Points::scatter(const Packed& unsorted) {
     for (const std::uint64_t point : unsorted) {
         points_[index_[stretch_of(point)]++] = point;
     }
-    // Each entry has moved on to the start of the next stretch.
+    // Each index entry now holds the start of the following bucket. Shift the entries back.
     start = 0;
     for (std::uint32_t& first : index_) {
         const std::uint32_t end = std::exchange(first, start);
@@ -120,7 +120,7 @@ Points Points::changed(const MemberSet& before, const MemberSet& after) const {
         return Points(after);
     }
     const Changes changes = compare(before, after);
-    // Merging looks at every point: with many changes a build from nothing is as fast.
+    // Merging visits every point, so with many changes a full rebuild is just as fast.
     if (changes.gone.size() + changes.fresh.size() > points_.size() / 2) {
         return Points(after);
     }
@@ -130,7 +130,7 @@ Points Points::changed(const MemberSet& before, const MemberSet& after) const {
     auto gone = changes.gone.begin();
     auto fresh = changes.fresh.begin();
     const std::uint64_t* const new_rank = changes.new_rank.data();
-    // New ranks rise with the old ones: what stays is in order among itself.
+    // Renumbering preserves the order of ranks, so the remaining points stay sorted.
     for (const std::uint64_t point : points_) {
         if (point == *gone) {
             ++gone;
@@ -147,7 +147,7 @@ Points Points::changed(const MemberSet& before, const MemberSet& after) const {
     return made;
 }
 
-// A power of two, so that a stretch has 8 to 16 points.
+// Sizes the index to a power of two that gives 8 to 16 points per bucket on average.
 void Points::size_index(std::size_t points) {
     const auto bits = static_cast<unsigned>(std::bit_width(points / 8 | 1U)) - 1;
     index_shift_ = position_bits - bits;

@@ -1,12 +1,12 @@
-// The points of a vnode ring: where on the circle each member stands, sorted, and found in a few
-// nanoseconds (docs/ring.md, "Virtual nodes").
+// Points holds the sorted virtual nodes of a ring and finds a key's point in a few nanoseconds
+// (docs/ring.md, "Virtual nodes").
 //
-// A point is one number of 64 bits: 48 of its position, 16 of its member's rank. Ranks follow
-// names, so that the plain order of these numbers is the order by (position, name) that the
-// function asks for. An index over the top bits of the position leads to some 8 to 16 points, of
-// which the right one is found by looking at each. That makes 3.8 kB a member at 448 points.
+// A point is a 64-bit integer: a 48-bit position followed by the member's 16-bit rank. Ranks are in
+// name order, so sorting the integers gives the (position, name) order that the specification
+// requires. An index on the top bits of the position selects a bucket of about 8 to 16 points,
+// which is searched linearly. A member with 448 points takes 3.8 kB.
 //
-// Invariant: sorted; the index agrees with it. Immutable once built. Pure.
+// Invariant: the points are sorted and the index matches them. Immutable once built.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +18,22 @@
 namespace muster::ring {
 
 inline constexpr unsigned position_bits = 48;
-inline constexpr std::uint64_t circle = std::uint64_t{1} << position_bits;  // positions on it
+inline constexpr std::uint64_t circle = std::uint64_t{1} << position_bits;  // number of positions
 
-// The position of what hashes to this.
+// Returns the position of `hash` on the circle.
 constexpr std::uint64_t position_of(std::uint64_t hash) {
     return hash >> (64 - position_bits);
 }
 
 class Points {
 public:
-    Points() = default;  // none
-    // REQUIRES: the set is of vnodes, and within max_members and max_points
+    Points() = default;  // empty
+    // REQUIRES: `set` uses vnodes and is within max_members and max_points.
     explicit Points(const MemberSet& set);
 
-    // The points of `after`, made from those of `before`, which are these: by merging in what is
-    // new and leaving out what is gone. The same as Points(after), and faster when few members
-    // differ.
+    // Returns the points of `after` by merging the differences into these points. The result equals
+    // Points(after), but is faster to compute when few members differ.
+    // REQUIRES: these are the points of `before`.
     Points changed(const MemberSet& before, const MemberSet& after) const;
 
     std::size_t size() const { return points_.size(); }
@@ -42,7 +42,8 @@ public:
         return static_cast<std::uint32_t>(points_[i] & rank_mask);
     }
 
-    // The first point at or after `position`, going round. REQUIRES: size() > 0
+    // Returns the index of the first point at or after `position`, wrapping around at the end.
+    // REQUIRES: size() > 0
     std::size_t first_at(std::uint64_t position) const {
         const std::uint64_t wanted = position << rank_bits;
         std::size_t i = index_[position >> index_shift_];
@@ -67,12 +68,12 @@ private:
     void size_index(std::size_t points);
 
     std::vector<std::uint64_t> points_;
-    // The first point of each stretch of positions that share their top bits.
+    // The index of the first point of each bucket. Positions in a bucket share their top bits.
     std::vector<std::uint32_t> index_ = std::vector<std::uint32_t>(1);
     unsigned index_shift_ = position_bits;
 };
 
-// How many points the set has: more than max_points are not built.
+// Returns the number of points that `set` needs. The result may exceed max_points.
 std::uint64_t count_points(const MemberSet& set);
 
 }  // namespace muster::ring

@@ -8,7 +8,7 @@
 namespace muster::ring {
 namespace {
 
-// Gives the score of each member that has one.
+// Computes the members' scores for one key.
 class Scores {
 public:
     explicit Scores(std::uint64_t key) { append_u64(key, key_); }

@@ -1,6 +1,6 @@
-// Weighted rendezvous in integers: a member of weight w draws w tickets for each key, and the
-// highest ticket of all owns it (docs/ring.md, "Rendezvous"). No logarithm and no float, so that it
-// is the same in any language.
+// Weighted rendezvous hashing. A member of weight w draws w tickets for each key, and the member
+// with the highest ticket owns the key (docs/ring.md, "Rendezvous"). It uses only integer
+// arithmetic, so every language computes the same result.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,10 @@
 
 namespace muster::ring {
 
-// The rank with the highest score; nobody if no member has a weight. `key` is the key's hash.
+// Returns the rank of the member with the highest score, or no_rank if no member has a positive
+// weight. `key` is the hash of the key.
 std::uint32_t highest(const MemberSet& set, std::uint64_t key);
-// The ranks of all that have a weight, by (score descending, name).
+// Returns the ranks of all members with a positive weight, by descending score and then by name.
 std::vector<std::uint32_t> ranking(const MemberSet& set, std::uint64_t key);
 
 }  // namespace muster::ring

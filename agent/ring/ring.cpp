@@ -37,7 +37,7 @@ Ring::Ring(SharedMembers set, Points points) : set_(std::move(set)), points_(std
     std::map<BytesView, std::uint32_t> numbers;
     zones_.reserve(set_->members().size());
     for (const Member& member : set_->members()) {
-        // A zone of which nobody owns anything is never met on a walk.
+        // Members of weight 0 are never candidates, so their zones must not be counted.
         const auto next = static_cast<std::uint32_t>(numbers.size());
         zones_.push_back(member.weight == 0 ? 0 : numbers.emplace(member.zone, next).first->second);
         field_.members += member.weight > 0 ? 1U : 0U;
@@ -100,8 +100,8 @@ std::vector<std::uint64_t> Ring::shares() const {
         }
         return shares;
     }
-    // A point owns the positions after the one before it, up to its own; those after the last are
-    // the first one's.
+    // A point owns the positions after the previous point, up to and including its own. The first
+    // point also owns the positions after the last point.
     std::uint64_t next = 0;
     for (std::size_t i = 0; i < points_.size(); ++i) {
         shares[points_.rank(i)] += points_.position(i) + 1 - next;

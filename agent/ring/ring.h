@@ -1,9 +1,11 @@
-// A consistent-hash ring: who owns a key, in one immutable object (docs/ring.md has the function,
-// exactly, with vectors for other languages).
+// Ring is an immutable consistent-hash ring that maps keys to their owners. docs/ring.md specifies
+// the function and has test vectors for other languages.
 //
-// A pure function of its member set. Two rings of equal fingerprints give equal answers, on any
-// host, in any order of joins, however they were built. To be shared between threads once built: a
-// ring of thousands of members is built off the thread that answers probes, and swapped in.
+// A ring is a pure function of its member set. Rings with equal fingerprints return equal results
+// on every host, regardless of the join order or how they were built.
+//
+// Thread safety: a built ring may be shared between threads. The agent builds rings off the thread
+// that responds to probes and then swaps them in.
 #pragma once
 
 #include <cstddef>
@@ -21,25 +23,28 @@ namespace muster::ring {
 
 class Ring {
 public:
-    // An error for a set beyond max_members or max_points: it says by how much, and what to do.
+    // Builds the ring of `set`. Fails if the set exceeds max_members or max_points, with a message
+    // that gives the size and a remedy.
     static Result<std::shared_ptr<const Ring>> build(SharedMembers set);
-    // The same ring, from the one before: faster when few members differ.
+    // Builds the same ring incrementally from `before`, which is faster when few members differ.
     static Result<std::shared_ptr<const Ring>> build(SharedMembers set, const Ring& before);
 
     const MemberSet& set() const { return *set_; }
     const SharedMembers& shared_set() const { return set_; }
     std::uint64_t fingerprint() const { return set_->fingerprint(); }
 
-    // The rank of a key's owner; nobody if no member has a weight.
+    // Returns the rank of the key's owner, or no_rank if no member has a positive weight.
     std::uint32_t owner(BytesView key) const;
-    // The ranks of its owners, the first first; fewer than wanted when the ring has fewer.
+    // Replaces `out` with the ranks of the key's owners, the primary owner first. There are fewer
+    // than requested if the ring has too few members.
     void owners(BytesView key, Wanted wanted, std::vector<std::uint32_t>& out) const;
-    // What each rank owns, of `circle`: with vnodes exactly, all together `circle`; with rendezvous
-    // what is to be expected, weight / total weight, rounded down.
+    // Returns each rank's share of circle_size. With vnodes the shares are exact and sum to
+    // circle_size. With rendezvous they are the expected values, weight / total weight, rounded
+    // down.
     std::vector<std::uint64_t> shares() const;
 
-    const Points& points() const { return points_; }  // none with rendezvous
-    std::size_t memory() const;                       // bytes, the set included
+    const Points& points() const { return points_; }  // empty with rendezvous
+    std::size_t memory() const;                       // bytes, including the member set
 
 private:
     Ring(SharedMembers set, Points points);
@@ -47,7 +52,7 @@ private:
 
     SharedMembers set_;
     Points points_;
-    std::vector<std::uint32_t> zones_;  // of each rank
+    std::vector<std::uint32_t> zones_;  // zone number by rank
     Field field_;
 };
 using SharedRing = std::shared_ptr<const Ring>;

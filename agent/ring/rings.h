@@ -1,5 +1,5 @@
-// All rings of an agent, and the one answer to what changes for any of them (agent/ring/tracker.h).
-// Pure, single-threaded.
+// Rings holds one Tracker (agent/ring/tracker.h) for each of an agent's rings and forwards
+// membership changes to all of them. It performs no I/O and is not thread-safe.
 #pragma once
 
 #include <vector>
@@ -10,26 +10,29 @@ namespace muster::ring {
 
 class Rings {
 public:
-    // REQUIRES: settings as rings_of() gives them. None: the default ring.
+    // Creates the default ring if `settings` is empty.
+    // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
     Rings(std::vector<RingSettings> settings, TimePoint born);
 
-    // What a member is now, to every ring. Tags are read only for one that is here.
+    // Reports a member's current state to every ring. `tags` is read only if the member is
+    // eligible.
     void put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
              bool drained);
-    // Whoever has yet to join knows itself alone, and would own every key: until joined(), or for
-    // first_life at most, nobody is used.
+    // Keeps all rings empty until on_join_finished() is called or startup_period has passed. An
+    // agent that has not joined yet knows only itself and would otherwise own every key.
     void wait_for_join() { waits_ = true; }
     bool waits_for_join() const { return waits_; }
-    // Our own first join is over, well or not, or there is nobody to join.
+    // Call when this agent's first join has succeeded or failed, or if there is no member to join.
     void joined();
-    // From a reload. A ring keeps what it uses, by its name, until what is eligible under the new
-    // settings has settled. All members are to be put again, before the next tick().
+    // Applies reloaded settings. A ring whose name is unchanged keeps its members until the set
+    // that is eligible under the new settings has settled. The caller must call update_member() for
+    // every member before the next tick().
     void configure(TimePoint now, std::vector<RingSettings> settings);
 
     void tick(TimePoint now, std::vector<Adoption>& adoptions);
     TimePoint next_deadline() const;
 
-    // In the order of the configuration; never empty.
+    // Returns the trackers in configuration order. Never empty.
     const std::vector<View>& all() const { return views_; }
     const View* find(BytesView name) const;
     void check(TimePoint now) const;

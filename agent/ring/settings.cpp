@@ -6,7 +6,7 @@
 namespace muster::ring {
 namespace {
 
-// What is wrong with a value; none if it was taken.
+// An error message, or nullopt if the value was accepted.
 using Refusal = std::optional<std::string>;
 
 Refusal take_number(const std::string& text, std::uint32_t most, std::uint32_t& out) {
@@ -80,7 +80,7 @@ Refusal take_settle(Duration settle, Duration& out) {
     return std::nullopt;
 }
 
-// Collects the first refusal, with its key.
+// Parses optional fields and keeps the first error, prefixed with its key.
 class Taking {
 public:
     template <class Value, class Take>

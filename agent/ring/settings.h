@@ -1,4 +1,4 @@
-// The settings of one named ring, and what is wrong with them (docs/ring.md, "Named rings").
+// The settings of a named ring, and their validation (docs/ring.md, "Named rings").
 #pragma once
 
 #include <chrono>
@@ -23,16 +23,16 @@ inline constexpr Duration max_settle = std::chrono::minutes(1);
 
 struct RingSettings {
     Bytes name = "default";
-    cluster::Tags filter;  // each of these tags has exactly this value; an absent tag is empty
+    cluster::Tags filter;  // required tag values; a missing tag counts as empty
     Function function;
-    std::uint32_t replicas = 1;  // owners of a key when a question does not say
+    std::uint32_t replicas = 1;  // owners per key, unless the request specifies a number
     MemberTags tags;
     Duration settle = std::chrono::seconds(3);
 
     bool passes(const cluster::Tags& member) const;
 };
 
-// A [[ring]] as a person wrote it, before anything in it was looked at.
+// A [[ring]] table from the configuration file, before validation.
 struct RingText {
     std::optional<std::string> name;
     std::optional<std::vector<std::pair<std::string, std::string>>> filter;  // tags and values
@@ -40,10 +40,10 @@ struct RingText {
     std::optional<Duration> settle;
 };
 
-// The settings, or what is wrong: the error names the ring, the key and what is possible.
+// Validates one ring. An error names the ring, the key and the allowed values.
 Result<RingSettings> settings_of(const RingText& text);
-// All rings of a configuration; without any, the default one. Also refuses two of one name, and too
-// many.
+// Validates all rings of a configuration, and rejects duplicate names and more than max_rings.
+// Returns the default ring if `texts` is empty.
 Result<std::vector<RingSettings>> rings_of(const std::vector<RingText>& texts);
 
 }  // namespace muster::ring

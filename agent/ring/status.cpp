@@ -16,10 +16,11 @@ using cluster::in_field;
 using cluster::ReadFault;
 using swim::MsgpackReader;
 
-// What all but the names and the rings takes: keys, heads and the count, at their longest.
+// An upper bound on the size of a response without its names and rings: the keys, the container
+// heads and the HeldMore count.
 constexpr std::size_t frame_size = 48;
 
-// Appends an entry of a map or a list if it fits; counts it.
+// Appends `entry` and increments `count` if `out` stays within `limit` bytes.
 bool fit(const Bytes& entry, std::size_t limit, Bytes& out, std::size_t& count) {
     if (out.size() + entry.size() > limit) {
         return false;
@@ -152,7 +153,7 @@ Bytes encode_status(const StatusAnswer& answer, std::size_t limit) {
 }
 
 Result<StatusAnswer> decode_status(BytesView payload) {
-    swim::Scratch unused;  // names are never copied
+    swim::Scratch unused;  // only read_bytes() uses it
     MsgpackReader reader(payload, unused);
     StatusAnswer answer;
     ReadFault fault;
@@ -177,7 +178,7 @@ Result<StatusAnswer> decode_status(BytesView payload) {
     return answer;
 }
 
-// ---- who agrees ----
+// ---- AgreementCount ----
 
 Tally::Tally(Bytes ring, std::set<Bytes, std::less<>> expected)
     : ring_(std::move(ring)), waiting_(std::move(expected)) {}

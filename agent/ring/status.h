@@ -1,8 +1,8 @@
-// `muster ring status`: the query that asks every agent which ring it uses, its answer as bytes,
-// and who of them agrees (docs/ring.md, "The question between agents").
+// The query behind `muster ring status`, which requests every agent's ring fingerprints
+// (docs/ring.md, "The question between agents"). This file encodes and decodes the responses and
+// determines which agents agree.
 //
-// The query itself goes the way of all queries; in here is only what it carries and what it says.
-// Pure.
+// The query travels like any other query. This code performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -20,70 +20,73 @@
 
 namespace muster::ring {
 
-// Its payload is the name of a ring, or empty for all.
+// The query's name. Its payload is a ring's name, or empty for all rings.
 inline constexpr const char* status_query = "muster:ring";
 
-// What an agent says of one of its rings.
+// The state that an agent reports for one of its rings.
 struct RingState {
     std::uint64_t in_use = 0;              // fingerprint
-    std::optional<std::uint64_t> pending;  // fingerprint of what is to be used
-    Duration until{};                      // then; with `pending` only
+    std::optional<std::uint64_t> pending;  // fingerprint of the set that will be used next
+    Duration until{};                      // time until `pending` is used, if it is set
 
     bool operator==(const RingState&) const = default;
 };
 
 struct StatusAnswer {
     std::map<Bytes, RingState, std::less<>> rings;
-    std::vector<Bytes> held;    // held out there
-    std::size_t held_more = 0;  // that did not fit
+    std::vector<Bytes> held;    // members that the responder holds out
+    std::size_t held_more = 0;  // number of held-out members that did not fit
 
     bool operator==(const StatusAnswer&) const = default;
 };
 
-// The answer to a query with this payload.
+// Builds the response to a status query with the given payload.
 StatusAnswer answer_status(TimePoint now, const Rings& rings, BytesView payload,
                            std::vector<Bytes> held);
-// How long to wait before it is sent, so that those of many agents do not meet:
+// Returns a random delay for the response, so that the responses of many agents do not arrive
+// together. It is drawn from
 //
-//     from [0, min(timeout / 4, members * 1 ms))
+//     [0, min(timeout / 4, members * 1 ms))
 Duration answer_delay(Duration timeout, std::size_t members, Random& random);
 
-// At most `limit` bytes: names, and rings after the first, are left out if they do not fit.
+// Encodes a response in at most `limit` bytes. Rings get the space first, then held-out names.
+// Entries that do not fit are omitted.
 Bytes encode_status(const StatusAnswer& answer, std::size_t limit);
-// The error names the field, what was expected and what was found.
+// Decodes a response. An error names the field, what was expected and what was found.
 Result<StatusAnswer> decode_status(BytesView payload);
 
-inline constexpr std::size_t max_held_names = 1024;  // in an answer that is read
+inline constexpr std::size_t max_held_names = 1024;  // limit when decoding a response
 
-// What the answers say about one ring.
+// The outcome of a status query for one ring.
 struct Agreement {
-    // One that uses another ring than we, or has none of the name.
+    // An agent whose fingerprint differs from ours, that has no ring of this name, or whose
+    // response is malformed.
     struct Differing {
         Bytes name;
-        std::optional<RingState> state;  // none: it has no such ring, or its answer was refused
+        std::optional<RingState> state;  // nullopt if it has no such ring or `error` is set
         std::vector<Bytes> held;
         std::size_t held_more = 0;
-        std::string error;  // why its answer was refused
+        std::string error;  // why its response could not be decoded
     };
-    std::vector<Bytes> agree;  // each of the lists by name
+    std::vector<Bytes> agree;  // all three lists are sorted by name
     std::vector<Differing> differ;
     std::vector<Bytes> silent;
 };
 
-// Gathers the answers to one query.
+// Collects the responses to one status query.
 class Tally {
 public:
-    // `expected`: the members that are alive and carry the mark of muster. An agent of Serf knows
-    // no such query, and is not silent.
+    // `expected` holds the alive members that have the muster tag. Serf agents do not know this
+    // query and must not be reported as silent.
     Tally(Bytes ring, std::set<Bytes, std::less<>> expected);
 
-    // Of a second answer of one member nothing is taken.
+    // Records a response. Further responses from the same member are ignored.
     void take(BytesView from, BytesView payload);
-    // Nobody else is waited for.
+    // Returns true once every expected member has responded.
     bool complete() const { return waiting_.empty(); }
-    // Of whom an answer is expected, and has not come.
+    // Returns the expected members that have not responded.
     const std::set<Bytes, std::less<>>& silent() const { return waiting_; }
-    // `ours`: the fingerprint that we use now.
+    // Compares the responses with the fingerprint that this agent currently uses.
     Agreement finish(std::uint64_t ours) const;
 
 private:

@@ -13,7 +13,7 @@ View::View(RingSettings settings, TimePoint born)
       in_use_(std::make_shared<const MemberSet>(settings_.function, std::vector<Member>())),
       since_(born) {}
 
-// ---- inputs ----
+// ---- Inputs ----
 
 void View::put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
                bool drained) {
@@ -33,7 +33,7 @@ void View::put(TimePoint now, BytesView name, Standing standing, const cluster::
         eligible_.erase(position);
         changed(now);
     }
-    // Also of one that failed before, and is still in use.
+    // This also covers a member that failed earlier and is still in use.
     if (standing == Standing::Left && in_use_->find(name) != nobody) {
         left_.emplace(name);
         changed(now);
@@ -57,7 +57,7 @@ void View::changed(TimePoint now) {
     last_change_ = now;
 }
 
-// ---- time ----
+// ---- Timing ----
 
 TimePoint View::settled_at() const {
     if (first_change_ == never) {
@@ -88,7 +88,7 @@ void View::tick(TimePoint now, std::vector<Adoption>& adoptions) {
     at_once_ = false;
 }
 
-// Those that left are taken out of what is in use, which is otherwise left alone.
+// Removes the members that left from the set in use. Other pending changes keep waiting.
 void View::drop_left(TimePoint now, std::vector<Adoption>& adoptions) {
     std::erase_if(left_, [this](const Bytes& name) { return eligible_.count(name) > 0; });
     if (left_.empty()) {
@@ -104,7 +104,7 @@ void View::drop_left(TimePoint now, std::vector<Adoption>& adoptions) {
     }
 }
 
-// What eligible_now() would be, without making it.
+// Returns whether eligible_now() would equal the set in use, without building it.
 bool View::in_use_is_eligible() const {
     return in_use_->function() == settings_.function &&
            std::equal(eligible_.begin(), eligible_.end(), in_use_->members().begin(),
@@ -123,7 +123,7 @@ void View::adopt(TimePoint now, SharedMembers after, std::vector<Adoption>& adop
     ++changes_;
 }
 
-// ---- questions ----
+// ---- Accessors ----
 
 SharedMembers View::eligible_now() const {
     std::vector<Member> members;

@@ -1,13 +1,15 @@
-// Which members a ring uses, and since when: from what this agent reports of them now, and time
+// Tracker decides which members a ring uses, based on this agent's current view and the time
 // (docs/ring.md, "Who is in the ring").
 //
-// What is eligible now is used when it has been the same for a while, so that a ring does not
-// follow each stumble; at once where waiting helps nobody. One timer, and no history of a member:
-// whatever agents saw before, once it is quiet they use the same.
+// The eligible set is applied once it has been stable for the `settle` time, so brief failures do
+// not move keys. Changes during startup and graceful leaves are applied immediately. There is one
+// timer and no per-member history, so all agents converge on the same set once membership is quiet.
 //
-// Invariant: what is in use differs from what is eligible only while next_deadline() is ahead, and
-// for at most 5 * settle. Pure, single-threaded. Builds no points: those of a new member set are
-// somebody else's work, off this thread.
+// Invariant: the set in use differs from the eligible set only while next_deadline() is in the
+// future, and for at most 5 * settle.
+//
+// Tracker performs no I/O and is not thread-safe. It builds no points. That work is done on another
+// thread.
 #pragma once
 
 #include <chrono>
@@ -24,59 +26,64 @@
 
 namespace muster::ring {
 
-// What a member is to a ring, as this agent reports it.
+// Whether a member may be in a ring, according to this agent's view.
 enum class Standing : std::uint8_t {
-    Here,  // alive or suspect, neither leaving nor held out
-    Left,  // leaving or left: it said so itself, or somebody did for it
-    Gone,  // failed, held out, or unknown
+    Here,  // alive or suspect, and neither leaving nor held out
+    Left,  // leaving or left, gracefully or by force-leave
+    Gone,  // failed, held out or unknown
 };
 
-// How long the agent's own start takes: it learns of members one after the other, and uses them at
-// once.
+// For this long after starting, an agent is still discovering members and applies changes
+// immediately.
 inline constexpr Duration first_life = std::chrono::seconds(10);
-inline constexpr int longest_unquiet = 5;  // times settle
-// "At once" is not more often than this: thousands that come one by one are not thousands of sets.
+// Continuous churn delays a change by at most this many times `settle`.
+inline constexpr int longest_unquiet = 5;
+// The minimum interval between immediate changes. It batches members that arrive one by one, so
+// that thousands of them do not produce thousands of sets.
 inline constexpr Duration breath = std::chrono::milliseconds(50);
 
 class View {
 public:
-    // Uses nobody. What is put before the first tick() is used at it. `born`: when this agent's
-    // life began.
+    // Starts with an empty set. Members reported before the first tick() are applied by that tick.
+    // `start_time` is when this agent started.
     View(RingSettings settings, TimePoint born);
 
-    // ---- inputs; each may be followed by an adoption at the next tick() ----
+    // ---- Inputs: each may cause a Change at the next tick() ----
 
-    // What a member is now. Tags only matter when it is here.
+    // Reports a member's current state. `tags` is read only if the member is eligible.
     void put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
              bool drained);
-    // Our own first join is over, well or not: what it has brought is used.
+    // Call when this agent's first join has succeeded or failed. The next tick() applies the
+    // eligible set without waiting.
     void joined();
-    // Other settings, from a reload: all members are to be put again.
+    // Applies reloaded settings. The caller must then call update_member() for every member.
     void configure(TimePoint now, RingSettings settings);
 
-    // Adopts what is due. To be called after each input, and when next_deadline() has come.
+    // Applies the changes that are due and appends them to `ring_changes`. Call after each input
+    // and at next_deadline().
     void tick(TimePoint now, std::vector<Adoption>& adoptions);
-    // When something is due: `never` if nothing is, in the past if it is due at the next tick().
+    // Returns when the next change is due, or `never`. A time in the past means the next tick().
     TimePoint next_deadline() const;
 
-    // ---- questions ----
+    // ---- Accessors ----
 
     const RingSettings& settings() const { return settings_; }
     const SharedMembers& in_use() const { return in_use_; }
-    // The members eligible now, to be used at next_deadline() if they stay; null if they are those
-    // in use. Walks all of them.
+    // Returns the eligible set, which is applied at next_deadline() unless it changes again.
+    // Returns null if it equals the set in use. Takes time linear in the number of members.
     SharedMembers pending() const;
-    // When what is in use was adopted.
+    // Returns when the set in use was applied.
     TimePoint since() const { return since_; }
-    // How often something else was adopted.
+    // Returns how many times the set in use has changed.
     std::uint64_t changes() const { return changes_; }
     std::size_t eligible() const { return eligible_.size(); }
-    // Asserts the invariant. For tests; after a tick().
+    // Asserts the invariant. For tests, which must call it after tick().
     void check(TimePoint now) const;
 
 private:
     void changed(TimePoint now);
-    // When all that is eligible is to be used; those that left are dropped before.
+    // Returns when the whole eligible set is due to be applied. Members that left are dropped
+    // earlier.
     TimePoint settled_at() const;
     void drop_left(TimePoint now, std::vector<Adoption>& adoptions);
     void adopt(TimePoint now, SharedMembers after, std::vector<Adoption>& adoptions);
@@ -84,13 +91,13 @@ private:
     bool in_use_is_eligible() const;
 
     RingSettings settings_;
-    TimePoint settled_from_;  // before, changes are used at once
+    TimePoint settled_from_;  // changes before this time are applied immediately
     std::map<Bytes, Member, std::less<>> eligible_;
-    std::set<Bytes, std::less<>> left_;  // to be dropped from what is in use
+    std::set<Bytes, std::less<>> left_;  // members to drop from the set in use
     SharedMembers in_use_;
     TimePoint since_;
     std::uint64_t changes_ = 0;
-    TimePoint first_change_ = never;  // of this unquiet time; never: it is quiet
+    TimePoint first_change_ = never;  // earliest unapplied change; `never` if there is none
     TimePoint last_change_ = never;
     bool at_once_ = true;
 };
