@@ -12,7 +12,7 @@ struct Unit {
     std::int64_t nanoseconds;
 };
 
-// Longest first, as to_string() takes them.
+// Largest first, because duration_to_string() depends on this order.
 constexpr Unit units[] = {
     {"d", 86'400'000'000'000},
     {"h", 3'600'000'000'000},
@@ -35,7 +35,8 @@ bool is_digit(char c) {
     return c >= '0' && c <= '9';
 }
 
-// One NUMBER UNIT from the front of `text`, which is shortened by it. Exact: no floating point.
+// Parses one NUMBER UNIT pair and removes it from the front of `text`. Uses integer arithmetic to
+// avoid rounding errors.
 bool take_part(std::string_view& text, std::int64_t& nanoseconds) {
     constexpr std::int64_t max = std::numeric_limits<std::int64_t>::max();
     std::int64_t whole = 0;
@@ -52,7 +53,7 @@ bool take_part(std::string_view& text, std::int64_t& nanoseconds) {
     if (at < text.size() && text[at] == '.') {
         for (++at; at < text.size() && is_digit(text[at]); ++at, ++digits) {
             if (fraction_scale > 100'000)
-                return false;  // finer than any unit needs, and the product below must fit
+                return false;  // at most six decimals, so that the product below cannot overflow
             fraction = fraction * 10 + (text[at] - '0');
             fraction_scale *= 10;
         }

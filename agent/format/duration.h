@@ -1,5 +1,5 @@
-// Durations as people write them, in options, in configuration files and in requests: `500ms`,
-// `3s`, `2m`, `1h`, `1h30m`, `1.5s`. Pure; for the daemon and the cli alike.
+// Parses and formats the durations used in options, configuration files and requests, such as
+// `500ms`, `3s`, `2m`, `1h`, `1h30m` and `1.5s`.
 #pragma once
 
 #include <string>
@@ -10,13 +10,14 @@
 
 namespace muster::api {
 
-// What `text` says: one or more of NUMBER UNIT, where UNIT is ns, us, ms, s, m, h or d and NUMBER
-// may have a decimal fraction. Not negative. "0" needs no unit. The error names the text and the
-// form that is expected.
+// Parses one or more NUMBER UNIT pairs. UNIT is ns, us, ms, s, m, h or d. NUMBER is non-negative
+// and may have a decimal fraction. "0" needs no unit. An error quotes the text and shows the
+// expected form.
 Result<Duration> parse_duration(std::string_view text);
 
-// Text that parse_duration() reads back exactly, in whole numbers: "1h30m", "1s500ms", "720h",
-// "0s". REQUIRES: not negative.
+// Formats a duration without fractions, such as "1h30m", "1s500ms", "720h" or "0s".
+// parse_duration() reads the result back exactly.
+// REQUIRES: `duration` is not negative.
 std::string to_string(Duration duration);
 
 }  // namespace muster::api

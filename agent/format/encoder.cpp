@@ -1,6 +1,8 @@
 #include "agent/format/encoder.h"
+
 #include <charconv>
 #include <cmath>
+
 #include "agent/format/escape.h"
 #include "swim/base/assert.h"
 
@@ -32,7 +34,7 @@ void JsonEncoder::header(const ReplyHeader& header, bool body_follows) {
         *out_ += "}\n";
 }
 
-// The header has opened the object, so the first field of the body is not its first.
+// header() has already opened the object and written fields, so the first body field needs a comma.
 void JsonEncoder::begin_body(std::size_t /*fields*/) {
     depth_ = 1;
     levels_[0] = {.is_map = true, .has_elements = true};
@@ -92,7 +94,7 @@ void JsonEncoder::key(std::string_view key) {
     key_ = key;
 }
 
-// In a list there is no key to put the true bytes under: an element is then only replaced.
+// A list element has no key for a base64 sibling field, so its invalid bytes are only replaced.
 void JsonEncoder::text(BytesView value) {
     before_value();
     const bool intact = append_json_string(value, *out_);
@@ -117,7 +119,7 @@ void JsonEncoder::bytes(BytesView value) {
     *out_ += '"';
 }
 
-// Readers of JSON want an address to connect to, not the form in which it was announced.
+// JSON clients need an address to connect to, so IPv4-mapped addresses are written as plain IPv4.
 void JsonEncoder::address(const Endpoint& endpoint) {
     text(endpoint.plain().ip_text());
 }

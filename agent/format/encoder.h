@@ -1,8 +1,9 @@
-// Writes replies, once for every encoding: a stream of calls, no tree. Three encodings of one set
-// of replies: Serf's records exactly, the same with our fields added, and lines of JSON.
+// Encoder is a streaming interface for writing API replies. The code for a reply is written once
+// and produces any of three encodings: Serf's exact msgpack records, msgpack with muster's extra
+// fields, and JSON lines.
 //
-// An Encoder appends to a string that its caller owns and checks nothing: who writes a record gives
-// its fields in bytewise order of their keys, and as many as announced (docs/protocol/rpc.md
+// An Encoder appends to a string that the caller owns, and validates nothing. The caller must write
+// a record's fields in bytewise key order, and exactly as many as it declared (docs/protocol/rpc.md
 // section 2.1).
 #pragma once
 
@@ -20,16 +21,16 @@
 namespace muster::api {
 
 enum class Encoding : std::uint8_t {
-    Serf,      // msgpack, records exactly as Serf's clients expect them
-    Extended,  // msgpack, with our fields: for a client that asked for them in its handshake
-    Json,      // one object a line, with our fields
+    Serf,      // msgpack, with records exactly as Serf's clients expect them
+    Extended,  // msgpack with muster's extra fields, if requested in the handshake
+    Json,      // one object per line, with muster's extra fields
 };
 inline constexpr std::size_t encoding_count = 3;
 
-// What stands before every reply and every record of a stream.
+// The header that precedes every reply and every stream record.
 struct ReplyHeader {
     std::uint64_t seq = 0;
-    std::string_view error = {};  // empty: done
+    std::string_view error = {};  // empty on success
 };
 
 using Pair = std::pair<BytesView, BytesView>;
@@ -38,11 +39,12 @@ class Encoder {
 public:
     virtual ~Encoder() = default;
 
-    // Whether records carry our fields beside Serf's.
+    // Returns true if records include muster's fields in addition to Serf's.
     virtual bool extended() const = 0;
 
-    // A reply is header(h, false), or header(h, true) begin_body(n) ... end_body(). In JSON both
-    // are one object on one line. The bytes of a body do not depend on its header.
+    // A reply is either header(h, false), or header(h, true), begin_body(n), ..., end_body(). In
+    // JSON the header and body form one object on one line. The bytes of a body do not depend on
+    // its header.
     virtual void header(const ReplyHeader& header, bool body_follows) = 0;
     virtual void begin_body(std::size_t fields) = 0;
     virtual void end_body() = 0;
@@ -51,21 +53,21 @@ public:
     virtual void end_map() = 0;
     virtual void begin_list(std::size_t elements) = 0;
     virtual void end_list() = 0;
-    // Must stay valid until the field's value was written.
+    // Writes a field's key. `key` must stay valid until the field's value has been written.
     virtual void key(std::string_view key) = 0;
 
-    // Text by its nature, bytes in truth. JSON replaces what is not UTF-8, and puts the true bytes
-    // into a field of its own beside it: base64, under the key with `Base64` after it.
+    // Writes a string that is normally text but may contain any bytes. JSON replaces invalid UTF-8
+    // and adds the original bytes in base64 as a sibling field, whose key has the suffix `Base64`.
     virtual void text(BytesView value) = 0;
-    // Bytes by nature; base64 in JSON.
+    // Writes binary data. JSON uses base64.
     virtual void bytes(BytesView value) = 0;
-    // Bytes that programs give each other, and that are often text: in JSON as text is. Nothing at
-    // all is nil.
+    // Writes an application payload, which is often text. msgpack writes it like bytes(), and JSON
+    // like text(). An empty payload is written as nil.
     virtual void payload(BytesView value) = 0;
-    // An address: its raw bytes, or in JSON its text.
+    // Writes an IP address as raw bytes in msgpack and as text in JSON.
     virtual void address(const Endpoint& endpoint) = 0;
-    // A map of text to text. In JSON, pairs that are not UTF-8 stand once more, both sides in
-    // base64, in a map beside it.
+    // Writes a map from text to text. JSON repeats the pairs that are not valid UTF-8 in a sibling
+    // map, with key and value in base64.
     virtual void text_map(std::span<const Pair> pairs) = 0;
     virtual void natural(std::uint64_t value) = 0;
     virtual void integer(std::int64_t value) = 0;
@@ -106,7 +108,7 @@ public:
     }
 };
 
-// msgpack in its new profile: str8 and bin allowed, shortest forms.
+// Writes msgpack in the new profile, which allows str8 and bin, using the shortest forms.
 class MsgpackEncoder final : public Encoder {
 public:
     // REQUIRES: `out` outlives the encoder.
@@ -137,8 +139,8 @@ private:
     bool extended_;
 };
 
-// Compact JSON. Also what the cli prints with `--format json`: there without headers, and with
-// another suffix for the keys of true bytes.
+// Writes compact JSON. The CLI also uses it for `--format json`, without headers and with a
+// different suffix for base64 keys.
 class JsonEncoder final : public Encoder {
 public:
     // REQUIRES: `out` outlives the encoder.
@@ -168,7 +170,7 @@ public:
 private:
     void open(char bracket, bool is_map);
     void close(char bracket);
-    void separate();  // before each element of a list, and each key
+    void separate();  // writes the comma before a list element or key, if needed
     void before_value();
     void true_bytes_key();
     void true_pairs(std::span<const Pair> pairs);
@@ -179,7 +181,7 @@ private:
     };
     std::string* out_;
     std::string_view base64_suffix_;
-    std::string_view key_;  // of the innermost map, until its value was written
+    std::string_view key_;  // the most recent key; valid until its value has been written
     std::array<Level, 16> levels_{};
     std::size_t depth_ = 0;
 };

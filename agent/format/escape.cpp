@@ -11,7 +11,7 @@ namespace {
 constexpr char hex_digits[] = "0123456789abcdef";
 constexpr char base64_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-// REQUIRES: a valid sequence of `length` bytes at `at`.
+// REQUIRES: a valid UTF-8 sequence of `length` bytes starts at `at`.
 std::uint32_t code_point(BytesView bytes, std::size_t at, std::size_t length) {
     const std::uint8_t lead = octet(bytes[at]);
     if (length == 1)
@@ -22,7 +22,7 @@ std::uint32_t code_point(BytesView bytes, std::size_t at, std::size_t length) {
     return value;
 }
 
-// Control characters, and those that make text look like other text.
+// Returns true for control characters and for characters that can disguise text.
 bool is_treacherous(std::uint32_t c) {
     return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0xad ||
            (c >= 0x200b && c <= 0x200f) ||  // zero width, direction marks
@@ -53,7 +53,7 @@ void append_hex_escapes(BytesView bytes, std::string& out) {
     }
 }
 
-// `c` by number. REQUIRES: c < 0x10000
+// Appends the JSON escape sequence for `c`. REQUIRES: c < 0x10000
 void append_json_escape(std::uint32_t c, std::string& out) {
     if (c == '"' || c == '\\') {
         out += '\\';
@@ -69,12 +69,13 @@ void append_json_escape(std::uint32_t c, std::string& out) {
         out += hex_digits[(c >> (shift - 4)) & 0xf];
 }
 
-// Whether JSON, which may be shown on a terminal too, names the character instead of holding it.
+// Returns true if `c` is escaped in JSON. Unsafe characters are included, because JSON may be
+// printed to a terminal.
 bool is_escaped_in_json(std::uint32_t c) {
     return c == '"' || c == '\\' || (is_treacherous(c) && c < 0x10000);
 }
 
-// ASCII that is no control character: nearly all that is ever said.
+// Matches printable ASCII, the fast path that covers almost all input.
 constexpr auto is_plain = [](char c) { return octet(c) >= 0x20 && octet(c) < 0x7f; };
 
 bool is_plain_json(char c) {

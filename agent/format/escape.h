@@ -1,5 +1,5 @@
-// Bytes as people and JSON see them. Names, tags and payloads are bytes on the wire; text must be
-// valid UTF-8, and must not drive the terminal that shows it. Pure.
+// Converts arbitrary bytes to text for JSON, terminals and logs. Names, tags and payloads may
+// contain any bytes. Output must be valid UTF-8 and must not contain terminal control sequences.
 #pragma once
 
 #include <cstddef>
@@ -12,31 +12,32 @@
 
 namespace muster::api {
 
-using TextMap = std::map<Bytes, Bytes, std::less<>>;  // tags, for one
+using TextMap = std::map<Bytes, Bytes, std::less<>>;  // for example, a member's tags
 
-// The length of the valid UTF-8 sequence at `bytes[at]`: 1 to 4; 0 if there is none. Strict: no
-// overlong forms, no surrogates, nothing above U+10FFFF. REQUIRES: at < bytes.size()
+// Returns the length (1 to 4) of the UTF-8 sequence at `bytes[at]`, or 0 if it is invalid. Overlong
+// forms, surrogates and code points above U+10FFFF are invalid.
+// REQUIRES: at < bytes.size()
 std::size_t utf8_length(BytesView bytes, std::size_t at);
 bool is_utf8(BytesView bytes);
-// Appends `bytes` with U+FFFD in place of each byte that is not valid UTF-8: what Go's regular
-// expressions see, too.
+// Appends `bytes`, replacing each byte that is not valid UTF-8 with U+FFFD. Go's regexp package
+// interprets invalid input the same way.
 void append_utf8(BytesView bytes, std::string& out);
 
-// Appends a JSON string, quotes included. False if bytes that are not UTF-8 were replaced.
+// Appends a quoted JSON string. Returns false if invalid UTF-8 had to be replaced.
 bool append_json_string(BytesView bytes, std::string& out);
 
 void append_base64(BytesView bytes, std::string& out);
-// None unless `text` is padded standard base64.
+// Decodes padded standard base64. Returns nullopt for any other input.
 std::optional<Bytes> decode_base64(std::string_view text);
 
-// `bytes` for a terminal or a log line: control characters, characters that reorder or hide others,
-// and bytes that are not UTF-8 appear as \xNN.
+// Escapes `bytes` for a terminal or a log line. Control characters, invisible or text-reordering
+// characters, and invalid UTF-8 are written as \xNN.
 std::string printable(BytesView bytes);
-// The columns that printable text takes on a terminal, for alignment: an ideograph takes two, an
-// accent that stands by itself none (Unicode's annex 11, its blocks as a whole).
+// Returns the number of terminal columns that printable text occupies. An ideograph takes two and a
+// combining mark none. This approximates Unicode Annex 11 by whole blocks.
 std::size_t width(std::string_view text);
 
-// "1 byte", "2 bytes".
+// Returns a number with its singular or plural noun, such as "1 byte" or "2 bytes".
 std::string count_of(std::uint64_t number, const char* one, const char* many);
 
 }  // namespace muster::api

@@ -7,10 +7,10 @@ namespace muster::api {
 
 namespace {
 
-// The sink that msgpack-c packs into.
+// The output stream that msgpack-c writes to.
 struct Appender {
     std::string* out;
-    // msgpack-c asks for one that is not const:
+    // msgpack-c requires a non-const method.
     // NOLINTNEXTLINE(readability-make-member-function-const)
     void write(const char* bytes, std::size_t size) { out->append(bytes, size); }
 };
@@ -73,7 +73,8 @@ void MsgpackEncoder::integer(std::int64_t value) {
 }
 
 void MsgpackEncoder::real(double value) {
-    // By hand: msgpack-c writes a whole number as an integer, and a client's type would change.
+    // Encoded by hand. msgpack-c writes whole numbers as integers, which would change the type that
+    // a client decodes.
     const auto bits = std::bit_cast<std::uint64_t>(value);
     *out_ += '\xcb';
     for (unsigned shift = 64; shift > 0; shift -= 8)

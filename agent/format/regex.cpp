@@ -9,7 +9,7 @@ namespace muster::cluster {
 
 namespace {
 
-// Of one expression, for its program and its automata. Bounds the time of compiling it, too.
+// The memory limit for one regex's program and automata. It also bounds the compile time.
 constexpr std::int64_t max_memory = 128 * 1024;
 
 re2::StringPiece piece(BytesView bytes) {
@@ -53,7 +53,7 @@ bool Expression::matches(BytesView text) const {
 }
 
 std::uint64_t Expression::cost(std::size_t text_size) const {
-    // At worst, each character meets each instruction.
+    // In the worst case, every instruction runs for every character.
     return (text_size + 1) * static_cast<std::uint64_t>(compiled_->ProgramSize());
 }
 

@@ -1,7 +1,7 @@
-// A regular expression from outside: RE2, with limits on its length and on its size when compiled,
-// so that nobody's expression takes long or much memory. Safe to ask from any thread.
+// Regex compiles and matches untrusted regular expressions with RE2. Limits on the pattern length
+// and the compiled size bound the time and memory that a pattern can use.
 //
-// Pure: RE2 is only a function of its pattern and its text.
+// Thread safety: const methods may be called from any thread. The class performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -17,21 +17,23 @@ class RE2;
 namespace muster::cluster {
 
 inline constexpr std::size_t max_expression_size = 1024;
-inline constexpr int max_expression_program = 4000;  // instructions, when compiled
+inline constexpr int max_expression_program = 4000;  // instructions in the compiled program
 
 class Expression {
 public:
-    // Anchored is Serf's way for members: between `^` and `$` without grouping.
+    // Anchored wraps the pattern in `^` and `$` without grouping it, as Serf's member filters do.
     enum class Matching : std::uint8_t { Anywhere, Anchored, Whole };
 
-    // The error says what is wrong with it, to go behind its name: "is not valid: missing )".
+    // Compiles a pattern. The error text is meant to follow the pattern's name, for example "is not
+    // valid: missing )".
     static Result<Expression> compile(BytesView text, Matching matching = Matching::Anywhere);
     Expression(Expression&&) noexcept;
     Expression& operator=(Expression&&) noexcept;
     ~Expression();
 
     bool matches(BytesView text) const;
-    // What that costs at most for so many bytes, in steps of an automaton: some nanoseconds each.
+    // Returns the worst-case cost of matching `text_size` bytes, in automaton steps. A step takes a
+    // few nanoseconds.
     std::uint64_t cost(std::size_t text_size) const;
 
 private:

@@ -6,7 +6,8 @@
 namespace muster::api {
 
 std::size_t distance(std::string_view a, std::string_view b) {
-    // rows[i][j]: from the first i letters of a to the first j of b. Three rows are enough.
+    // Entry j of row i is the distance between the first i letters of `a` and the first j letters
+    // of `b`. Only the last three rows are needed.
     std::vector<std::size_t> before_last(b.size() + 1);
     std::vector<std::size_t> last(b.size() + 1);
     std::vector<std::size_t> row(b.size() + 1);
@@ -27,7 +28,8 @@ std::size_t distance(std::string_view a, std::string_view b) {
 }
 
 std::string nearest(std::string_view word, const std::vector<std::string>& words) {
-    // A third of a word may be wrong; more would propose what nobody meant.
+    // Allow edits to a third of the word, and at least one. More would produce unrelated
+    // suggestions.
     std::size_t best = std::max<std::size_t>(word.size() / 3, 1) + 1;
     std::string found;
     for (const std::string& candidate : words) {
@@ -42,7 +44,8 @@ std::string nearest(std::string_view word, const std::vector<std::string>& words
 
 std::string missing_value(const std::vector<std::string>& arguments, const std::string& option,
                           const std::vector<std::string>& values) {
-    // CLI11 takes the next argument for what stands after that sign.
+    // Given `--option=` with nothing after the equals sign, CLI11 uses the next argument as the
+    // value.
     const auto ours = std::find(arguments.begin(), arguments.end(), "--");
     if (!values.empty() && std::find(arguments.begin(), ours, option + "=") != ours)
         return option + "= has no value (is a variable empty?)";

@@ -1,4 +1,4 @@
-// What somebody probably wanted to write on a command line or in a file. Pure.
+// Detects likely mistakes in command lines and configuration files, and suggests corrections.
 #pragma once
 
 #include <string>
@@ -7,19 +7,20 @@
 
 namespace muster::api {
 
-// How many letters must be changed, added, dropped or swapped with their neighbour to make one word
-// of the other (Damerau and Levenshtein, each pair swapped at most once).
+// Returns the number of substitutions, insertions, deletions and adjacent transpositions that turn
+// `a` into `b` (the restricted Damerau-Levenshtein distance).
 std::size_t distance(std::string_view a, std::string_view b);
 
-// The nearest of `words`; empty if none is near enough to be meant.
+// Returns the element of `words` closest to `word`, or an empty string if none is close enough.
 std::string nearest(std::string_view word, const std::vector<std::string>& words);
 
-// The error where `option` stands without a value and would take the flag after it for one, as in
-// `--join --voter`; empty: it does not. `values` are those that it was found to have.
+// Returns an error message if `option` was given without a value and consumed the next argument
+// instead, as in `--join --voter`. Otherwise returns an empty string. `values` holds the values
+// that were parsed for the option.
 std::string missing_value(const std::vector<std::string>& arguments, const std::string& option,
                           const std::vector<std::string>& values);
 
-// The error if `text` is no whole number from 0 on; else empty.
+// Returns an empty string if `text` is a non-negative integer, or an error message otherwise.
 std::string not_whole(const std::string& text);
 
 }  // namespace muster::api

@@ -1,4 +1,4 @@
-// Moments as text. Pure.
+// Formats timestamps.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,8 @@
 
 namespace muster::api {
 
-// RFC 3339 in UTC with milliseconds: "2026-01-31T03:12:07.120Z". Nanoseconds since 1970.
+// Formats nanoseconds since the Unix epoch as RFC 3339 in UTC with milliseconds, such as
+// "2026-01-31T03:12:07.120Z".
 std::string to_rfc3339(std::int64_t wall_ns);
 
 }  // namespace muster::api

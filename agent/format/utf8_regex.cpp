@@ -15,7 +15,7 @@ Result<TextExpression> TextExpression::compile(const std::string& what, BytesVie
     if (compiled)
         return TextExpression(*std::move(compiled));
     std::string said = "the expression for " + what;
-    // One that is too long would only hide what is wrong with it.
+    // Do not quote an overlong pattern, which would bury the error.
     said += text.size() > cluster::max_expression_size ? " " : ", '" + printable(text) + "', ";
     return Error{said + printable(compiled.error().text)};
 }

@@ -1,6 +1,8 @@
-// A regular expression over names and tags, which are bytes: it sees them as Go does, each byte
-// that is not UTF-8 as one U+FFFD. With the limits of cluster::Expression, and errors that a person
-// can act on. Safe to ask from any thread. Pure.
+// Utf8Regex matches names and tags, which may contain any bytes. As in Go, each byte that is not
+// valid UTF-8 is treated as one U+FFFD. It has the same limits as Regex, and its errors are
+// complete messages for the user.
+//
+// Thread safety: const methods may be called from any thread. The class performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +14,15 @@
 
 namespace muster::api {
 
-// For so many tags at once expressions may be given.
+// The maximum number of tag regexes in one filter.
 inline constexpr std::size_t max_tag_expressions = 16;
 
 class TextExpression {
 public:
     using Matching = cluster::Expression::Matching;
 
-    // `what` it is of, for the error: "the expression for WHAT, 'TEXT', is not valid: ...".
+    // Compiles a pattern. `what` names its purpose in the error message: "the expression for WHAT,
+    // 'TEXT', is not valid: ...".
     static Result<TextExpression> compile(const std::string& what, BytesView text,
                                           Matching matching);
 
