@@ -1,6 +1,7 @@
-// How long a cluster may take at most, by the formulas: what invariants and scenarios hold it to.
+// Upper bounds on how long a cluster may take to detect a failure or to converge. The guarantee
+// checks and the scenarios compare simulated runs against them.
 //
-// n is the number of members that anybody may know of, the dead included.
+// n is the number of members that any node may know of, including dead ones.
 #pragma once
 
 #include <cstddef>
@@ -11,36 +12,35 @@
 
 namespace muster::sim {
 
-// The longest that a suspicion lasts, with nobody to confirm it:
+// Returns the longest duration of a suspicion, which applies when no member confirms it:
 //
 //     suspicion_max_timeout_mult * suspicion_timeout(n)
 Duration suspicion_max(const swim::Config& config, std::size_t n);
 
-// How long one member, alone and at its worst health, may hold a dead one for alive after the last
-// news of it: a whole round, and the rest of the one before (SWIM 2002 section 4.3: 2n - 1
-// periods), each period as long as its health score makes it, then the suspicion
-// (docs/detection.md, "Invariants, precisely"):
+// Returns how long one member may report a dead member as alive after the last update about it. The
+// bound assumes that the member gets no help and has the worst awareness score. It covers the rest
+// of the current probe round and a full further round (2n - 1 periods, SWIM 2002 section 4.3), with
+// each period scaled by that score, and then the suspicion (docs/detection.md, "Invariants,
+// precisely"):
 //
 //     (2 n - 1) * probe_interval * awareness_max + suspicion_max(n) + 2 * probe_interval
 //
-// It holds whatever the network does, as long as the member runs. `never` with probes off.
+// The bound holds under any network fault as long as the member runs. Returns Duration::max() if
+// probing is disabled.
 Duration completeness_bound(const swim::Config& config, std::size_t n);
 
-// How long all members together may take until they agree, once all faults have ended that went on
-// for `outage`:
+// Returns how long all members may take to agree after the end of faults that lasted for `outage`.
+// The bound is the sum of these terms:
 //
-//     30 * probe_interval + suspicion_max(n)    the dead are found: of n members each is probed by
-//                                               somebody in a period with 1 - 1/e, so 30 periods
-//                                               miss it with e^-30
-//   + 4 * push_pull_scale(n)                    what gossip missed is repaired, by four exchanges
-//   + leaving_timeout                           who was wrongly said to leave is believed again
-//   + outage + 2 * seed_retry_max               the parts find each other: tries double, so the
-//   next
-//                                               one comes within as long as they have been apart
-//   + longest_hold                              who flapped is held out until it was well for so
-//                                               long (agent/cluster/flap_damper.h)
+// - 30 * probe_interval + suspicion_max(n), to detect dead members. In one period a given member is
+//   probed with probability 1 - 1/e, so 30 periods miss it with probability e^-30.
+// - 4 * push_pull_scale(n), for four push/pull rounds that repair what gossip missed.
+// - leaving_timeout, until a member wrongly marked as leaving counts as alive again.
+// - outage + 2 * seed_retry_max, for the sides of a partition to reconnect. The retry interval
+//   doubles, so the next attempt comes within the time that they have been apart.
+// - longest_hold, until a flapping member is released (agent/cluster/flap_damper.h).
 //
-// Not a certainty: chance may need longer, but hardly does.
+// The bound is probabilistic. A run can exceed it, but that is very unlikely.
 Duration convergence_bound(const swim::Config& config, const cluster::Config& cluster,
                            std::size_t n, Duration outage);
 

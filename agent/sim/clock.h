@@ -1,8 +1,8 @@
-// A host's own clock in the simulated world: a node is told this, never the world's time. Each
-// starts elsewhere, runs at a rate of its own, and may leap forward; it never goes back, as the
-// election clock never does.
+// Clock is the local clock of a simulated host. A node sees only this clock, never world time. Each
+// clock has its own offset and rate, and can jump forward. Like the real election clock, it never
+// goes backwards.
 //
-// Exact: whole numbers alone, so that every machine and every build agrees. A plain value.
+// It uses only integer arithmetic, so results are identical on every machine and in every build.
 #pragma once
 
 #include <cstdint>
@@ -12,25 +12,27 @@
 
 namespace muster::sim {
 
-// How much faster than the world's time a clock runs, in parts per billion; negative: slower. A
-// quartz is off by some 50,000, a bad one under heat by 500,000.
+// How much faster than world time a clock runs, in parts per billion. Negative values are slower. A
+// typical quartz oscillator is off by about 50,000, and a poor one in the heat by 500,000.
 using DriftPpb = std::int64_t;
-inline constexpr DriftPpb drift_max = 100'000'000;  // a tenth
+inline constexpr DriftPpb drift_max = 100'000'000;  // 10%
 
 class Clock {
 public:
     Clock() = default;
     explicit Clock(Duration ahead) : local_(TimePoint() + ahead) {}
 
-    // What it shows at a moment of the world that is not before the last change:
+    // Returns the local time at world time `world`:
     //
-    //     shown then + floor((moment - then) * (1 + drift))
+    //     local_ + floor((world - world_) * (1 + drift))
+    //
+    // REQUIRES: `world` is not before the last set_drift() or leap().
     TimePoint local(TimePoint world) const {
         return local_ + Duration(floor_scaled((world - world_).count(), rate(), billion));
     }
 
-    // The first moment of the world at which it shows `local` or more; of what it showed before
-    // the last change, that change.
+    // Returns the earliest world time at which the clock reads at least `local`. If the clock had
+    // reached `local` by the last set_drift() or leap(), returns the time of that call.
     TimePoint world(TimePoint local) const {
         if (local == never) {
             return never;
@@ -42,13 +44,13 @@ public:
     }
 
     DriftPpb drift() const { return drift_; }
-    // From `now` on. REQUIRES: at most drift_max either way.
+    // Changes the rate from `now` on. REQUIRES: |drift| <= drift_max
     void set_drift(TimePoint now, DriftPpb drift) {
         MUSTER_ASSERT(drift >= -drift_max && drift <= drift_max);
         hold(now);
         drift_ = drift;
     }
-    // REQUIRES: by >= 0
+    // Jumps forward. REQUIRES: by >= 0
     void leap(TimePoint now, Duration by) {
         MUSTER_ASSERT(by >= Duration::zero());
         hold(now);
@@ -60,7 +62,7 @@ private:
 
     std::int64_t rate() const { return billion + drift_; }
 
-    // floor(value * numerator / denominator). REQUIRES: denominator > 0
+    // Returns floor(value * numerator / denominator). REQUIRES: denominator > 0
     static std::int64_t floor_scaled(std::int64_t value, std::int64_t numerator,
                                      std::int64_t denominator) {
         __extension__ using Wide = __int128;
@@ -74,8 +76,8 @@ private:
         world_ = now;
     }
 
-    TimePoint world_{};  // of the last change
-    TimePoint local_{};  // what it showed then
+    TimePoint world_{};  // world time of the last adjustment
+    TimePoint local_{};  // local time of the last adjustment
     DriftPpb drift_ = 0;
 };
 

@@ -38,7 +38,7 @@ std::optional<Disk::Answer> Disk::advance(TimePoint now, Random& random) {
         answer.stored = true;
         put(std::move(record));
         if (!health_.lies) {
-            flush();  // one order for all: what was written before is there as well
+            flush();  // writes are ordered, so all earlier ones are durable too
         }
     }
     answer.next = begin(now, random);
@@ -46,7 +46,7 @@ std::optional<Disk::Answer> Disk::advance(TimePoint now, Random& random) {
 }
 
 void Disk::crash(Random& random) {
-    // What was answered and not written: the last of it is lost, as much as chance says.
+    // Roll back a random suffix of the writes that were acknowledged but are not durable.
     for (std::uint64_t lost = random.below(unsynced_.size() + 1); lost > 0; --lost) {
         Before before = std::move(unsynced_.back());
         unsynced_.pop_back();
@@ -55,7 +55,7 @@ void Disk::crash(Random& random) {
         } else {
             records_.erase(before.key);
         }
-        queue_.clear();  // and so nothing that came after it is there
+        queue_.clear();  // a write cannot survive the loss of an earlier one
     }
     abandon(random);
     flush();

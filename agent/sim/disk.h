@@ -1,16 +1,17 @@
-// One host's disk in the simulated world: what a process hands it to be kept, when it says that it
-// is kept, and what a crash leaves of it.
+// Disk simulates one host's disk: when writes complete, whether they succeed, and what survives a
+// crash.
 //
-// Records have a key, and replace each other under it. Each is written under a ticket and answered
-// once, stored or failed, in the order in which they were handed in; the world hands the answers to
-// Node::stored() and Node::store_failed(). Nothing in a node waits for a disk yet but what it gates
-// itself.
+// The disk stores records by key, and a write replaces the record with the same key. Each write
+// carries a ticket and completes once, as stored or failed, in the order of submission. World
+// passes the completions to Node::stored() and Node::store_failed(). A node waits for a write only
+// where it gates its own output on the completion.
 //
-// The end of a process leaves what was answered as stored, and of what was under way any beginning,
-// chosen by chance: what was not answered may be there all the same. If its machine ends, too, a
-// disk that lies has lost any end of what it answered since the last flush.
+// When the process exits, all writes that completed as stored survive, and so does a random prefix
+// of the pending writes. An unacknowledged write can therefore be on the disk. If the machine
+// crashes, a disk that lies also loses a random suffix of the writes that it acknowledged since the
+// last flush.
 //
-// Decides only what becomes of a record; the world keeps the time.
+// Disk has no timer. It returns due times, and World calls advance() at those times.
 #pragma once
 
 #include <cstdint>
@@ -24,14 +25,14 @@
 
 namespace muster::sim {
 
-// How a disk behaves. Counts from the next record that begins to be written.
+// The behaviour of a disk. A new delay applies from the next write that starts.
 struct DiskHealth {
     Duration delay_min = std::chrono::microseconds(200);
     Duration delay_mean = std::chrono::milliseconds(2);  // at least delay_min
-    double failure = 0;                                  // of a record, answered as failed
-    std::size_t capacity = SIZE_MAX;  // bytes of keys and values; beyond, a record fails
-    bool stuck = false;               // nothing is answered any more
-    bool lies = false;                // answers before it has written
+    double failure = 0;                                  // probability that a write fails
+    std::size_t capacity = SIZE_MAX;  // bytes of keys and values; writes beyond it fail
+    bool stuck = false;               // no write completes
+    bool lies = false;                // acknowledges writes before they are durable
 };
 
 struct DiskWrite {
@@ -44,8 +45,8 @@ class Disk {
 public:
     using Records = std::map<Bytes, Bytes>;
 
-    // When a call may have made the next answer due; none: there is none to wait for, or it is
-    // being waited for already.
+    // The time at which the caller must call advance(). nullopt if the call started no write,
+    // because none can start or one is already in progress.
     using Due = std::optional<TimePoint>;
 
     [[nodiscard]] Due write(TimePoint now, DiskWrite&& record, Random& random);
@@ -57,20 +58,21 @@ public:
         bool stored = false;
         Due next;
     };
-    // The moment that was due has come. None if the disk got stuck meanwhile.
+    // Completes the write in progress. Returns nullopt if the disk has become stuck since it
+    // started.
     std::optional<Answer> advance(TimePoint now, Random& random);
 
-    // The process is gone: nothing under way is answered.
+    // Simulates the exit of the process. Pending writes never complete.
     void abandon(Random& random);
-    // Its machine as well.
+    // Simulates a crash of the machine.
     void crash(Random& random);
-    // What lies, too, has written everything that it has answered.
+    // Makes all acknowledged writes durable. Only matters for a disk that lies.
     void flush() { unsynced_.clear(); }
 
-    // Whether what stands beside the records, and nobody waits for, could be written now.
+    // Returns whether a background write, which is not stored among the records, would succeed now.
     bool takes(Random& random) const;
 
-    // What a process finds that starts now.
+    // Returns what a process that starts now would read.
     const Records& records() const { return records_; }
     std::size_t under_way() const { return queue_.size(); }
 
@@ -82,9 +84,10 @@ private:
 
     DiskHealth health_;
     Records records_;
-    std::deque<DiskWrite> queue_;  // the first one is being written, unless stuck
+    std::deque<DiskWrite> queue_;  // the first is in progress, unless the disk is stuck
     bool writing_ = false;
-    // Answered by a disk that lies: what stood under each key before, the oldest first.
+    // The previous value of a key that a lying disk has overwritten. `unsynced_` holds them oldest
+    // first.
     struct Before {
         Bytes key;
         std::optional<Bytes> value;

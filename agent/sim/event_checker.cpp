@@ -15,7 +15,7 @@ bool is_gone(Status status) {
 }  // namespace
 
 void Ledger::recall(std::span<const MemberView> members) {
-    constexpr TimePoint long_ago{-std::chrono::hours(1)};  // before the world began
+    constexpr TimePoint long_ago{-std::chrono::hours(1)};  // before the simulation started
     for (const MemberView& member : members) {
         if (!member.self && is_gone(member.status)) {
             view_[Bytes(member.name)] = {member.status, member.incarnation, member.endpoint,
@@ -24,7 +24,7 @@ void Ledger::recall(std::span<const MemberView> members) {
     }
 }
 
-// The view follows the events, so that looking at it afterwards finds what they did not say.
+// Applies the events to `view_`, so that a later check() detects changes that had no event.
 void Ledger::hear(TimePoint now, std::span<const MemberEvent> events, std::uint64_t index) {
     const bool back = index < index_;
     if (back) {
@@ -46,7 +46,7 @@ void Ledger::hear(TimePoint now, std::span<const MemberEvent> events, std::uint6
 void Ledger::hear(TimePoint now, const MemberEvent& event) {
     Report& report = view_[event.name];
     const bool silent = is_here(event.from) && is_here(report.status);
-    // Held out from the first on: the end of that is the first that is told.
+    // If a member was already held out when we joined, its first event is the end of the hold.
     const bool held_before_us =
         event.from == Status::Failed && report.status == Status::None && event.to != Status::Failed;
     if (event.from != report.status && !silent && !held_before_us) {
@@ -130,7 +130,7 @@ void Ledger::look(const NodeStats& stats) {
         stats.query_queue > terms_.queue_max) {
         complain({}, "a queue has outgrown its limit");
     }
-    // Statements replace older ones about the same member.
+    // A queued update replaces any older one about the same member.
     if (stats.member_queue > names_) {
         complain({}, "it queues more statements than there are members");
     }

@@ -1,19 +1,21 @@
-// What one node has said so far, held against what it says now: its events, its list of members,
-// its counts. What a client of the API would be told, step by step.
+// EventChecker checks that one node's events, member list and counters are consistent over time, as
+// an API client would see them.
 //
-// Knows no world: it is shown the node's words, and keeps a complaint for each that does not fit.
-// The rules (docs/detection.md, "Invariants, precisely"):
-//   - the view and the events say the same: each event starts where the last one ended, and only
-//     alive <-> leaving changes without one; indexes rise. One that our join's partner holds out is
-//     failed from the first on, without an event, as its failure was before our time
-//   - incarnations never go back, except after a departure long enough ago to be reaped, or
-//     together with a new address. A departure is when a member is first seen failed or left; what
-//     the wire does with one that is held out is not in the view
-//   - a member that has left returns only with a higher incarnation, a new address, or reaped
-//   - a running node reports itself, once, alive or leaving
-//   - the counts are those of the list
-//   - a user event is told once
-//   - queues are bounded, and tables hold no more than there are names
+// It does not depend on World. The caller passes in the node's output, and the checker records a
+// violation for each broken rule (docs/detection.md, "Invariants, precisely"):
+// - The view and the events agree. Each event starts from the status at which the previous one
+//   ended, and only alive <-> leaving changes without an event. Indexes increase. As an exception,
+//   a member that our join partner holds out first appears as failed without an event, because it
+//   failed before we joined.
+// - An incarnation never decreases, unless the address changes too or the member departed long
+//   enough ago to be reaped. A member departs when it is first seen as failed or left. The view
+//   does not show the SWIM state of a member that is held out.
+// - A member that has left returns only with a higher incarnation, with a new address, or after it
+//   was reaped.
+// - A running node lists itself exactly once, as alive or leaving.
+// - The counters match the member list.
+// - Each user event is delivered once.
+// - Queues are bounded, and no table has more entries than there are member names.
 #pragma once
 
 #include <cstdint>
@@ -32,34 +34,34 @@ namespace muster::sim {
 class Ledger {
 public:
     struct Terms {
-        Duration reaped_after{};    // a departure so long ago may be forgotten
-        std::size_t queue_max = 0;  // of intents, events and queries
+        Duration reaped_after{};    // a member may be forgotten this long after it departed
+        std::size_t queue_max = 0;  // limit of the intent, event and query queues
     };
     struct Complaint {
-        Bytes about;  // a member; empty: the node itself
+        Bytes about;  // empty if the violation concerns the node as a whole
         std::string what;
     };
 
     explicit Ledger(Terms terms) : terms_(terms) {}
 
-    // How many names there are in the world.
+    // Sets the number of member names that exist in the simulation.
     void set_names(std::size_t names) { names_ = names; }
 
-    // What a life begins with: whom an earlier one knew is listed as gone, and no event says so. On
-    // the wire nothing is known of them.
+    // Records the members that a node restored from its snapshot. They are listed as gone without
+    // any event, and the SWIM layer does not know them.
     void recall(std::span<const MemberView> members);
-    // The events of one input, and the view's index after it.
+    // Checks the events of one input. `index` is the index of the view after that input.
     void hear(TimePoint now, std::span<const MemberEvent> events, std::uint64_t index);
     void hear(std::span<const cluster::HeardEvent> events);
-    // One member as listed. `stays`: the node runs, and is not leaving.
+    // Checks one listed member. `self_active` means that the node is running and not leaving.
     void look(TimePoint now, const MemberView& member, bool stays);
-    // The whole list, and what is counted beside it.
+    // Checks the full member list and the counters.
     void look(TimePoint now, std::span<const MemberView> members, const NodeStats& stats,
               bool stays);
     void look(const NodeStats& stats);
 
     std::uint64_t index() const { return index_; }
-    // What did not fit since the last call.
+    // Returns the violations found since the last call.
     std::vector<Complaint> take() { return std::exchange(complaints_, {}); }
 
 private:
@@ -67,7 +69,7 @@ private:
         cluster::Status status = cluster::Status::None;
         std::uint32_t incarnation = 0;
         Endpoint endpoint;
-        TimePoint departed{};  // when it was last seen to go; the beginning: never
+        TimePoint departed{};  // time of the last departure; zero if the member is present
     };
 
     void hear(TimePoint now, const MemberEvent& event);
@@ -78,7 +80,7 @@ private:
     std::size_t names_ = 0;
     std::uint64_t index_ = 0;
     std::map<Bytes, Report, std::less<>> view_;
-    std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;  // user events
+    std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
     std::vector<Complaint> complaints_;
 };
 

@@ -1,7 +1,8 @@
-// What is going to happen in the simulated world, in the order in which it happens.
+// EventQueue holds the simulator's future events, ordered by time.
 //
-// Ordered by time, and at one instant by when it was scheduled: so the order is total, and a run
-// has one history. Plain values in one vector: scheduling allocates nothing in the steady state.
+// Events with the same time keep the order in which they were scheduled. The order is therefore
+// total, which makes runs deterministic. Events are plain values in one vector, so scheduling does
+// not allocate in the steady state.
 #pragma once
 
 #include <algorithm>
@@ -13,27 +14,26 @@
 
 namespace muster::sim {
 
-// A machine of the simulated world, from 0 on. It keeps its number through restarts and changes of
-// address.
+// Identifies a simulated machine, counting from 0. It survives restarts and address changes.
 using HostId = std::uint32_t;
 
 struct Event {
     enum class Kind : std::uint8_t {
-        Datagram,  // a parcel arrives at its address
-        Work,      // a slow host is done with one datagram
-        Wake,      // a node's deadline has come
-        Stream,    // something happens on a connection; `step` says what
-        Seeds,     // the resolver has answered
-        Disk,      // a record was written, or was not
-        Call,      // a function of the scenario
+        Datagram,  // a datagram arrives at its address
+        Work,      // a slow host finishes processing one datagram
+        Wake,      // a node's deadline expires
+        Stream,    // a connection advances; `step` specifies how
+        Seeds,     // the resolver returns the seeds
+        Disk,      // a disk write completes
+        Call,      // a callback from World::after() is due
     };
     TimePoint at;
     std::uint64_t sequence = 0;
-    std::uint64_t item = 0;  // parcel, connection, life or call: by kind
-    HostId host = 0;         // where it happens
+    std::uint64_t item = 0;  // the parcel, connection, run or callback, depending on `kind`
+    HostId host = 0;         // the host on which the event happens
     Kind kind = Kind::Call;
     std::uint8_t step = 0;
-    bool worked = false;  // of a stream: the slow process has had its time for it
+    bool worked = false;  // Stream only: a slow host's processing delay has been applied
 };
 
 class EventQueue {

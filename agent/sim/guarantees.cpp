@@ -50,7 +50,7 @@ void Promises::see(HostId host, const Effects& effects) {
 void Promises::look() {
     for (HostId subject = 0; subject < world_.size(); ++subject) {
         if (!has_ended(world_.process(subject))) {
-            continue;  // its next life is another one
+            continue;  // entries from an earlier run are reset by their run ID
         }
         for (HostId observer = 0; observer < world_.size(); ++observer) {
             if (world_.running(observer)) {

@@ -1,13 +1,13 @@
-// What a cluster promises, checked as it runs. Completeness always; the others only while a
-// scenario says that their conditions hold:
+// Guarantees checks the failure detector's guarantees while a simulation runs. Completeness is
+// always checked. The other two are checked only while the scenario declares that they apply.
 //
-//   - completeness: a member whose process has ended is held for alive by no running member longer
-//     than completeness_bound() after the last news of it, whatever the network does
-//   - accuracy: nobody reports a running member failed
-//   - convergence: from now, all agree within a bound
+// - Completeness: after a member's process exits, no running member reports it as alive for longer
+//   than completeness_bound() after the last update about it, under any network fault.
+// - Accuracy: no member reports a running member as failed.
+// - Convergence: all members agree within a given bound.
 //
-// Watches a world and changes nothing, as Invariants do, which hold whatever happens. Looks about
-// once in a second of the world's time, so what it complains of is late by as much.
+// Like Invariants, it only observes the world. Completeness and convergence are checked about once
+// per simulated second, so their violations are reported up to that much later.
 #pragma once
 
 #include <cstdint>
@@ -24,29 +24,30 @@ namespace muster::sim {
 
 class Promises {
 public:
-    // `config`: what the bounds are reckoned with; that of all members, in truth.
-    // REQUIRES: the world outlives no call of this.
+    // The bounds are computed from `config`, which should be the configuration of all members.
+    // REQUIRES: `world` does not run after this object is destroyed.
     Promises(World& world, swim::Config config);
     Promises(const Promises&) = delete;
     Promises& operator=(const Promises&) = delete;
 
-    // Accuracy from now on, until relax(). A member that was down, stopped or cut off before has to
-    // have recovered: what was thought of it then counts, too.
+    // Checks accuracy until stop_expecting_accuracy(). Members that were down, paused or cut off
+    // must have recovered first, because a failure from an earlier suspicion also counts.
     void expect_accuracy() { accurate_ = true; }
-    // But not about this one.
+    // Exempts `host` from the accuracy check.
     void excuse(HostId host) { excused_.insert(host); }
     void relax() { accurate_ = false; }
 
-    // Once, within `bound` from now.
+    // Expects all members to agree at least once within `bound` from now.
     void expect_agreement(Duration bound);
-    // How long it took them, since the last call of that; none: they have not, so far.
+    // Returns how long agreement took after the last expect_agreement(), or nullopt if the members
+    // have not agreed yet.
     std::optional<Duration> agreed_after() const { return agreed_after_; }
 
-    // At most a few sentences, the first ones. Empty: all held.
+    // Returns descriptions of the first few violations. Empty if all guarantees held.
     const std::vector<std::string>& broken() const { return broken_; }
 
 private:
-    // Someone holds a dead member for alive.
+    // Records that an observer still reports a dead member as alive.
     struct Belief {
         Life observer = 0, subject = 0;
         std::uint32_t incarnation = 0;

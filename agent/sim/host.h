@@ -1,5 +1,5 @@
-// One machine of the simulated world: its clock, its process if there is one, what waits in its
-// sockets, and what was observed of it. A plain record; the world moves it.
+// Host is the state of one simulated machine: its clock, disk and process, the contents of its
+// socket buffers, and a record of what its node has emitted. World drives it.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +19,17 @@
 namespace muster::sim {
 
 enum class Process : std::uint8_t {
-    None,     // not booted yet
-    Running,  //
-    Paused,   // stopped, while its clock and its kernel go on (while asleep: its clock alone)
-    Killed,   // ended without a word
-    Left,     // ended after a graceful leave
+    None,  // not booted yet
+    Running,
+    Paused,  // stopped; the clock runs, and so does the kernel unless the host is asleep
+    Killed,  // exited without leaving
+    Left,    // exited after a graceful leave
 };
 
-// A datagram on its way.
+// A datagram in flight.
 struct Parcel {
     HostId from = 0;
-    std::uint32_t to = 0;  // an address of the world's network
+    std::uint32_t to = 0;  // an address index, see World::endpoint_of()
     Endpoint source;
     Bytes bytes;
 };
@@ -38,12 +38,11 @@ struct Traffics {
     std::uint64_t datagrams_sent = 0, bytes_sent = 0;
     std::uint64_t datagrams_received = 0, bytes_received = 0;
     std::uint64_t streams_opened = 0, stream_bytes_sent = 0;
-    std::uint64_t dropped_by_network =
-        0;  // lost, blocked, filtered, too big: on their way from here
-    std::uint64_t dropped_by_socket = 0;  // at the full buffer here
+    std::uint64_t dropped_by_network = 0;  // outgoing: lost, blocked, filtered or too big
+    std::uint64_t dropped_by_socket = 0;   // incoming: the buffer was full or the host was asleep
 };
 
-// What a clogged host is still to send.
+// A packet that a clogged host has yet to send.
 struct Unsent {
     Endpoint to;
     Bytes packet;
@@ -55,65 +54,66 @@ struct Observed {
 };
 
 struct Host {
-    // What an input came to, in world time. As an agent does: events are in its journal before
-    // anybody is told; the rest is written `every` so often, and what changed since is lost when it
-    // is killed. A write that its disk does not take is followed by one of everything.
+    // Persists the effects of one input, as the agent does. `now` is world time. User events are
+    // journaled at once. The snapshot is written at most once per `interval`, so a kill loses the
+    // latest changes. A failed write is followed by a full snapshot.
     void keep(const Effects& effects, TimePoint now, Duration every, Random& chance);
-    // All that was written is on the disk, or only the first of it: the machine has crashed.
+    // Makes the first `written` unsynced deltas durable and discards the rest, as a crash does.
     void sync(std::size_t written);
 
-    // Its election's file, two records on its disk: for the next process, and what the writer of
-    // the file says to an answer of the disk; none: nothing.
+    // Loads the election state from its two slots on the disk into `config`, for the next process.
     void find_election();
+    // Returns whether both slots of an election write were stored, or nullopt if only the first
+    // slot has completed.
     std::optional<bool> election_outcome(const Disk::Answer& answer);
 
     HostId id = 0;
     std::uint32_t address = 0;
     NodeConfig config;
     Clock clock;
-    Duration wall_error{};  // how far its wall clock is ahead of the world's
+    Duration wall_error{};  // how far the wall clock is ahead of world time
     swim::Keyring keys;
     swim::Verify verify;
-    swim::Seal seal;                 // with these keys, by this rule
-    std::uint64_t undeciphered = 0;  // datagrams that its keys did not open
+    swim::Seal seal;                 // built from `keys` and `verify`
+    std::uint64_t undeciphered = 0;  // datagrams that failed to decrypt
     Disk disk;
 
     Process process = Process::None;
-    Life life = 0;             // of the process, now or last
-    std::optional<Node> node;  // kept after its end, for what it saw
-    std::uint64_t index = 0;   // of the view that it last answered
-    TimePoint wake = never;    // in world time: the one wake event that counts
+    Life life = 0;             // of the current or most recent process
+    std::optional<Node> node;  // kept after the process exits, for inspection
+    std::uint64_t index = 0;   // the index of the node's view after its last input
+    TimePoint wake = never;    // world time; Wake events for other times are stale
 
-    Duration work{};  // how long one datagram takes; 0: nothing waits
+    Duration work{};  // processing time per datagram; zero if processing is instant
     bool working = false;
-    bool asleep = false;   // the machine is suspended: its kernel takes nothing
-    bool clogged = false;  // its process runs, and neither sends nor receives
+    bool asleep = false;   // the machine is suspended, and its kernel accepts nothing
+    bool clogged = false;  // the process runs, but neither sends nor receives
     std::vector<Unsent> unsent;
     std::vector<swim::StreamOpen> undialled;
     std::size_t socket_buffer = 0;
     std::size_t waiting_bytes = 0;
-    std::deque<std::uint64_t> waiting;  // parcels in the socket
-    std::vector<Event> stopped;         // steps of streams that a stopped process has not seen
-    std::vector<Disk::Answer> answers;  // of the disk, likewise
-    TimePoint disk_due = never;         // the one event of the disk that counts
+    std::deque<std::uint64_t> waiting;  // parcels in the socket buffer
+    std::vector<Event> stopped;         // held while the process is paused or clogged
+    std::vector<Disk::Answer> answers;  // held while the process is paused
+    TimePoint disk_due = never;         // Disk events for other times are stale
 
-    Memory memory;                          // what its process keeps, if the world has disks
-    std::vector<MemoryChange> unsynced;     // written after it
-    bool has_unkept = false;                // something has changed since
+    Memory memory;                          // the durable snapshot, if Options::disks is set
+    std::vector<MemoryChange> unsynced;     // later deltas, still in the page cache
+    bool has_unkept = false;                // the node has changes that were not written
     bool keeps_whole = false;               // the last write failed
-    TimePoint keep_due{};                   // not before, in world time
-    std::vector<cluster::HeardEvent> told;  // lately, as the journal has them
-    std::vector<Endpoint> seeds;            // what the resolver answers
-    std::uint64_t resolved = 0;             // how often it was asked
+    TimePoint keep_due{};                   // earliest world time of the next write
+    std::vector<cluster::HeardEvent> told;  // the most recent user events
+    std::vector<Endpoint> seeds;            // what the resolver returns
+    std::uint64_t resolved = 0;             // number of resolver requests
     Traffics traffic;
     std::vector<Observed> events;
     std::vector<NameConflict> conflicts;
     std::vector<Notice> notices;
     std::vector<cluster::HeardEvent> user_events;
-    std::vector<cluster::QueryAnswer> query_answers;  // to its queries
+    std::vector<cluster::QueryAnswer> query_answers;  // responses to this host's queries
     std::vector<cluster::KeyReport> key_reports;
     std::vector<election::Event> leadership;
-    bool slot_failed = false;  // of the election's file: nothing is answered as stored any more
+    bool slot_failed = false;  // an election write failed, so all later ones of this run fail too
 };
 
 }  // namespace muster::sim

@@ -7,10 +7,10 @@ namespace muster::sim {
 namespace {
 
 constexpr std::size_t sentences_max = 10;
-// A walk over everything, so not at each step.
+// Node::check() walks all of the node's state, which is too slow for every step.
 constexpr std::uint64_t deep_check_every = 16;
-// A cluster up to this size is looked at whole after each change of a view. In a larger one only
-// the members that the events name are, and the whole of it now and then.
+// Up to this cluster size, the full member list is checked after every change. In larger clusters
+// only the members named by the events are checked, and the full list periodically.
 constexpr std::size_t small_world = 64;
 
 }  // namespace
@@ -59,7 +59,7 @@ void Invariants::start_ledger(HostId host) {
     observers_[host].ledger.recall(members_);
 }
 
-// Its own: by that it forgets who has gone.
+// Returns the host's local time, because the node reaps members by its own clock.
 TimePoint Invariants::clock(HostId host) const {
     return world_.host(host).clock.local(world_.now());
 }

@@ -1,9 +1,9 @@
-// What must hold of every node at every step of a simulated run, whatever the faults.
+// Invariants checks the rules that every node must satisfy at every step, under any fault.
 //
-// Watches a world: after each input of a node it holds what that node reports now against what it
-// reported before and the events that it gave out in between (agent/sim/event_checker.h has the
-// rules). It changes nothing. A broken rule is kept as a sentence; a broken invariant inside a node
-// aborts in Node::check(). What is promised only under conditions stands in agent/sim/guarantees.h.
+// After each input to a node, it compares the node's current view with its previous view and the
+// events in between. agent/sim/event_checker.h lists the rules. It only observes the world.
+// Violations are recorded as text, except that a node's broken internal invariant aborts in
+// Node::check(). For properties that hold only under conditions, see agent/sim/guarantees.h.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +17,12 @@ namespace muster::sim {
 
 class Invariants {
 public:
-    // REQUIRES: the world outlives no call of this; create it before the first boot.
+    // REQUIRES: no host has booted yet, and `world` does not run after this object is destroyed.
     explicit Invariants(World& world);
     Invariants(const Invariants&) = delete;
     Invariants& operator=(const Invariants&) = delete;
 
-    // At most a few sentences, the first ones. Empty: all held.
+    // Returns descriptions of the first few violations. Empty if all invariants held.
     const std::vector<std::string>& broken() const { return broken_; }
     std::uint64_t steps() const { return steps_; }
 

@@ -23,7 +23,7 @@ void Leadership::begin() {
     without_ = Duration::zero();
 }
 
-// The newest term counts: for a moment, who has been followed may not know.
+// The highest term wins, because a deposed leader may briefly be unaware of its successor.
 std::optional<HostId> Leadership::leader() const {
     std::optional<HostId> leader;
     election::Term newest = 0;

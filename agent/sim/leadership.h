@@ -1,5 +1,6 @@
-// How long a rehearsed cluster was without a leader. Asks each voter a hundred times a second
-// whether it leads: a voter that is stopped, dead or without its lease does not. Changes nothing.
+// LeaderMonitor measures how long a simulated cluster is without a leader. It polls every voter 100
+// times per second. A voter that is paused, dead or without a lease does not count as leader. It
+// only observes the world.
 #pragma once
 
 #include <cstddef>
@@ -9,20 +10,21 @@
 namespace muster::sim {
 
 struct LeaderTimes {
-    std::size_t voters = 0;   // 0: nobody is to lead, and the rest tells nothing
-    std::size_t changes = 0;  // how often somebody else led than before
-    Duration longest{};       // without a leader, at one time
+    std::size_t voters = 0;   // 0 if elections are disabled; the other fields are then unused
+    std::size_t changes = 0;  // number of times a different host became leader
+    Duration longest{};       // the longest single period without a leader
     Duration in_all{};
 };
 
 class Leadership {
 public:
-    // The first `voters` hosts vote. REQUIRES: the world outlives no call of this.
+    // The first `voters` hosts are the voters. REQUIRES: `world` does not run after this object is
+    // destroyed.
     Leadership(World& world, std::size_t voters);
     Leadership(const Leadership&) = delete;
     Leadership& operator=(const Leadership&) = delete;
 
-    // What came before does not count; who leads now is no change.
+    // Resets the measurement. The current leader does not count as a change.
     void begin();
     bool is_there() const { return leader().has_value(); }
     const LeaderTimes& times() const { return times_; }
@@ -33,8 +35,8 @@ private:
 
     World& world_;
     LeaderTimes times_;
-    std::optional<HostId> last_;  // who led, now or last
-    Duration without_{};          // since somebody did
+    std::optional<HostId> last_;  // the current or most recent leader
+    Duration without_{};          // time since there was last a leader
 };
 
 }  // namespace muster::sim

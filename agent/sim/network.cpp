@@ -146,8 +146,8 @@ double Network::loss(HostId from, HostId to, const Link& rules) const {
     return 1 - arrives;
 }
 
-// Falls off by half for every two thirds of the mean beyond the minimum: close to exponential, and
-// without a logarithm, whose last bit is not the same on every machine.
+// Draws an approximately exponential delay: the probability halves with every step of 2/3 *
+// (delay_mean - delay_min). This avoids std::log, whose last bit differs between machines.
 Duration Network::delay(const Link& link) {
     MUSTER_ASSERT(link.delay_mean >= link.delay_min);
     const std::uint64_t dice = random_.next();

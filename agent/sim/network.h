@@ -1,8 +1,9 @@
-// What the simulated network does to a datagram or to a stream on its way from one host to another:
-// how late it arrives, whether it arrives, and how often.
+// Network decides what happens to a datagram or stream between two simulated hosts: its delay, and
+// whether it is lost or duplicated.
 //
-// Only the rules and their dice; nothing is carried here. Reordering is not a rule of its own: it
-// falls out of delays that differ. Links are directed, so every rule can hold one way only.
+// It holds only the rules and an RNG. World and Streams carry the data. Reordering has no rule of
+// its own and results from random delays. Links are directed, so any rule can apply in one
+// direction only.
 #pragma once
 
 #include <cstdint>
@@ -19,20 +20,20 @@ namespace muster::sim {
 
 using Hosts = std::vector<HostId>;
 
-// How one direction between two hosts behaves.
+// The behaviour of one direction between two hosts.
 struct Link {
     Duration delay_min = std::chrono::microseconds(100);
     Duration delay_mean = std::chrono::microseconds(400);  // at least delay_min
-    double loss = 0;                                       // of a datagram; streams retransmit
-    double duplication = 0;                                // a datagram arrives twice
-    double breakage = 0;                                   // a stream breaks, at each of its pieces
-    double stall = 0;         // or nothing more comes of it, and no end either
-    std::size_t mtu = 65507;  // larger datagrams vanish
+    double loss = 0;          // probability per datagram; streams retransmit
+    double duplication = 0;   // probability that a datagram arrives twice
+    double breakage = 0;      // probability of a reset, per piece of a stream
+    double stall = 0;         // probability that a stream hangs without closing, per piece
+    std::size_t mtu = 65507;  // larger datagrams are dropped
 };
 
 enum class Traffic : std::uint8_t { Datagrams, Streams, Both };
 
-// What becomes of one datagram.
+// The outcome of sending one datagram.
 struct Fate {
     enum class Verdict : std::uint8_t { Arrives, Lost, Blocked, TooBig };
     Verdict verdict = Verdict::Arrives;
@@ -46,32 +47,32 @@ public:
 
     // ---- rules ----
 
-    // Of every link without one of its own.
+    // Returns the default link, used by every direction that has no link of its own.
     Link& link() { return link_; }
-    // Of one direction between two hosts: begins as a copy of link().
+    // Returns the link for one direction. It starts as a copy of the default link.
     Link& link(HostId from, HostId to);
-    // Loss of everything that a host receives and sends, on top of its links'.
+    // Sets the loss for all traffic to and from a host, in addition to the loss of its links.
     void set_host_loss(HostId id, double in, double out);
 
     void block(HostId from, HostId to, Traffic traffic);
     void unblock(HostId from, HostId to);
-    // Hosts of different groups cannot reach each other; a host in no group reaches everyone.
-    // Replaces the partition before.
+    // Stops traffic between hosts in different groups. A host in no group can reach every host.
+    // Replaces any previous partition.
     void partition(const std::vector<Hosts>& groups);
-    // Nothing reaches a host, or nothing leaves it.
+    // Blocks all incoming or outgoing traffic of a host.
     void block_host(HostId id, bool in, bool out);
-    // A machine that is suspended: as if both were blocked, and heal() does not end it.
+    // Blocks both directions for a suspended machine. heal() does not undo this.
     void set_asleep(HostId id, bool asleep);
-    // Ends the partition and every block. Links and losses stay.
+    // Removes the partition and all blocks. Link settings and losses remain.
     void heal();
 
-    // ---- dice ----
+    // ---- outcomes ----
 
     Fate datagram(HostId from, HostId to, std::size_t size);
-    // How long a piece of a stream takes, retransmissions included.
+    // Returns the delay of one piece of a stream, including retransmissions.
     Duration stream_delay(HostId from, HostId to);
-    // The same of a packet that opens one: no round trip is known yet, and a lost one is repeated
-    // after a second (RFC 6298, section 2).
+    // Like stream_delay(), for a handshake packet. No round-trip time is known yet, so a lost
+    // packet is retransmitted after one second (RFC 6298, section 2).
     Duration handshake_delay(HostId from, HostId to);
     bool stream_breaks(HostId from, HostId to);
     bool stream_stalls(HostId from, HostId to);
@@ -87,7 +88,7 @@ private:
 
     using Direction = std::pair<HostId, HostId>;
     struct HostRules {
-        double in = 0, out = 0;  // loss
+        double in = 0, out = 0;  // loss probabilities
         bool in_blocked = false, out_blocked = false;
         bool asleep = false;
     };
@@ -98,8 +99,8 @@ private:
     std::map<Direction, Link> links_;
     std::set<Direction> blocked_datagrams_;
     std::set<Direction> blocked_streams_;
-    std::vector<std::uint32_t> group_;  // by host; 0: none
-    std::vector<HostRules> hosts_;      // by host
+    std::vector<std::uint32_t> group_;  // indexed by host; 0 if it is in no group
+    std::vector<HostRules> hosts_;      // indexed by host
 };
 
 }  // namespace muster::sim

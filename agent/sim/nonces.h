@@ -1,4 +1,5 @@
-// Nonces of the simulated world: by chance, as the real ones, and the same for one seed.
+// Encryption nonces for the simulator. They are random, like real ones, but reproducible from the
+// seed.
 #pragma once
 
 #include "swim/base/random.h"
@@ -6,7 +7,8 @@
 
 namespace muster::sim {
 
-// Zeros, and nothing taken from `random`, if `seal` does not encrypt.
+// Returns a random nonce. If `seal` does not encrypt, returns zeros and draws nothing from
+// `random`.
 inline swim::Nonce nonce_for(const swim::Seal& seal, Random& random) {
     swim::Nonce nonce{};
     if (seal.encrypts()) {

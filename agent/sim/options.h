@@ -1,4 +1,4 @@
-// What a world is made with, and the small records that it answers with.
+// The simulator's configuration, and small value types of its interface.
 #pragma once
 
 #include <chrono>
@@ -17,30 +17,30 @@ namespace muster::sim {
 
 struct Options {
     std::uint64_t seed = 1;
-    NodeConfig node;  // of every host; its name, address and seed are the world's
+    NodeConfig node;  // for every host; World sets the name, address and RNG seed
     Link link;
     Bytes label;
-    swim::Keyring keyring;                   // of every host, until set_keys(); empty: plain
-    swim::Verify verify;                     // of every host, until set_verify()
-    std::size_t socket_buffer = 208 * 1024;  // as Linux has it; each datagram costs its overhead
+    swim::Keyring keyring;  // for every host until set_keys(); empty disables encryption
+    swim::Verify verify;    // for every host until set_verify()
+    std::size_t socket_buffer = 208 * 1024;  // the Linux default; includes per-datagram overhead
     Duration resolver_delay = std::chrono::milliseconds(20);
-    Duration wall_error = std::chrono::milliseconds(20);  // of each host's wall clock, at most
-    bool disks = false;                                   // processes remember their earlier lives
-    Duration keeps_every = std::chrono::milliseconds(500);  // see Host::keep()
-    bool keep_text = false;                                 // of the transcript
-    bool keep_events = true;                                // of each node: what events() answers
+    Duration wall_error = std::chrono::milliseconds(20);  // maximum error of a host's wall clock
+    bool disks = false;  // a restarted process restores its snapshot
+    Duration keeps_every = std::chrono::milliseconds(500);  // see Host::persist()
+    bool keep_text = false;                                 // record the transcript as text too
+    bool keep_events = true;                                // record each node's output in its Host
 };
 
 // A datagram as it is handed to the network.
 struct Passage {
     TimePoint at;
     HostId from = 0;
-    std::optional<HostId> to;  // none: no host owns the address
-    BytesView packet;          // as the node made it
-    BytesView datagram;        // as it travels: sealed
+    std::optional<HostId> to;  // nullopt if no host owns the address
+    BytesView packet;          // as produced by the node
+    BytesView datagram;        // sealed, as on the wire
 };
 
-// What one member is to another.
+// One member's view of another.
 struct Seen {
     cluster::Status status = cluster::Status::None;
     bool suspect = false;

@@ -17,7 +17,7 @@ double to_seconds(Duration duration) {
     return std::chrono::duration<double>(duration).count();
 }
 
-// For printf's %llu.
+// Converts to the type that printf's %llu expects.
 unsigned long long number(std::uint64_t value) {  // NOLINT(google-runtime-int)
     return value;
 }

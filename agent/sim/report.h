@@ -1,5 +1,5 @@
-// What a rehearsal found, as plain values and as text for people. The program writes the same as
-// JSON (daemon/rehearse.cpp).
+// The results of a rehearsal, and their human-readable form. daemon/rehearse.cpp writes the JSON
+// form.
 #pragma once
 
 #include <cstdint>
@@ -13,34 +13,34 @@ namespace muster::sim {
 
 struct Report {
     std::string scenario;
-    std::vector<std::string> faults;  // what was done, a sentence each, in order
+    std::vector<std::string> faults;  // a description of each injected fault, in order
     std::size_t nodes = 0;
     std::uint64_t seed = 0;
 
-    // How the cluster came to be: by joining, or given (a test of time, not of joins).
+    // True if the members formed the cluster by joining, false if each started with the full list.
     bool joined = true;
-    Duration assembled{};  // until all agreed
-    bool agreed = false;   // they did before the faults began
+    Duration assembled{};  // time until all members agreed
+    bool agreed = false;   // all members agreed before the first fault
 
-    Spread detection;        // over all pairs of an observer and a member that was gone for it
-    Spread first_detection;  // over the members that were gone: by whoever reported it first
+    Spread detection;        // over all pairs of an observer and an absent member
+    Spread first_detection;  // over all absent members, by the first observer to report each
     std::uint64_t unreported = 0;
     std::uint64_t false_positives = 0, late = 0, of_impaired = 0;
 
-    bool converged = false;  // after the faults had ended, within the bound
-    Duration convergence{};  // if so
+    bool converged = false;  // within `bound` after the faults ended
+    Duration convergence{};  // meaningful only if `converged`
     Duration bound{};
-    std::string divergence;  // if not
+    std::string divergence;  // set only if not `converged`
 
-    LeaderTimes leader;  // as long as was measured
+    LeaderTimes leader;  // during the measured period
 
     TrafficRates traffic;
     Duration measured{};  // from the first fault to the end
 
     Duration simulated{};
     std::uint64_t events = 0;
-    std::uint64_t transcript = 0;     // of one configuration and seed it is always the same
-    std::vector<std::string> broken;  // invariants: a bug of ours
+    std::uint64_t transcript = 0;     // a hash; identical for the same configuration and seed
+    std::vector<std::string> broken;  // violated invariants, which indicate a bug in muster
 };
 
 std::string to_text(const Report& report);

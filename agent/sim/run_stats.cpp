@@ -8,7 +8,7 @@ namespace {
 
 using cluster::Status;
 
-// The smallest of which at least `share` of all are no larger. REQUIRES: some, sorted.
+// Returns the nearest-rank percentile. REQUIRES: `sorted` is sorted and not empty.
 Duration quantile(const std::vector<Duration>& sorted, std::size_t percent) {
     const std::size_t rank = (sorted.size() * percent + 99) / 100;
     return sorted[std::max<std::size_t>(rank, 1) - 1];
@@ -54,7 +54,7 @@ void Tally::begin() {
     false_positives_ = late_ = of_impaired_ = missed_ = 0;
 }
 
-// ---- what the scenario does ----
+// ---- faults ----
 
 void Tally::gone(HostId subject) {
     subjects_[subject].absence = ++last_absence_;
@@ -102,7 +102,7 @@ void Tally::impaired(HostId subject, bool is) {
     }
 }
 
-// ---- what the members report ----
+// ---- reports ----
 
 void Tally::see(HostId observer, const Effects& effects) {
     for (const MemberEvent& event : effects.events) {
@@ -151,7 +151,7 @@ bool Tally::gone_for(HostId observer, HostId subject) const {
     return subjects_[subject].absence != 0 || parted(observer, subject);
 }
 
-// ---- questions ----
+// ---- results ----
 
 std::uint64_t Tally::unreported(HostId subject) const {
     std::uint64_t total = 0;

@@ -1,14 +1,14 @@
-// Counts what a run is judged by: how soon who is gone is reported, who is reported gone and is
-// not, what each member sent. Watches a world and changes nothing; the scenario tells it what it
-// does to whom.
+// RunStats measures a run: how quickly absent members are detected, how many healthy members are
+// reported as gone, and how much each member sends. It only observes the world. The scenario must
+// notify it of each fault.
 //
-// A report is one member's word about another: it held it for alive or leaving, and now holds it
-// for failed or left. Every report is one of
-//   - a detection: the subject is gone for the observer (killed, leaving, or behind a partition);
-//     only the first one of each observer in one absence of the subject
-//   - late: the subject was gone, and came back no longer than `grace` ago
-//   - of an impaired member: alive, but made so slow that either answer is right
-//   - a false positive: all others
+// A report is an observer's change of a subject's status from alive or leaving to failed or left.
+// Each report falls into one class:
+// - Detection: the subject is absent for the observer (killed, leaving, or across a partition).
+//   Only an observer's first report in each absence counts.
+// - Impaired: the subject is alive, but so slow that either status is acceptable.
+// - Late: the subject was absent and returned at most `grace` ago.
+// - False positive: any other report.
 #pragma once
 
 #include <cstdint>
@@ -19,47 +19,48 @@
 
 namespace muster::sim {
 
-// Of many durations the ones that are told.
+// Summary statistics of a set of durations.
 struct Spread {
     std::size_t count = 0;
     Duration first{}, median{}, p99{}, last{};
 };
 Spread spread_of(std::vector<Duration> durations);
 
-// Rates of one kind: the mean of a member that is there, and that of the busiest.
+// A per-second rate: the mean over the members while they were present, and the highest of any
+// member.
 struct Rate {
     double mean = 0, max = 0;
 };
 
 struct TrafficRates {
-    Rate packets;       // datagrams a second
-    Rate bytes;         // in them, without the headers of IP and UDP
-    Rate stream_bytes;  // what streams carry, in both directions counted where it is sent
+    Rate packets;       // datagrams
+    Rate bytes;         // datagram bytes, excluding IP and UDP headers
+    Rate stream_bytes;  // stream bytes in both directions, counted at the sender
 };
 
 class Tally {
 public:
-    // REQUIRES: the world outlives no call of this, and all of its hosts are there.
+    // REQUIRES: all hosts have been added, and `world` does not run after this object is destroyed.
     Tally(World& world, Duration grace);
     Tally(const Tally&) = delete;
     Tally& operator=(const Tally&) = delete;
 
-    // What came before does not count.
+    // Resets the measurement.
     void begin();
 
-    // `subject` is gone from now on, for everybody.
+    // Records that `subject` is absent for all observers from now on.
     void gone(HostId subject);
     void back(HostId subject);
-    // Each side is gone for the other. REQUIRES: no partition stands.
+    // Records that each side is absent for the other. REQUIRES: there is no partition yet.
     void part(const Hosts& a, const Hosts& b);
     void heal();
     void impaired(HostId subject, bool is);
 
     Spread detections() const { return spread_of(detections_); }
-    // Of each absence, when the first member reported it.
+    // Returns the time from the start of each absence to its first report by any member.
     Spread first_detections() const;
-    // Pairs of a running observer and a member that was gone for it, and not reported when that
-    // ended, or now.
+    // Returns the number of pairs of a running observer and an absent subject in which the observer
+    // has not reported the absence, or had not when the absence ended.
     std::uint64_t unreported() const;
     std::uint64_t false_positives() const { return false_positives_; }
     std::uint64_t late() const { return late_; }
@@ -68,13 +69,13 @@ public:
 
 private:
     struct Subject {
-        std::uint32_t absence = 0;  // which one is on; 0: it is there
+        std::uint32_t absence = 0;  // ID of the current absence; 0 if the member is present
         TimePoint since;
         TimePoint back;
-        Duration gone{};  // in all, since the beginning
+        Duration gone{};  // completed absences since begin()
         bool was_back = false;
         bool impaired = false;
-        std::uint8_t side = 0;  // of the partition; 0: on both
+        std::uint8_t side = 0;  // side of the partition; 0 if it can reach both
     };
 
     void see(HostId observer, const Effects& effects);
@@ -90,10 +91,10 @@ private:
     std::map<Bytes, HostId, std::less<>> ids_;
     std::vector<Subject> subjects_;
     std::uint32_t last_absence_ = 0;
-    std::uint32_t partition_ = 0;  // its number among the absences; 0: there is none
+    std::uint32_t partition_ = 0;  // the partition's absence ID; 0 if there is no partition
     TimePoint parted_since_;
-    std::vector<std::uint32_t> reported_;  // by observer, then subject: in which absence last
-    std::map<std::pair<std::uint32_t, HostId>, Duration> first_;  // by absence and subject
+    std::vector<std::uint32_t> reported_;  // last reported absence ID, by observer and subject
+    std::map<std::pair<std::uint32_t, HostId>, Duration> first_;  // by absence ID and subject
     std::vector<Duration> detections_;
     std::uint64_t false_positives_ = 0, late_ = 0, of_impaired_ = 0, missed_ = 0;
     TimePoint begin_;

@@ -30,9 +30,9 @@ Options options_of(const Rehearsal& wanted) {
     return options;
 }
 
-// All hosts are there before anything counts them. The voters found their cluster by number, and
-// each may lead: what the configuration says of one host, or of a cluster that is founded, is not
-// about these.
+// Adds all hosts, which RunStats requires before it is constructed. The voters bootstrap from their
+// expected number, and all have the default priority. Settings that describe a particular host or
+// an existing cluster are cleared.
 World& with_hosts(World& world, const Rehearsal& wanted) {
     while (world.size() < wanted.nodes) {
         std::optional<election::Setup>& election = world.config(world.add()).election;
@@ -96,7 +96,7 @@ void Stage::assemble() {
             world_.run_until([this] { return leadership_.is_there(); }, leader_patience);
         say(elected ? "a leader is elected" : "no leader is elected");
     }
-    // What was told of the joins is still being repeated.
+    // Let the gossip about the joins finish.
     world_.run_for(seconds(15));
 }
 

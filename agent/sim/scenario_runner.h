@@ -1,5 +1,5 @@
-// What a scenario has at hand: a cluster in a world, and the words for what happens to it. It puts
-// the cluster together, keeps the tally, and makes the report.
+// ScenarioRunner sets up a simulated cluster, offers scenarios the operations to inject faults,
+// collects statistics and builds the report.
 #pragma once
 
 #include <string>
@@ -21,28 +21,28 @@ public:
     Tally& tally() { return tally_; }
     std::size_t size() const { return world_.size(); }
     const NodeConfig& config() const { return wanted_.node; }
-    // How long the longest suspicion lasts, and a few probes.
+    // Returns the longest suspicion timeout plus ten probe intervals.
     Duration patience() const;
     static std::string text(Duration duration);
 
     // ---- before and after the scenario ----
 
-    // Starts all members; they join and come to agree.
+    // Starts all members and waits for them to join and agree.
     void assemble();
-    // Until all agree, or the bound has passed.
+    // Runs until all members agree or the convergence bound expires.
     void wait_for_agreement();
     Report report(std::string_view scenario) const;
 
-    // ---- what a scenario does ----
+    // ---- operations for scenarios ----
 
-    // So many different members, drawn at random. The seeds are among them like others.
+    // Returns up to `count` distinct running hosts, chosen at random. Seeds can be among them.
     Hosts draw(std::size_t count);
-    // Says what is done. The first one begins what is measured.
+    // Adds a fault to the report. The first call starts the measurement.
     void fault(const std::string& what);
-    // All faults are over, which held for `outage`: convergence is timed from here.
+    // Records the end of all faults, which lasted for `outage`. Convergence is timed from here.
     void fault_ends(Duration outage);
     void kill(const Hosts& hosts);
-    // Stops and goes, again and again until `length` is over, then goes.
+    // Pauses and resumes a host repeatedly for `length`, then leaves it running.
     void stutter(HostId host, Duration stops, Duration goes, Duration length);
 
 private:

@@ -12,7 +12,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// As a service manager does after an update: some at a time, each leaves and starts again.
+// Restarts all members in batches, as in an upgrade. Each member leaves gracefully first.
 void rolling_restart(Stage& stage) {
     constexpr Duration downtime = seconds(2);
     constexpr std::size_t batches = 20;
@@ -48,7 +48,7 @@ void rolling_restart(Stage& stage) {
     stage.fault_ends(Duration::zero());
 }
 
-// A switch between two rooms fails.
+// Cuts off a third of the members, as a failed switch would.
 void partition(Stage& stage) {
     const Hosts all = stage.draw(stage.size());
     const auto third =
@@ -66,7 +66,7 @@ void partition(Stage& stage) {
     stage.fault_ends(length);
 }
 
-// A network that drops much, and members that die meanwhile.
+// Drops many datagrams, and kills some members in the meantime.
 void lossy(Stage& stage) {
     constexpr double loss = 0.2;
     const Duration length = std::max<Duration>(seconds(120), 2 * stage.patience());
@@ -79,9 +79,9 @@ void lossy(Stage& stage) {
     stage.fault_ends(length);
 }
 
-// Members whose processors are taken by something else: they stand still most of the time, and take
-// long for each datagram when they do not. (Lifeguard's experiment "Interval", section V, in which
-// members block while their timers run; here the timers stand still as well, as under a quota.)
+// Starves some members of CPU. They are paused most of the time and process datagrams slowly
+// otherwise. This resembles the "Interval" experiment in section V of the Lifeguard paper. There
+// the timers of a blocked member keep running. Here they stop too, as under a CPU quota.
 void overload(Stage& stage) {
     constexpr Duration work = milliseconds(20);
     constexpr Duration stops = seconds(2);
@@ -103,7 +103,7 @@ void overload(Stage& stage) {
     stage.world().run_for(length / 4);
     stage.kill(dying);
     stage.world().run_for(length - length / 4);
-    // Who stands still is let go within one more turn.
+    // Wait for the last pause to end.
     stage.world().run_for(stops);
     for (const HostId host : slow) {
         stage.world().set_work(host, Duration::zero());
@@ -112,7 +112,7 @@ void overload(Stage& stage) {
     stage.fault_ends(length);
 }
 
-// A rack loses its power.
+// Kills a fifth of the members at once, as when a rack loses power.
 void mass_crash(Stage& stage) {
     stage.kill(stage.draw(std::max<std::size_t>(1, stage.size() / 5)));
     stage.fault_ends(Duration::zero());

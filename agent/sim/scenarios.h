@@ -1,7 +1,7 @@
-// Rehearsals: a whole cluster in the simulated world, one thing that goes wrong with it, and what
-// comes of it. What `musterd rehearse` runs.
+// The scenarios of `musterd rehearse`. Each simulates a cluster, injects one kind of fault and
+// reports the outcome.
 //
-// Pure: one request gives one report, to the last digit.
+// Pure and deterministic: the same Rehearsal always produces the same Report.
 #pragma once
 
 #include <cstdint>
@@ -17,26 +17,25 @@
 namespace muster::sim {
 
 struct Rehearsal {
-    NodeConfig node;  // of every member; name, address, seeds and chance are the world's
+    NodeConfig node;  // for every member; the simulator sets name, address, seeds and RNG seed
     Bytes label;
-    swim::Keyring keyring;  // empty: plain
+    swim::Keyring keyring;  // empty disables encryption
     swim::Verify verify;
     Link link;
     std::size_t nodes = 0;   // at least min_nodes
-    std::size_t voters = 0;  // the first so many elect a leader; 0: nobody does
+    std::size_t voters = 0;  // the first N members are voters; 0 disables elections
     std::uint64_t seed = 1;
 };
 
-// Fewer cannot lose somebody and still be a cluster.
+// A smaller cluster is no longer a cluster after it loses a member.
 inline constexpr std::size_t min_nodes = 3;
-inline constexpr std::size_t max_nodes = 2000;  // memory: each knows each
+inline constexpr std::size_t max_nodes = 2000;  // memory use is quadratic
 
-// Told what happens, and at which second of the simulation.
+// Receives progress messages with their simulated time.
 using Progress = std::function<void(Duration at, const std::string& what)>;
 
 struct Scenario;
 
-// What a scenario is made of (scenarios.cpp).
 class Stage;
 
 struct Scenario {
@@ -46,10 +45,10 @@ struct Scenario {
 };
 
 std::span<const Scenario> scenarios();
-// Null if there is none of this name.
+// Returns the scenario with this name, or null if there is none.
 const Scenario* find_scenario(std::string_view name);
 
-// REQUIRES: min_nodes <= nodes <= max_nodes.
+// Runs `scenario` and returns its report. REQUIRES: min_nodes <= rehearsal.nodes <= max_nodes.
 Report rehearse(const Scenario& scenario, const Rehearsal& wanted, const Progress& progress);
 
 }  // namespace muster::sim

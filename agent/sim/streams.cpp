@@ -140,7 +140,8 @@ void Streams::schedule(TimePoint at, HostId host, std::uint64_t number, Step ste
                  .step = static_cast<std::uint8_t>(step)});
 }
 
-// A block delays a step for as long as it holds, by ever longer retransmissions, as TCP does.
+// Returns whether the connection is blocked. If so, retries the event with exponential backoff, as
+// TCP does, until both sides have timed out.
 bool Streams::stalled(TimePoint now, const Event& event, Connection& connection) {
     const HostId from = connection.opener.host;
     const HostId to = connection.target.host;
@@ -154,7 +155,7 @@ bool Streams::stalled(TimePoint now, const Event& event, Connection& connection)
     return true;
 }
 
-// The kernel accepts for a stopped process, too; only a process that is gone refuses.
+// The kernel accepts connections for a paused process. It refuses them only if there is no process.
 void Streams::dialed(TimePoint now, const Event& event, Connection& connection, Life listener) {
     if (stalled(now, event, connection)) {
         return;
@@ -169,7 +170,7 @@ void Streams::dialed(TimePoint now, const Event& event, Connection& connection, 
     connection.target.life = listener;
     connection.backoff = segment_retransmission_first;
     schedule(now + timeout_, target, event.item, Step::ListenerDeadline);
-    // One after the other: compilers differ in which of two operands they take first.
+    // Both calls draw random numbers. Separate statements fix their order across compilers.
     const Duration handshake = network_.handshake_delay(target, opener);
     const Duration request = network_.stream_delay(opener, target);
     schedule(now + handshake + request, target, event.item, Step::Request);
@@ -248,8 +249,8 @@ void Streams::write(HostId host, BytesView message, Bytes& out) {
     seal.seal_stream(message, nonce_for(seal, random_), out);
 }
 
-// The rest at once now and then, so that most streams take one step, and the others prove that a
-// piece may end anywhere.
+// Returns all remaining bytes half of the time, and otherwise a piece of random size. Most streams
+// therefore take one step, and the rest test that the reader accepts any split.
 BytesView Streams::next_piece(Connection& connection) {
     const std::size_t left = connection.bytes.size() - connection.sent;
     std::size_t size = left;

@@ -1,10 +1,9 @@
-// The simulated TCP: connections on which one request and at most one answer travel, as sealed
-// bytes, in pieces, through the reader that the real agent uses.
+// Streams simulates TCP. A connection carries one request and at most one reply. The sealed bytes
+// arrive in pieces and pass through the same StreamReader as in the real agent.
 //
-// It decides what a process gets to see of a connection, and returns it; the world hands it to the
-// node. A connection may be refused, stall behind a block until its deadline, or break in the
-// middle. Retransmission makes loss into delay. Half-open connections end at the listener's own
-// deadline.
+// advance() returns what a process observes on a connection, and World passes that to the node. A
+// connection can be refused, stall behind a block until its deadline, or break midway. Packet loss
+// shows up as retransmission delay. The listener's deadline closes half-open connections.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +24,7 @@
 
 namespace muster::sim {
 
-// One life of a process on a host. 0: there is none.
+// Numbers the successive processes on a host, from 1. Zero means no process.
 using Life = std::uint32_t;
 
 // One end of a connection.
@@ -35,63 +34,65 @@ struct Party {
     Endpoint endpoint;
 };
 
-// What the process at one end learns. The views live until the next call of Streams.
+// What the process at one end observes. The pointers are valid until the next call to Streams.
 struct StreamInput {
     enum class Kind : std::uint8_t { Nothing, Message, Refused, Failed };
     Kind kind = Kind::Nothing;
     HostId host = 0;
     swim::StreamId id;
     Endpoint peer;
-    const swim::StreamMessage* message = nullptr;  // of Message
-    const swim::StreamFault* fault = nullptr;      // of Refused
-    std::string error;                             // of Failed
+    const swim::StreamMessage* message = nullptr;  // set for Message
+    const swim::StreamFault* fault = nullptr;      // set for Refused
+    std::string error;                             // set for Failed
 };
 
 class Streams {
 public:
-    // The edge of a host: its label and keys, as they are when it writes or reads.
+    // Returns a host's current Seal (its label and keys). Called for every read and write.
     using SealOf = std::function<swim::Seal&(HostId)>;
 
-    // `timeout` is the listener's. Nonces come from `random`, as everything here.
+    // `timeout` is the listener's timeout. All randomness in this class, including nonces, comes
+    // from `random`.
     Streams(EventQueue& queue, Network& network, Random random, SealOf seal_of, Duration timeout);
 
-    // A process dials. `target` has no value if no host owns the address: then nobody answers, and
-    // the deadline ends it.
+    // Opens a connection. `target` is nullopt if no host owns the address, in which case the
+    // connection times out at `deadline`.
     void open(TimePoint now, const Party& opener, swim::StreamOpen&& request,
               std::optional<Party> target, TimePoint deadline);
-    // The listening process answers, or closes (no bytes). Unknown and finished ids are ignored.
+    // Sends the listener's reply, or closes the connection if the reply is empty. Ignores unknown
+    // and finished connections.
     void reply(TimePoint now, HostId host, swim::StreamReply&& reply);
-    // A step of a connection; `lives` says which processes exist, by host.
+    // Handles one Stream event. `run_ids` identifies the current process of each host.
     StreamInput advance(TimePoint now, const Event& event, const std::vector<Life>& lives);
-    // The ends that a process had are reset: it is gone.
+    // Resets the connections of a process that has exited.
     void process_died(TimePoint now, HostId host);
 
     std::size_t size() const { return connections_.size(); }
-    // Whether the kernel takes the step by itself, though the process is stopped.
+    // Returns whether the kernel handles this event even while the process is paused.
     static bool is_kernels(const Event& event);
-    // Whether the step is a deadline, which a process that was stopped sees after what it can read.
+    // Returns whether this event is a deadline. A resumed process handles deadlines after reads.
     static bool is_deadline(const Event& event);
 
 private:
     enum class Step : std::uint8_t {
         Dialed,            // the SYN arrives
-        Refused,           // the RST comes back
+        Refused,           // the RST arrives
         Request,           // a piece of the request arrives
-        Answer,            // a piece of the answer arrives
-        Closed,            // the opener reads the end
-        OpenerDeadline,    // the opener waits no longer
-        ListenerDeadline,  // nor does the listener
+        Answer,            // a piece of the reply arrives
+        Closed,            // the opener reads EOF
+        OpenerDeadline,    // the opener times out
+        ListenerDeadline,  // the listener times out
     };
 
     struct Connection {
         Party opener, target;
-        swim::StreamId id;  // the opener's name for it
+        swim::StreamId id;  // the opener's ID for the connection
         bool expects_reply = true;
         bool accepted = false;
         bool answered = false;  // the listener has closed its side
-        std::size_t sent = 0;   // of `bytes`
-        Bytes bytes;            // the request, later the answer
-        swim::StreamReader reader{swim::StreamReader::From::Dialer};  // of what is on its way
+        std::size_t sent = 0;   // how much of `bytes` has been sent
+        Bytes bytes;            // the request, and later the reply
+        swim::StreamReader reader{swim::StreamReader::From::Dialer};  // parses `bytes`
         Duration backoff{};
         TimePoint deadline;
     };
@@ -112,8 +113,8 @@ private:
     SealOf seal_of_;
     Duration timeout_;
     std::uint64_t last_number_ = 0;
-    std::map<std::uint64_t, Connection> connections_;  // by the listener's number for it
-    std::optional<Connection> retired_;                // keeps the views of the last input alive
+    std::map<std::uint64_t, Connection> connections_;  // by the listener's stream number
+    std::optional<Connection> retired_;  // keeps the pointers in the last StreamInput valid
 };
 
 }  // namespace muster::sim

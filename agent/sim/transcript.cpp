@@ -81,7 +81,7 @@ void Transcript::mix(BytesView bytes) {
     };
     constexpr std::size_t whole = sizeof(std::uint64_t);
     for (; bytes.size() >= whole; bytes.remove_prefix(whole)) {
-        mix(word_of(whole));  // a constant: one load
+        mix(word_of(whole));  // a constant size compiles to a single load
     }
     if (!bytes.empty()) {
         mix(word_of(bytes.size()));

@@ -1,5 +1,5 @@
-// The history of a run, as a hash and, when asked for, as text: what two runs of one seed must have
-// in common to the byte, and what a person reads to understand a failure.
+// Transcript records everything that happens in a run, as a hash and optionally as text. Two runs
+// with the same seed must have the same hash. The text helps to debug a failure.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +17,12 @@ class Transcript {
 public:
     explicit Transcript(bool keep_text) : keep_text_(keep_text) {}
 
-    // A datagram was handed to the network, or came out of it; `word` says which, and its fate.
+    // Records a datagram. `label` describes what happened to it, such as "sent" or "lost".
     void datagram(TimePoint at, std::string_view word, HostId from, HostId to, BytesView content);
-    // A stream's bytes or its end.
+    // Records the bytes written to a stream, or its closing.
     void stream(TimePoint at, std::string_view word, HostId from, HostId to, BytesView content);
     void event(TimePoint at, HostId host, const MemberEvent& event);
-    // Anything else that happened to a host.
+    // Records anything else that happened to a host.
     void line(TimePoint at, HostId host, std::string_view text);
 
     std::uint64_t hash() const { return hash_; }
@@ -38,7 +38,7 @@ private:
     std::string text_;
 };
 
-// The messages in a packet whose label is gone, in short: "ping(n1) suspect(n3@2 by n0)".
+// Returns a summary of an opened packet's messages, such as "ping 7(n1) suspect(n3@2 by n0)".
 std::string describe_packet(BytesView packet);
 
 }  // namespace muster::sim

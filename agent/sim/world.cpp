@@ -12,8 +12,9 @@ namespace muster::sim {
 
 namespace {
 
-constexpr std::size_t wakes_in_place_max = 1000;  // of each host, on average
-// Nonces take nothing from the chance of the rest: a seed's history is the same with keys.
+constexpr std::size_t wakes_in_place_max = 1000;  // per host, on average
+// Wall clock errors and nonces have their own RNGs, so enabling encryption does not change the main
+// random sequence.
 constexpr std::uint64_t wall_salt = 0x77616C6C;
 constexpr std::uint64_t nonce_salt = 0x6E6F6E6365;
 
@@ -124,7 +125,7 @@ void World::pause(HostId id) {
     ++version_;
 }
 
-// What can be read is read before the timers are looked at, as the agent does.
+// Handles pending input before timers, as the agent does.
 void World::resume(HostId id) {
     Host& host = at(id);
     MUSTER_ASSERT(host.process == Process::Paused);
@@ -139,7 +140,8 @@ void World::resume(HostId id) {
     rearm(host);
 }
 
-// All that came while it did not read: datagrams, then what happened on its streams.
+// Handles the input that queued up while the process was not reading: first datagrams, then stream
+// events, with stream deadlines last.
 void World::read_waiting(Host& host) {
     if (host.clogged) {
         return;
@@ -385,7 +387,7 @@ void Host::sync(std::size_t written) {
     }
 }
 
-// What every input of a node ends in.
+// Performs the effects of one input, then ends the process or re-arms its timer.
 void World::settle(Host& host, Effects&& effects) {
     const bool left = effects.left;
     host.keep(effects, now_, options_.keeps_every, disk_random_);
@@ -422,12 +424,11 @@ void World::rearm(Host& host) {
     }
 }
 
-// The world's part in elections: the file of two slots on a host's disk, and what is asked of a
-// node about its leader.
+// ---- elections ----
 
 namespace {
 
-constexpr std::uint64_t no_ticket = 0;  // an election's begin with 1
+constexpr std::uint64_t no_ticket = 0;  // election tickets start at 1
 
 Bytes slot_key(std::size_t slot) {
     return "election-" + std::to_string(slot);
@@ -435,7 +436,7 @@ Bytes slot_key(std::size_t slot) {
 
 }  // namespace
 
-// As the next process finds it: a slot that was being written may be cut short.
+// A slot whose write was interrupted can be short, so it is padded with zeros.
 void Host::find_election() {
     const auto slot = [&](std::size_t number) {
         const auto found = disk.records().find(slot_key(number));
@@ -447,13 +448,12 @@ void Host::find_election() {
     slot_failed = false;
 }
 
-// One slot after the other, as the file's writer does; the ticket is the second one's.
+// Writes the two slots in sequence, as ElectionStore does. Only the second write has the ticket.
 void World::write_election(Host& host, const election::Write& write) {
     store(host.id, {no_ticket, slot_key(write.first), write.slot});
     store(host.id, {write.ticket, slot_key(1 - write.first), write.slot});
 }
 
-// What the file's writer tells the node, if anything: of both slots together.
 std::optional<bool> Host::election_outcome(const Disk::Answer& answer) {
     slot_failed = slot_failed || !answer.stored;
     return answer.ticket == no_ticket ? std::nullopt : std::optional(!slot_failed);
@@ -488,10 +488,7 @@ void World::observe_election(Host& host, Effects& effects) {
     }
 }
 
-// What the world does to a machine beyond its process: its clock, its disk, its sleep; and links
-// that come and go.
-
-// ---- the process ----
+// ---- process faults ----
 
 void World::clog(HostId id) {
     Host& host = at(id);
@@ -518,7 +515,7 @@ void World::unclog(HostId id) {
     }
 }
 
-// ---- the machine ----
+// ---- machine and clock faults ----
 
 void World::crash(HostId id) {
     Host& host = at(id);
@@ -567,7 +564,7 @@ void World::step_wall(HostId id, Duration by) {
     error = std::max(error + by, -elapsed());
 }
 
-// ---- its disk ----
+// ---- disks ----
 
 void World::copy_disk(HostId from, HostId to) {
     at(to).memory = at(from).memory;
@@ -625,7 +622,7 @@ void World::tell_stored(Host& host, const Disk::Answer& answer) {
     });
 }
 
-// ---- links that come and go ----
+// ---- flapping links ----
 
 void World::flip_link(HostId from, HostId to, Flip flip) {
     this->flip(
@@ -653,8 +650,7 @@ void World::flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint
     });
 }
 
-// The world's requests that a node may refuse, and its programs: what answers queries, and what
-// changes keys.
+// ---- requests that a node can reject ----
 
 namespace {
 
@@ -722,7 +718,7 @@ std::optional<RequestId> World::change_keys(HostId host, cluster::KeyAction acti
     });
 }
 
-// An input of its own, unless the process has ended or stands still by then.
+// Schedules `call` as a separate input. Skips it if the process has exited or is paused by then.
 void World::later(const Host& host, Duration delay, std::function<Effects(Host&, TimePoint)> call) {
     after(delay, [this, id = host.id, life = host.life, call = std::move(call)] {
         Host& then = at(id);
@@ -732,7 +728,7 @@ void World::later(const Host& host, Duration delay, std::function<Effects(Host&,
     });
 }
 
-// A disk takes its time.
+// Applies a key change after a delay that simulates writing the keyring file.
 void World::perform(const Host& asked, const cluster::KeyRequest& request) {
     later(asked, disk_time, [request](Host& host, TimePoint now) {
         const cluster::KeyAnswer answer = cluster::change_keys(host.keys, request);
@@ -753,17 +749,16 @@ void World::perform(const Host& asked, const cluster::HeardQuery& query) {
           });
 }
 
-// The world's part between a node's effects and another's input: what is sent, what arrives.
-
 namespace {
 
 constexpr std::uint16_t port = 7946;
 constexpr std::uint32_t network_prefix = 10U << 24U;
-constexpr std::size_t datagram_overhead = 768;  // what Linux counts for one, beside its bytes
+// What Linux charges per datagram besides its payload.
+constexpr std::size_t datagram_overhead = 768;
 
 }  // namespace
 
-// ---- addresses: 10.0.0.1 is the first, and every further one follows ----
+// ---- addresses: assigned in sequence from 10.0.0.1 ----
 
 Endpoint World::endpoint_of(std::uint32_t address) {
     const std::uint32_t number = network_prefix + address + 1;
@@ -790,7 +785,7 @@ std::uint32_t World::new_address(HostId owner) {
     return static_cast<std::uint32_t>(owners_.size() - 1);
 }
 
-// ---- arriving ----
+// ---- receiving ----
 
 void World::deliver(std::uint64_t number) {
     const Parcel& parcel = parcels_[number];
@@ -840,7 +835,7 @@ void World::work(Host& host) {
 }
 
 void World::handle_parcel(Host& host, std::uint64_t number) {
-    // Out of the pool while it is handled: what the node answers may need a parcel, and move them.
+    // Move the parcel out of the pool, because sending a response can reallocate the pool.
     Parcel parcel = std::move(parcels_[number]);
     ++host.traffic.datagrams_received;
     host.traffic.bytes_received += parcel.bytes.size();
@@ -889,7 +884,7 @@ void World::advance_stream(const Event& event) {
     });
 }
 
-// ---- leaving ----
+// ---- sending and other effects ----
 
 void World::perform(Host& host, Effects& effects) {
     for (const swim::Datagram& datagram : effects.wire.datagrams) {
@@ -1006,7 +1001,7 @@ void World::observe(Host& host, Effects& effects) {
     }
 }
 
-// ---- parcels: a pool, so that their buffers are used again ----
+// ---- the parcel pool, which reuses datagram buffers ----
 
 std::uint64_t World::take_parcel() {
     if (free_parcels_.empty()) {

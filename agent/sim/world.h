@@ -1,12 +1,14 @@
-// The simulated world: many whole nodes, one virtual clock, one network. Time jumps from event to
-// event; what a daemon would do in minutes takes milliseconds.
+// World is a discrete-event simulator that runs many complete nodes on a virtual clock and network.
+// Time jumps from one event to the next, so minutes of cluster time take milliseconds.
 //
-// Pure and deterministic: one seed and one sequence of calls give one history, byte for byte
-// (transcript()). Every datagram and stream is carried as bytes, through the edge of the wire and
-// the real decoders. Nodes are woken by their deadlines alone. Not thread-safe.
+// It is pure and deterministic: the same seed and sequence of calls produce the same transcript(),
+// byte for byte. Datagrams and streams travel as bytes through the real Seal and decoders. Nodes
+// are ticked only at the deadlines that they request.
 //
-// It knows no tests and no expectations: scenarios, invariants and reports are built on its
-// questions, taps and filters. `musterd rehearse` and tests/sim use the same world.
+// World contains no expectations. Scenarios, invariants and reports are built on its accessors,
+// taps and filters. `musterd rehearse` and tests/sim both use it.
+//
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -36,48 +38,51 @@ public:
 
     // ---- hosts and processes ----
 
-    // A machine named "n<id>" at an address of its own, its process not running.
+    // Adds a host named "n<id>" with its own address. Does not start its process.
     HostId add();
     std::size_t size() const { return hosts_.size(); }
-    NodeConfig& config(HostId host) { return at(host).config; }  // of its next process
-    // Starts its process. REQUIRES: none is running.
+    NodeConfig& config(HostId host) { return at(host).config; }  // used by the host's next process
+    // Starts the host's process. REQUIRES: it has no process.
     void boot(HostId id);
     void kill(HostId id);
-    // Kills it if it runs, and starts a new life, which remembers this one if there are disks.
+    // Kills the process, if any, and starts a new one. It restores the snapshot if Options::disks
+    // is set.
     void restart(HostId id);
     void pause(HostId id);
     void resume(HostId id);
-    // What it sends and is sent waits, while its timers run: the Lifeguard paper's anomaly.
+    // Holds back the host's incoming and outgoing messages while its timers keep running. This is
+    // the anomaly of the Lifeguard paper.
     void clog(HostId id);
     void unclog(HostId id);
-    // Every datagram and piece of a stream takes so long to be handled; zero again: none waits.
+    // Sets the time that the host needs for each datagram or piece of a stream. Zero is instant.
     void set_work(HostId id, Duration work);
-    // Its disk becomes a copy of another's.
+    // Replaces the snapshot of host `to` with that of host `from`. Does not copy election state.
     void copy_disk(HostId from, HostId to);
     void set_socket_buffer(HostId host, std::size_t bytes) { at(host).socket_buffer = bytes; }
-    // The whole machine ends at once, and its disk forgets what it may forget.
+    // Crashes the machine. Writes that are not yet durable may be lost.
     void crash(HostId id);
-    // The whole machine stands still, but for its clock: what is sent to it meanwhile is lost.
-    // REQUIRES: suspend: its process is running. wake_up: it was suspended.
+    // Suspends and resumes the machine. Its clock keeps running, and datagrams sent to it are lost.
+    // REQUIRES: the process is running for suspend(), and the host is suspended for wake_up().
     void suspend(HostId id);
     void wake_up(HostId id);
-    void set_drift(HostId id, DriftPpb drift);  // of its clock, from now on (agent/sim/clock.h)
-    void leap(HostId id, Duration by);          // forward
-    void step_wall(HostId id, Duration by);     // its wall clock, either way; not before 1970
+    void set_drift(HostId id, DriftPpb drift);  // see agent/sim/clock.h
+    void leap(HostId id, Duration by);          // moves the host's clock forward
+    void step_wall(HostId id, Duration by);  // moves the wall clock either way, but not before 1970
     void set_disk(HostId id, const DiskHealth& health);
     const Disk& disk(HostId host) const { return at(host).disk; }
-    // Hands a record to its disk; the node is told how that went. REQUIRES: its process is running.
+    // Submits a disk write. The node is notified when it completes. REQUIRES: the process is
+    // running.
     void store(HostId id, DiskWrite&& record);
-    // Moves the machine to an address that nobody has had, or to that of `former`, which is taken
-    // from it. REQUIRES: no process runs there.
+    // Moves the host to a new address, or to the address of `former`, which loses it. REQUIRES:
+    // neither host has a process.
     void move(HostId id);
     void move_to_address_of(HostId id, HostId former);
-    // One more address that leads to it, though it does not know.
+    // Adds another address that routes to the host. The node does not know about it.
     Endpoint add_address(HostId host) { return endpoint_of(new_address(host)); }
-    // Its keyring and its strictness, from now on.
+    // Replace the host's keyring and its verification settings.
     void set_keys(HostId id, const swim::Keyring& keyring);
     void set_verify(HostId id, swim::Verify verify);
-    // What the resolver answers it from now on.
+    // Sets the seeds that the resolver returns to the host.
     void set_seeds(HostId id, const Hosts& seeds);
 
     // ---- requests to a node; REQUIRES: its process is running ----
@@ -86,24 +91,28 @@ public:
     RequestId join_endpoints(HostId id, const std::vector<Endpoint>& peers);
     RequestId leave(HostId id);
     RequestId force_leave(HostId id, BytesView name, bool prune);
-    std::optional<RequestId> set_tags(HostId host, const cluster::Tags& tags);  // none: refused
+    // Nullopt if rejected.
+    std::optional<RequestId> set_tags(HostId host, const cluster::Tags& tags);
     void set_advertise(HostId id, const Endpoint& endpoint);
-    // For so long; Duration::max(): until it is told otherwise; none: no longer.
+    // Drains the node for `time`. Duration::max() drains it indefinitely, and nullopt ends the
+    // drain.
     void drain(HostId host, std::optional<Duration> time);
     void set_rings(HostId host, const std::vector<ring::RingSettings>& settings);
-    // None if the node refused it. What comes of it is heard by watch(), or kept of the host.
+    // These three return nullopt if the node rejects the request. Results are passed to the watch()
+    // callbacks and recorded in the Host.
     std::optional<RequestId> user_event(HostId host, BytesView name, BytesView payload,
                                         bool coalesce = false);
     std::optional<RequestId> query(HostId host, const cluster::QueryRequest& wanted);
     std::optional<RequestId> change_keys(HostId host, cluster::KeyAction action, BytesView key);
     RequestId lead(HostId id, const election::Request& wanted);
-    const election::Answer* answer(RequestId request) const;  // of lead(); null while it runs
-    // What a program on a host answers to a query; nothing: it does not.
+    const election::Answer* answer(RequestId request) const;  // null while the request is pending
+    // Simulates an application that responds to queries. It returns nullopt to send no response.
     using Responder = std::function<std::optional<Bytes>(HostId, const cluster::HeardQuery&)>;
     void respond_with(Responder responder) { responder_ = std::move(responder); }
-    // How it ended; none while it runs.
+    // Returns the result of a request, or null while it is pending.
     const RequestDone* outcome(RequestId request) const;
-    // Out of nowhere: a packet as if it had been opened; a datagram as it travels.
+    // Deliver input at once, bypassing the network. inject() takes an opened packet, and arrive()
+    // takes a sealed datagram.
     void inject(HostId id, const Endpoint& source, BytesView packet);
     void arrive(HostId id, const Endpoint& source, BytesView datagram);
 
@@ -111,15 +120,16 @@ public:
 
     Network& network() { return network_; }
     using Tap = std::function<void(const Passage&)>;
-    using Filter = std::function<bool(const Passage&)>;  // true: it vanishes
-    // Shut for a while, open for a while, and so on until it ends, open.
+    using Filter = std::function<bool(const Passage&)>;  // returns true to drop the datagram
+    // Alternates between blocked for `shut` and unblocked for `open`. Ends unblocked after
+    // `length`.
     struct Flip {
         Duration shut{}, open{}, length{};
     };
     void flip_link(HostId from, HostId to, Flip flip);
     void flip_host(HostId host, bool in, bool out, Flip flip);
     void tap(Tap tap) { taps_.push_back(std::move(tap)); }
-    // Replaces the filter before; an empty one lets everything pass.
+    // Replaces the current filter. An empty filter drops nothing.
     void filter(Filter filter) { filter_ = std::move(filter); }
 
     // ---- time ----
@@ -127,14 +137,15 @@ public:
     TimePoint now() const { return now_; }
     Duration elapsed() const { return now_.time_since_epoch(); }
     void run_for(Duration time);
-    // Until `condition` holds after an event, at most `bound`. Answers whether it does.
+    // Runs until `condition` holds, for at most `bound`. Evaluates it first and after every event.
+    // Returns whether it holds.
     bool run_until(const std::function<bool()>& condition, Duration bound);
     void after(Duration delay, std::function<void()> call);
-    // Called after each input of a node, with what it wants done.
+    // Called with the effects of every input to a node.
     using Watch = std::function<void(HostId, const Effects&)>;
     void watch(Watch watch) { watches_.push_back(std::move(watch)); }
 
-    // ---- questions (world_view.cpp) ----
+    // ---- inspection ----
 
     Process process(HostId host) const { return at(host).process; }
     bool running(HostId host) const { return process(host) == Process::Running; }
@@ -146,19 +157,19 @@ public:
     const std::vector<Observed>& events(HostId host) const { return at(host).events; }
     const Traffics& traffic(HostId host) const { return at(host).traffic; }
     Traffics total_traffic() const;
-    election::LeaderView leader(HostId host) const;  // as its node would answer now
+    election::LeaderView leader(HostId host) const;  // the node's current leader status
 
     Seen sees(HostId observer, HostId subject) const;
     bool sees(HostId observer, HostId subject, cluster::Status status) const;
-    // Whether every running node but the subject's reports it so.
+    // Returns whether all other running nodes report `subject` with this status.
     bool all_see(HostId subject, cluster::Status status) const;
-    // Whether all running nodes report the same: each running one alive, not suspect, with its own
-    // address, tags and incarnation; nobody else alive. Why not, for a person; empty if they do.
+    // Returns whether the views of all running nodes are correct (agent/sim/convergence.h).
     bool converged() const;
+    // Describes one incorrect view. Returns an empty string if the cluster has converged.
     std::string divergence() const;
-    // Raised whenever an answer of the questions above may have changed.
+    // Increases whenever a node's view changes or a process pauses, resumes or exits.
     std::uint64_t version() const { return version_; }
-    std::uint64_t steps() const { return steps_; }  // how many events there have been
+    std::uint64_t steps() const { return steps_; }  // number of events handled so far
 
     const Transcript& transcript() const { return transcript_; }
     std::uint64_t seed() const { return options_.seed; }
@@ -188,7 +199,7 @@ private:
     void flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint end);
     void end_process(Host& host, Process how);
 
-    // Every input of a node goes through here: `call` makes it, its effects are performed.
+    // The only way into a node. Invokes `call` at the host's local time and performs its effects.
     template <class Call>
     void input(Host& host, Call&& call) {
         MUSTER_ASSERT(host.process == Process::Running);
@@ -224,11 +235,11 @@ private:
     Transcript transcript_;
 
     std::deque<Host> hosts_;
-    std::vector<Life> lives_;                    // by host; 0: no process
-    std::vector<std::optional<HostId>> owners_;  // by address
+    std::vector<Life> lives_;                    // indexed by host; 0 if it has no process
+    std::vector<std::optional<HostId>> owners_;  // indexed by address
     std::vector<Parcel> parcels_;
     std::vector<std::uint64_t> free_parcels_;
-    Bytes sealed_;  // the datagram that is being sent
+    Bytes sealed_;  // buffer for the datagram being sent
     std::map<std::uint64_t, std::function<void()>> calls_;
     std::uint64_t last_call_ = 0;
     RequestId last_request_ = 0;
@@ -241,7 +252,7 @@ private:
     std::vector<Watch> watches_;
     std::uint64_t version_ = 0;
     std::uint64_t steps_ = 0;
-    std::size_t wakes_in_place_ = 0;  // without time going on: a node that never rests is a bug
+    std::size_t wakes_in_place_ = 0;               // catches a node whose deadline never advances
     mutable std::optional<std::uint64_t> judged_;  // the version that divergence_ is of
     mutable std::string divergence_;
     mutable std::size_t suspicious_pair_ = 0;
