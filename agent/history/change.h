@@ -1,8 +1,8 @@
-// One change as this agent saw it: what a row of the journal holds, what `muster history` shows and
-// `muster watch` follows. A value; the journal numbers it when it is written down. Pure.
+// Change is one event as this agent observed it. It is a row of the journal, and what `muster
+// history` and `muster watch` display. The journal assigns its sequence number. Pure.
 //
-// A user event is one too, so that who watches the journal misses none. `from` and `to` are the
-// words of `muster members`: a suspicion is one of them, a leave that is only announced is not.
+// User events are changes too, so a client that watches the journal misses none. `from` and `to`
+// use the states of `muster members`: suspect is a state, but leaving is not.
 #pragma once
 
 #include <cstdint>
@@ -21,9 +21,9 @@
 
 namespace muster::history {
 
-// Their numbers stand in files: new ones come at the end.
+// These numbers are stored on disk. Add new kinds only at the end.
 enum class Kind : std::uint8_t {
-    Start = 1,  // this agent was started; what it sees from here on is seen by another process
+    Start = 1,  // this agent started; later changes were observed by the new process
     MemberJoin,
     MemberLeave,
     MemberFailed,
@@ -31,19 +31,19 @@ enum class Kind : std::uint8_t {
     MemberReap,
     MemberSuspect,
     MemberCleared,
-    Conflict,  // another host claims the member's name; nothing was changed by it
+    Conflict,  // another host claims the member's name; the member is unaffected
     UserEvent,
     LeaderAcquired,
     LeaderLost,
     NewLeader,
     QuorumLost,
     QuorumRegained,
-    Ring,  // a ring uses other members
-    // So many changes were seen and could not be kept; of a hook: so many were not given to it,
-    // since too many waited for it already.
+    Ring,  // a ring's members changed
+    // Some changes were observed but could not be stored. If the subject is a hook, the changes
+    // were only dropped for that hook, because its queue was full.
     Gap,
-    MembersMissing,  // fewer than half of the remembered members are there
-    MembersBack,     // at least half are there again
+    MembersMissing,  // fewer than half of the known members are reachable
+    MembersBack,     // at least half are reachable again
 };
 inline constexpr Kind last_kind = Kind::MembersBack;
 const char* to_string(Kind kind);  // "start", "member-join", ..., "gap", "members-back"
@@ -51,42 +51,42 @@ const char* to_string(Kind kind);  // "start", "member-join", ..., "gap", "membe
 enum class Standing : std::uint8_t { None, Alive, Suspect, Left, Failed };
 inline constexpr Standing last_standing = Standing::Failed;
 const char* to_string(Standing standing);  // "none", "alive", "suspect", "left", "failed"
-// What is said of a member. One that is about to leave is alive until it has left.
+// Returns the state to report for a member. A leaving member counts as alive until it has left.
 Standing standing_of(cluster::Status status, bool suspect);
 
 struct Change {
-    std::uint64_t seq = 0;      // from 1 on, in the order seen; 0: not yet written down
-    std::int64_t wall_ns = 0;   // since 1970
-    std::int64_t clock_ns = 0;  // of the node's clock, which no calendar corrects
+    std::uint64_t seq = 0;      // from 1, in order of observation; 0 until it is stored
+    std::int64_t wall_ns = 0;   // Unix time
+    std::int64_t clock_ns = 0;  // the node's clock, which wall clock steps do not affect
     Kind kind = Kind::Start;
-    Bytes subject;  // member, leader, ring, user event, or hook (of a gap): its name
+    Bytes subject;  // name of the member, leader, ring, user event or (for a gap) hook
     Standing from = Standing::None;
     Standing to = Standing::None;
     std::uint32_t incarnation = 0;
-    Endpoint endpoint;  // of the member; of a conflict, who claims its name
+    Endpoint endpoint;  // the member's address; for a conflict, the claimant's
     swim::Versions versions;
-    Bytes tags;                        // encoded, after it
-    std::optional<Bytes> tags_before;  // none: they are the same
-    Bytes cause;                // "probe-failed", ...: CauseKind's words, or one of those below
-    Bytes by;                   // who said so
-    std::vector<Bytes> others;  // who confirmed it
-    unsigned health = 0;        // this agent's own score at that time; 0: healthy
-    // The leader's term; a user event's Lamport time; how many changes a gap stands for; the ring's
-    // fingerprint after it; how many members are there.
+    Bytes tags;                        // the encoded tags after the change
+    std::optional<Bytes> tags_before;  // nullopt if the tags did not change
+    Bytes cause;                // a CauseKind name such as "probe-failed", or a constant below
+    Bytes by;                   // the member that reported it
+    std::vector<Bytes> others;  // the members that confirmed it
+    unsigned health = 0;        // this agent's health score at the time; 0 is healthy
+    // Depends on `kind`: the leader's term, a user event's Lamport time, the number of changes in a
+    // gap, a ring's new fingerprint, or the number of reachable members.
     std::uint64_t number = 0;
-    std::uint64_t number_before = 0;  // the ring's fingerprint before it; how many are remembered
-    Bytes payload;                    // of a user event; of a start, the version
+    std::uint64_t number_before = 0;  // a ring's old fingerprint, or the number of known members
+    Bytes payload;                    // a user event's payload; for Start, the agent's version
 };
 
-// Causes that no packet has: found when this agent's view was looked at as a whole, after a restart
-// or after a gap; another host claims the name.
+// Causes that do not come from a packet. "restart" and "resync" mark changes found by comparing the
+// full view with the history, after a restart or a gap. "conflict" marks a name conflict.
 inline constexpr std::string_view cause_restart = "restart";
 inline constexpr std::string_view cause_resync = "resync";
 inline constexpr std::string_view cause_conflict = "conflict";
 
-bool is_of_member(Kind kind);  // it says how a member now is
+bool is_of_member(Kind kind);  // true if the change describes a member's new state
 
-// Of what a node tells. The caller adds times and health.
+// Convert a node's output to a Change. The caller fills in the times and `health`.
 Change change_of(const MemberEvent& event);
 Change change_of(const NameConflict& conflict);
 Change change_of(const cluster::HeardEvent& event);

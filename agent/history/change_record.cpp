@@ -77,7 +77,7 @@ void write(JsonEncoder& json, const ReadChange& change) {
         json.natural_field("alive", change.number);
         json.natural_field("known", change.number_before);
     } else if (change.event == "gap") {
-        if (!change.subject.empty())  // lost to that hook alone: the history has them
+        if (!change.subject.empty())  // only this hook lost them; the history has them
             json.text_field("hook", change.subject);
         json.natural_field("lost", change.number);
     } else {
@@ -128,7 +128,7 @@ Endpoint endpoint_of(const ReadChange& words) {
     return endpoint ? *endpoint : Endpoint();
 }
 
-// They came out of an encoding, and fit into one.
+// Encoding should not fail, because these tags were decoded from a valid encoding.
 Bytes encoded(const TextMap& tags) {
     const Result<Bytes> bytes = tags.empty() ? Bytes() : cluster::encode_tags(tags);
     return bytes ? *bytes : Bytes();

@@ -1,6 +1,6 @@
-// One change of the history in the words of the API: what a client reads in a reply, and what a
-// hook is given on its input. Events that this version does not know are words like all others.
-// Pure.
+// ChangeRecord is a Change in the API's representation, which clients read from replies and hooks
+// receive on standard input. The event name is a string, so a record can hold events that this
+// version does not know. Pure.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct ReadChange {
     std::uint64_t seq = 0;
     std::int64_t wall_ns = 0;
     Bytes event;    // "member-join", ...
-    Bytes subject;  // member, leader, ring or user event: its name
+    Bytes subject;  // name of the member, leader, ring or user event
     Bytes from;
     Bytes to;
     std::uint64_t incarnation = 0;
@@ -31,31 +31,29 @@ struct ReadChange {
     std::vector<Bytes> others;
     std::uint64_t health = 0;
     TextMap tags;
-    std::optional<TextMap> tags_before;  // none: they are the same
-    std::uint64_t number = 0;            // term, Lamport time, changes lost, members alive
-    std::uint64_t number_before = 0;     // members known
+    std::optional<TextMap> tags_before;  // nullopt if the tags did not change
+    std::uint64_t number = 0;            // term, Lamport time, lost changes or alive members
+    std::uint64_t number_before = 0;     // known members
     Bytes fingerprint;
     Bytes fingerprint_before;
     Bytes payload;
 };
 
-// What sort of event it is: they have fields of their own.
+// Event categories. Each category has its own JSON fields.
 bool is_of_member(const ReadChange& change);
 bool is_of_leader(const ReadChange& change);
 bool is_of_turnout(const ReadChange& change);
-// Who claims the name, of a conflict: "10.0.0.9:7946".
+// Returns the address of the host that claims the name in a conflict, such as "10.0.0.9:7946".
 std::string claimant(const ReadChange& change);
 
-// As an object of what `json` writes.
+// Writes the record as a JSON object.
 void write(JsonEncoder& json, const ReadChange& change);
-// One line, without its end: what `muster history --format json` prints.
+// Returns the line that `muster history --format json` prints, without the newline.
 std::string to_json(const ReadChange& change);
 
-// A change back from the words of the API: what `muster watch` makes of a record, so that a command
-// of its is given what the agent would give a hook. Pure.
-
-// None: this version does not know the event. What the words do not have is not there: the clock,
-// the versions, and whether an address had its long form.
+// Converts a record back to a Change, so that `muster watch` can give its command the same input as
+// the agent gives a hook. Returns nullopt if this version does not know the event. A record lacks
+// `clock_ns`, the protocol versions and whether the address had its long form, so those are lost.
 std::optional<history::Change> change_from(const ReadChange& words);
 
 }  // namespace muster::api

@@ -14,10 +14,11 @@ namespace {
 constexpr std::int64_t second = 1'000'000'000;
 constexpr std::int64_t hour = 3600 * second;
 constexpr std::int64_t day = 24 * hour;
-// So many returns in an hour are no accident.
+// A member that recovers this many times in an hour is flapping.
 constexpr std::size_t restless = 3;
 
-// As one word of a shell: whoever copies the line runs nothing that is in the name.
+// Quotes a name as one shell argument, so that copying a suggested command cannot run code
+// contained in the name.
 std::string shell_word(BytesView name) {
     const auto is_plain = [](char c) {
         return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
@@ -45,7 +46,7 @@ bool is_return(const Change& change) {
            (change.from == Standing::Suspect || change.from == Standing::Failed);
 }
 
-// Where the last episode begins: with the last step from quiet.
+// Returns the index of the last transition out of Alive or None, or 0 if there is none.
 std::size_t episode(std::span<const Change> changes) {
     for (std::size_t i = changes.size(); i > 0; --i) {
         const Change& change = changes[i - 1];
@@ -99,7 +100,7 @@ private:
         return length_text(Duration(std::max<std::int64_t>(teller_.now_ns - wall_ns, 0))) + " ago";
     }
 
-    // Of a long episode its begin, and its newest rows.
+    // Selects the changes of the last episode. Of a long episode, keeps the first and the newest.
     void choose_evidence() {
         const auto begin = changes_.begin() + static_cast<std::ptrdiff_t>(episode(changes_));
         const auto rows = static_cast<std::size_t>(changes_.end() - begin);
@@ -108,7 +109,7 @@ private:
             story_.evidence.erase(
                 story_.evidence.begin() + 1,
                 story_.evidence.begin() + static_cast<std::ptrdiff_t>(rows - most_evidence + 1));
-        // A conflict of today is told, also if it was before.
+        // Include the latest conflict of the last 24 hours that precedes the episode.
         std::vector<Change> conflicts;
         std::copy_if(changes_.begin(), begin, std::back_inserter(conflicts), [&](const Change& c) {
             return c.kind == Kind::Conflict && c.wall_ns >= teller_.now_ns - day;
@@ -117,8 +118,8 @@ private:
             story_.evidence.insert(story_.evidence.begin(), conflicts.back());
     }
 
-    // Since when the journal has it standing as it does now; an agent's own memory begins with its
-    // start.
+    // Returns when the member entered its current state. Prefers the journal, because the agent's
+    // own timestamps go back only to its start.
     std::int64_t since() const {
         std::int64_t since_ns = live_.since_ns;
         if (live_.standing == Standing::None && !changes_.empty())
@@ -284,7 +285,7 @@ private:
         return other && teller_.now_ns - *other < hour && other > live_.direct_ns;
     }
 
-    // What a person can do about it.
+    // Adds suggestions for the operator.
     void advice() {
         const std::string port = std::to_string(live_.endpoint.port());
         const std::size_t told = story_.sentences.size();
@@ -308,7 +309,7 @@ private:
         by_standing(port, /*is_advised=*/story_.sentences.size() > told);
     }
 
-    // Another host claims its name, which it has not given up, and is not the one that has it now.
+    // Returns whether the member still holds its name and a host at another address claims it.
     bool is_contested() const {
         if (live_.standing == Standing::None || live_.standing == Standing::Left)
             return false;
@@ -319,7 +320,7 @@ private:
                            });
     }
 
-    // That there is nothing to do is said only where nothing was.
+    // Adds the advice for the member's state. Omits "nothing to do" if other advice was given.
     void by_standing(const std::string& port, bool is_advised) {
         const bool is_calm =
             live_.standing == Standing::None || live_.leaving || live_.standing == Standing::Left;

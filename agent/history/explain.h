@@ -1,8 +1,8 @@
-// Why a member stands as it does, in sentences: from what the journal has of it, and from what this
-// agent knows of it now. What `muster explain` says. Values in, a value out. Pure.
+// Builds the output of `muster explain`: why a member is in its current state, based on the journal
+// and on what this agent knows now. Pure.
 //
-// The chain of evidence begins where the member last stood quietly: with its last step from alive,
-// or from nothing. It is one agent's view, and says so: rows are what this agent saw.
+// The evidence starts at the member's last transition out of the alive or unknown state. It
+// contains only what this agent observed, and the text makes that clear.
 #pragma once
 
 #include <cstdint>
@@ -18,54 +18,57 @@
 
 namespace muster::history {
 
-// Who tells it, and when. Moments are nanoseconds since 1970.
+// The agent that gives the explanation, and the current time. All times in this file are
+// nanoseconds since the Unix epoch.
 struct Teller {
     Bytes self;
     std::int64_t now_ns = 0;
 };
 
-// What is known of the member now.
+// What the agent currently knows about the member.
 struct Live {
-    Standing standing = Standing::None;  // as reported; None: it is no member
+    Standing standing = Standing::None;  // None if it is not a member
     bool leaving = false;
-    bool self = false;  // it is the teller
+    bool self = false;  // the member is this agent
     std::int64_t since_ns = 0;
     std::uint32_t incarnation = 0;
     Endpoint endpoint;
-    // Held out until then; 0: while it is suspected its time does not run. None: it is not held.
+    // When the hold ends, or nullopt if the member is not held out. It is 0 while the member is
+    // suspected, because the hold timer does not run then.
     std::optional<std::int64_t> held_until_ns;
-    // When its answers to our own probes came last: directly by UDP; by way of others, or late; by
-    // TCP. None: never, or not while it has been on the wire.
+    // When the member last acknowledged one of our probes: directly over UDP, indirectly or late,
+    // and over TCP. Each is nullopt if that has not happened since the SWIM layer added the member.
     std::optional<std::int64_t> direct_ns;
     std::optional<std::int64_t> relayed_ns;
     std::optional<std::int64_t> streamed_ns;
-    std::optional<Duration> probe_time;  // of the last direct answer
-    std::optional<Duration> distance;    // as the coordinates estimate it
-    std::uint64_t undeciphered = 0;      // packets of its that no key of ours opens
-    unsigned health = 0;                 // the teller's own score; 0: healthy
+    std::optional<Duration> probe_time;  // round-trip time of the last direct ack
+    std::optional<Duration> distance;    // round-trip time estimated from the coordinates
+    std::uint64_t undeciphered = 0;      // packets from the member that failed to decrypt
+    unsigned health = 0;                 // this agent's health score; 0 is healthy
 };
 
 struct Story {
     Bytes member;
-    std::string status;  // "alive", "suspect", "leaving", "left", "failed"; "none": no member
+    std::string status;  // "alive", "suspect", "leaving", "left", "failed", or "none"
     std::int64_t since_ns = 0;
-    std::vector<std::string> sentences;  // may hold any bytes that a name may hold
-    std::vector<Change> evidence;        // the rows that the sentences are from, in their order
+    std::vector<std::string> sentences;  // unescaped: member names can contain any bytes
+    std::vector<Change> evidence;        // the changes that the sentences describe, in order
 };
 
-// The last ones that are looked at, and told. More in number are worth no more.
+// Limits on the number of recent changes that are examined, and that are shown as evidence.
 inline constexpr std::size_t most_changes = 512;
 inline constexpr std::size_t most_evidence = 16;
 
-// `changes`: those of the subject `member`, in their order, the newest last; those that are of
-// something else of that name are passed over. None: nothing is known of such a member.
+// Explains the state of `member`. Returns nullopt if nothing is known about it. `changes` are the
+// changes with that subject, oldest first. Those that concern something else with the same name,
+// such as a ring, are ignored.
 std::optional<Story> tell(BytesView member, std::span<const Change> changes, const Live& live,
                           const Teller& teller);
 
-// How often the member came back from suspected or failed, no earlier than `after_ns`.
+// Returns how often the member recovered from suspect or failed at or after `after_ns`.
 std::size_t returns_after(std::span<const Change> changes, std::int64_t after_ns);
 
-// "2026-01-31 03:12:07 UTC", and "4 min": a length of time in one unit, for people.
+// Format a time as "2026-01-31 03:12:07 UTC", and a duration in a single unit, as "4 min".
 std::string moment_text(std::int64_t wall_ns);
 std::string length_text(Duration length);
 

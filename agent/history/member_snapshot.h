@@ -1,5 +1,5 @@
-// The members as the history knows them: what a change leads to, what two views differ in, and a
-// view as bytes, which is a checkpoint. Values and rules; nothing is kept here. Pure.
+// MemberSnapshot is the member list as the history records it. This file applies changes to a
+// snapshot, compares snapshots, and encodes them as checkpoints. Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,35 +18,36 @@ struct Entry {
     Bytes tags;  // encoded
     swim::Versions versions;
     std::uint32_t incarnation = 0;
-    std::int64_t since_ns = 0;  // since 1970: when it came to stand so
+    std::int64_t since_ns = 0;  // Unix time at which the member entered this state
 
     bool operator==(const Entry&) const = default;
 };
 
 using View = std::map<Bytes, Entry, std::less<>>;
 
-// The member after `change`, which is of one; none: it is forgotten. `before` may be null.
-// REQUIRES: is_of_member(change.kind)
+// Returns the member's entry after `change`, or nullopt if the change removes it. `before` may be
+// null. REQUIRES: is_member_event(change.kind)
 std::optional<Entry> after(const Entry* before, const Change& change);
 
-// Whether the change says anything that the history does not know. A member that comes back to an
-// agent which was restarted, and is as it was before, does not.
+// Returns false if the change only repeats what the history has recorded. This happens when a
+// restarted agent sees a member join with the same state, address and tags as before.
 bool is_news(const Entry* before, const Change& change);
 
-// Puts what the view knows into a change: how the member was, and its tags if they were others.
+// Sets `change.from` from the previous entry, and `change.tags_before` if the tags differ.
 void complete(const Entry* before, Change& change);
 
-// REQUIRES: `change` is complete.
+// Applies `change` to `snapshot`. REQUIRES: fill_previous() has been called on `change`.
 void apply(const Change& change, View& view);
 
-// What leads from one view to the other, in the order of names, without times.
+// Returns the changes that turn `before` into `current`, without timestamps. Removals come first,
+// and each group is sorted by name.
 std::vector<Change> differences(const View& before, const View& now, std::string_view cause);
 
-// As bytes, and back; none if they are not a view. Versioned.
+// Convert to and from a versioned binary format. Decoding returns nullopt for invalid input.
 Bytes encode(const View& view);
 std::optional<View> decode(BytesView bytes);
 
-// A list of names as bytes, and back; what cannot be read is left out.
+// Convert a list of names to and from bytes. Decoding stops at the first invalid name.
 Bytes encode_names(const std::vector<Bytes>& names);
 std::vector<Bytes> decode_names(BytesView bytes);
 

@@ -1,8 +1,9 @@
-// The outbox: which hooks are still to be run for which change. Its rows are written with the
-// change, in one transaction, so that neither is ever there without the other. Values; pure.
+// Value types of the outbox, which records the hooks that have yet to run for each change. A change
+// and its outbox rows are written in one transaction, so neither exists without the other. Pure.
 //
-// A delivery waits until it is done or, after its last try, dead. The dead are kept to be looked
-// at and replayed. What a delivery is of outlives the retention of the history.
+// A delivery stays pending until it succeeds or its last attempt fails. It then becomes a dead
+// letter, which the operator can inspect and replay. A change that has a delivery is kept beyond
+// the history's retention limit.
 #pragma once
 
 #include <cstdint>
@@ -18,11 +19,11 @@
 
 namespace muster::journal {
 
-// A hook as the outbox knows it.
+// The outbox's view of a hook.
 struct Route {
-    std::string hook;       // its name
-    std::size_t queue = 0;  // deliveries that may wait; one more is counted, and not kept
-    // Whether it is to be run for this change; called on the journal's thread.
+    std::string hook;       // the hook's name
+    std::size_t queue = 0;  // maximum pending deliveries; any more are counted and dropped
+    // Returns whether the hook should run for a change. Called on the journal's thread.
     std::function<bool(const history::Change&)> wants;
 };
 using Routes = std::vector<Route>;
@@ -31,58 +32,60 @@ bool has(const Routes& routes, std::string_view hook);
 struct Delivery {
     std::string hook;
     std::uint64_t seq = 0;
-    // Of the change, for the order: deliveries of one hook with one subject are run one by one.
+    // Copied from the change, for ordering. A hook's deliveries with the same subject run serially.
     history::Kind kind = history::Kind::Start;
     Bytes subject;
-    std::int64_t event_ns = 0;  // when the change was seen, since 1970
-    unsigned attempts = 0;      // that have failed
-    std::int64_t next_ns = 0;   // not to be tried before, since 1970; 0: at once
-    // A person wants it run again, whatever the hook's `only` says; until the agent restarts.
+    std::int64_t event_ns = 0;  // Unix time of the change
+    unsigned attempts = 0;      // failed attempts so far
+    std::int64_t next_ns = 0;   // earliest Unix time of the next attempt; 0 means immediately
+    // The operator requested a replay, which overrides the hook's `only` condition. The flag does
+    // not survive a restart of the agent.
     bool asked_for = false;
 };
 
-// What became of a delivery. Recording the same twice is harmless.
+// The outcome of a delivery. Recording it is idempotent.
 struct Outcome {
     enum class What : std::uint8_t {
-        Done,     // it goes
-        Again,    // it is to be tried again: attempts and next_ns
-        Dead,     // it is set aside: attempts, status, why and output
-        Dropped,  // a dead or waiting one that a person wants gone
-        Revived,  // a dead one that a person wants tried again: attempts 0, at once
+        Done,     // remove it
+        Again,    // schedule another attempt; uses attempts and next_ns
+        Dead,     // make it a dead letter; uses attempts, status, why and output
+        Dropped,  // the operator discarded a dead or pending delivery
+        Revived,  // the operator replayed a dead letter; resets attempts and runs immediately
     };
     std::string hook;
     std::uint64_t seq = 0;
     What what = What::Done;
     unsigned attempts = 0;
     std::int64_t next_ns = 0;
-    int status = 0;        // of the last try, as a shell says it
-    std::string why = {};  // for a person: "exit status 3", "timed out after 60s"
-    Bytes output = {};     // the end of it
+    int status = 0;        // exit status of the last attempt, as a shell reports it
+    std::string why = {};  // human-readable: "exit status 3", "timed out after 60s"
+    Bytes output = {};     // the tail of the hook's output
     std::int64_t at_ns = 0;
 };
 
-// A delivery that was set aside.
+// A delivery whose last attempt failed.
 struct DeadLetter {
     Delivery delivery;
     int status = 0;
     std::string why;
-    Bytes output;            // empty beyond the most_outputs latest
-    std::int64_t at_ns = 0;  // when it was
+    Bytes output;            // kept only for the newest max_outputs dead letters
+    std::int64_t at_ns = 0;  // when it became a dead letter
 };
-inline constexpr std::size_t most_dead_letters = 1000;  // of one hook; the oldest go
-inline constexpr std::size_t most_outputs = 100;        // outputs are what takes room
+inline constexpr std::size_t most_dead_letters = 1000;  // per hook; the oldest are deleted
+inline constexpr std::size_t most_outputs = 100;        // outputs take most of the space
 
-// What a hook's full queue cost it, since it was last told.
+// The number of changes that a hook lost to a full queue since it was last notified of a gap.
 struct Overflow {
     std::string hook;
     std::uint64_t lost = 0;
 };
 
-// What an append has put into the outbox.
+// What one append to the journal added to the outbox.
 struct Put {
-    std::uint64_t newest = 0;  // the last change that is written by now, of this append or before
+    std::uint64_t newest = 0;  // the last change stored so far, by this append or an earlier one
     std::vector<Delivery> deliveries;
-    // Of each hook that lost some by this append its total; 0 before that, if it is being told.
+    // The new total of each hook that lost changes in this append. An entry with a total of 0 means
+    // that the hook is being notified of its earlier losses, and precedes any new total.
     std::vector<Overflow> overflows;
 };
 

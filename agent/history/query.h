@@ -1,4 +1,4 @@
-// What is asked of the journal, and its answers, as values. Pure.
+// Queries to the journal, and their results. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,35 +15,37 @@ namespace muster::journal {
 inline constexpr std::uint64_t max_page = 1000;
 
 struct Question {
-    std::uint64_t from = 0;                // the first change wanted; 0: the oldest that is kept
-    std::optional<std::int64_t> since_ns;  // none before this moment, since 1970
-    Bytes member;                          // only of this one; empty: of all
-    std::uint64_t limit = max_page;        // changes in one answer, at most max_page
-    // Of who is told of each write: nothing is written for it that can still wait.
+    std::uint64_t from = 0;                // first sequence number; 0 means the oldest retained
+    std::optional<std::int64_t> since_ns;  // excludes changes before this Unix time
+    Bytes member;                          // only changes of this member; empty means all
+    std::uint64_t limit = max_page;        // maximum number of changes, at most max_page_size
+    // Set by watchers, which are notified of every write. The query does not force a flush of
+    // buffered changes.
     bool follows = false;
-    bool newest = false;  // if there are more: the last of them, not the first
+    bool newest = false;  // if more than `limit` changes match, return the last ones
 };
 
 struct Page {
-    std::vector<history::Change> changes;  // in their order
-    std::uint64_t oldest = 1;              // that is kept; oldest > newest: none
+    std::vector<history::Change> changes;  // in sequence order
+    std::uint64_t oldest = 1;              // oldest retained change; > newest if there is none
     std::uint64_t newest = 0;
-    std::uint64_t next = 1;    // where to go on
-    bool more = false;         // there are more by now
-    std::string journal;       // the id of the journal that was read
-    std::uint64_t begins = 1;  // the oldest that was written under that id
+    std::uint64_t next = 1;    // the `from` of the next query
+    bool more = false;         // more changes are already available
+    std::string journal;       // the ID of the journal that was read
+    std::uint64_t begins = 1;  // the oldest retained change written under that ID
 };
 
-// By number or by time.
+// A point in the history: a sequence number if `seq` is set, otherwise a Unix time.
 struct Moment {
     std::optional<std::uint64_t> seq;
     std::int64_t wall_ns = 0;
 };
 
 struct PastView {
-    std::uint64_t seq = 0;  // of the last change before it
+    std::uint64_t seq = 0;  // the last change that the snapshot includes
     history::View members;
-    std::string absence = {};  // why there is none, as of a moment before all that is kept
+    // Set if there is no snapshot, as for a point before the oldest retained change.
+    std::string absence = {};
 };
 
 }  // namespace muster::journal

@@ -7,7 +7,8 @@ namespace muster::history {
 namespace {
 
 constexpr std::uint64_t most_at_once = 20000;
-// Of those that are too much, so many go that it is not too much again at once.
+// An oversized journal loses a quarter of its changes, so that it does not hit the limit again at
+// once.
 constexpr std::uint64_t part_that_goes = 4;
 
 }  // namespace

@@ -1,10 +1,10 @@
-// How much of the past is kept, and when the view is written down whole. Pure.
+// The journal's retention and checkpoint policy. Pure.
 //
-//     a checkpoint every max(1,000, members) changes: the work of "the view as it was" is bounded
-//     by one checkpoint and so many changes after it
+// A checkpoint is written every max(1,000, members) changes. Reconstructing a past member list
+// therefore reads one checkpoint and at most that many changes.
 //
-// What is too old, or too much, goes from the old end; the view at the cut is written down first,
-// so that every moment after it can be answered.
+// When the journal exceeds its age or size limit, the oldest changes are pruned. A checkpoint is
+// first written at the cut, so that every later point can still be reconstructed.
 #pragma once
 
 #include <cstdint>
@@ -15,23 +15,24 @@
 namespace muster::history {
 
 struct Retention {
-    Duration keep = std::chrono::hours(24 * 30);  // changes older than this go
-    std::uint64_t max_size = 64ULL << 20U;        // bytes of the journal; beyond, the oldest go
+    Duration keep = std::chrono::hours(24 * 30);  // older changes are pruned
+    std::uint64_t max_size = 64ULL << 20U;  // in bytes; beyond it the oldest changes are pruned
 };
 
-// What a journal holds: changes (oldest - 1, newest]; oldest > newest: none.
+// The journal holds the changes [oldest, newest]. It is empty if oldest > newest.
 struct Extent {
     std::uint64_t oldest = 1;
     std::uint64_t newest = 0;
     std::uint64_t size = 0;  // bytes
 };
 
-// Never earlier, however few the members are.
+// The minimum number of changes between checkpoints.
 inline constexpr std::uint64_t checkpoint_every = 1000;
 bool is_checkpoint_due(std::uint64_t changes_since, std::uint64_t members);
 
-// The last change that goes; none: all stay. `expired`: the last one that is older than
-// Retention::keep, 0: none is. At most 20,000 go at a time.
+// Returns the last change to prune, or nullopt if there is nothing to prune. `expired` is the last
+// change older than Retention::keep, or 0 if there is none. Prunes at most 20,000 changes at a
+// time.
 std::optional<std::uint64_t> cut(const Extent& extent, std::uint64_t expired,
                                  const Retention& retention);
 
