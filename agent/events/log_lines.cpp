@@ -24,7 +24,7 @@ std::string who(BytesView name, BytesView self) {
     return in_words(name.empty() ? self : name);
 }
 
-// Why somebody is held to be silent or gone; empty if there is nothing to say.
+// Returns a description of `cause`, or an empty string if it needs none.
 std::string reason(const Cause& cause, BytesView self) {
     switch (cause.kind) {
         case CauseKind::ProbeFailed:

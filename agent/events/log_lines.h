@@ -1,7 +1,7 @@
-// What happened to a member, in words: one line for the log, with the reason. Pure.
+// Formats membership events as log lines that include their cause. Pure.
 //
-// Names are bytes that a peer has chosen. Here they are put between quotes when they could be
-// mistaken for the words around them; that no control character survives is the log's care.
+// Member names are arbitrary bytes chosen by peers. They are quoted if they could be confused with
+// the surrounding text. The logger is responsible for escaping control characters.
 #pragma once
 
 #include <string>
@@ -12,17 +12,18 @@
 
 namespace muster {
 
-// "member n2 failed: no answer to probes from n1, confirmed by n3". `self` is our own name.
+// Returns a line such as "member n2 failed: no answer to probes from n1, confirmed by n3". `self`
+// is the local node's name.
 std::string describe(const MemberEvent& event, BytesView self);
 
-// What to do about two hosts with one name.
+// Returns a line that describes a name conflict and how to resolve it.
 std::string describe(const NameConflict& conflict, BytesView self);
 
-// What the log line of a change of a member, of a leader or of a name says beside its text. Valid
-// as long as the change.
+// Returns the structured log fields of a member, leader or conflict change. The result refers to
+// `change` and must not outlive it.
 LogFields fields_of(const history::Change& change);
 
-// `name` as it stands in a sentence.
+// Returns `name`, in quotes if it is empty or contains a space, quote, comma or control character.
 std::string in_words(BytesView name);
 
 }  // namespace muster

@@ -1,6 +1,5 @@
-// How many of the members that an agent remembers are there. Remembered are all known ones but
-// those that left, the agent itself included; there are those that are alive, or about to leave.
-// A value.
+// Reachability counts how many of the known members are alive. `known` counts all members except
+// those that have left, and includes this agent. `alive` includes members that are leaving.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +12,7 @@ struct Turnout {
 
     bool fewer_than_half() const { return 2 * alive < known; }
 };
-// As a stream and the history call it.
+// Returns the event name used in streams and in the history.
 inline const char* event_name(const Turnout& turnout) {
     return turnout.fewer_than_half() ? "members-missing" : "members-back";
 }
