@@ -10,7 +10,7 @@ void Undeciphered::count(TimePoint now, const Endpoint& from) {
     const auto found = std::find_if(senders_.begin(), senders_.end(),
                                     [&](const Sender& sender) { return sender.from == from; });
     if (found != senders_.end()) {
-        // One that comes back after a long time is counted afresh.
+        // Restart the count if the entry has expired.
         found->packets = now - found->last > undeciphered_memory ? 1 : found->packets + 1;
         found->last = now;
         return;

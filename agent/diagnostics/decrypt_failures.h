@@ -1,6 +1,6 @@
-// Who sends packets that none of our keys opens: a member whose key is another is silent to us, and
-// this is the only trace that it leaves. Pure; bounded, since any address can be written on a
-// packet.
+// DecryptFailures tracks the senders of packets that none of our keys can decrypt. A member with
+// the wrong key appears silent, and these failures are the only evidence of it. The table is
+// bounded because source addresses can be forged. Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,35 +16,35 @@
 namespace muster {
 
 inline constexpr std::size_t max_undeciphered_senders = 64;
-// A sender that has been quiet for so long has ceased, or has its key.
+// A sender without a failure for this long is assumed to have stopped or to have the right key.
 inline constexpr Duration undeciphered_memory = std::chrono::minutes(5);
 
 class Undeciphered {
 public:
     struct Sender {
         Endpoint from;
-        std::uint64_t packets = 0;  // since the last one that could be opened
+        std::uint64_t packets = 0;  // failures since the last packet that was decrypted
         TimePoint last;
     };
 
-    // A packet of this sender's could not be opened. A new sender takes the place of the one that
-    // was heard least recently.
+    // Records a packet that failed to decrypt. If the table is full, a new sender evicts the one
+    // with the oldest last failure.
     void count(TimePoint now, const Endpoint& from);
-    // One could: it is forgotten.
+    // Forgets a sender whose packet was decrypted.
     void opened(const Endpoint& from);
     bool empty() const { return senders_.empty(); }
-    // Those that are remembered, in no particular order.
+    // Returns the tracked senders, including expired ones, in no particular order.
     std::span<const Sender> senders() const { return senders_; }
 
 private:
     std::vector<Sender> senders_;
 };
 
-// Who a stream from this host is of: its port tells nothing. None if no member is there, or
-// several.
+// Returns the endpoint of the only member on `host`, or nullopt if there are none or several. Used
+// to identify the sender of a stream, whose source port is arbitrary.
 std::optional<Endpoint> only_member_at(const Endpoint& host, std::span<const MemberView> members);
 
-// What to tell a person, for each sender that has the address of a member: "5 packets from
+// Returns a warning for each recent sender that has a member's address, such as "5 packets from
 // 10.0.0.7 (n3) could not be decrypted: is its key current?".
 std::vector<std::string> warn_of(const Undeciphered& undeciphered, TimePoint now,
                                  std::span<const MemberView> members);

@@ -11,12 +11,12 @@ namespace {
 
 using Findings = std::vector<api::Finding>;
 
-// So many suspicions of ourselves in some minutes are no accident.
+// This many recent suspicions of this agent indicate a real problem.
 constexpr std::uint64_t often_suspected = 3;
-// So many probes say something about the network, if a third of them fails.
+// The network is suspect if a third of at least this many probes failed.
 constexpr std::uint64_t enough_probes = 20;
 constexpr std::uint64_t part_that_fails = 3;
-// So many members, or all, say whether it is they or we.
+// Acks from this many members, or from all, show whether the problem is local or remote.
 constexpr std::size_t enough_heard = 5;
 constexpr std::uint64_t often_stalled = 3;
 constexpr std::uint64_t enough_exchanges = 4;
@@ -71,7 +71,8 @@ void seeds(const FindingFacts& facts, Findings& out) {
                        "ADDR[:PORT]); else name another member in `join`"});
 }
 
-// Most of those that answer do so on detours only: a single one is that member's story.
+// Reports when most members that acknowledge probes do so only indirectly or over TCP. A single
+// such member is a matter for `muster explain`.
 void detours(const FindingFacts& facts, Findings& out) {
     const ProbePaths& paths = facts.paths;
     if (paths.heard < std::min(paths.others, enough_heard))

@@ -1,8 +1,8 @@
-// What is wrong with this agent or around it, each with its evidence and what to do: what
-// `muster doctor` says. A rule for each kind of trouble; facts in, findings out. Pure.
+// The rules of `muster doctor`. Each rule detects one kind of problem from a set of facts, and
+// returns findings with evidence and advice. Pure.
 //
-// A finding is about this agent: what one member suffers is that member's story
-// (agent/history/explain.h). It goes when its cause has been gone for some minutes.
+// Findings concern this agent. agent/history/explain.h covers the problems of a single other
+// member. A finding disappears a few minutes after its cause does.
 #pragma once
 
 #include <cstdint>
@@ -19,42 +19,45 @@
 namespace muster {
 
 struct FindingFacts {
-    bool alone = false;                         // no other member is there
-    std::vector<std::string> unresolved_seeds;  // names that have no address now, each with why
-    // The seeds that came to nothing, each with why; unless it is alone, no member is known there.
+    bool alone = false;  // no other member is present
+    // Seed names that do not resolve, each with the error.
+    std::vector<std::string> unresolved_seeds;
+    // Seeds that could not be joined, each with the error. Unless the agent is alone, this lists
+    // only seeds at whose address no member is known.
     std::vector<std::string> silent_seeds;
-    bool looks_for_nobody = false;  // set when it is alone: it left before, and has no seeds
-    // Set when it is alone: its seeds are the address that it advertises, which this host has not.
+    bool looks_for_nobody = false;  // the agent is alone, left earlier, and has no seeds
+    // Set if the agent is alone and its only seed is its own advertised address, which does not
+    // belong to this host.
     std::string own_seed;
-    std::vector<std::string> same_address;  // other members that announce the address of this one
-    std::vector<std::string> beyond;  // members whose address is of a family that is not bound here
+    std::vector<std::string> same_address;  // other members that advertise our address
+    std::vector<std::string> beyond;        // members in an address family that we are not bound to
     Endpoint bind;
     unsigned health = 0;
-    // How many members are there, and since when, if fewer than half are.
+    // Set if fewer than half of the members are reachable. Describes how many are, and since when.
     std::optional<std::string> missing_since;
     ProbePaths paths;
     Counters recent;
-    Duration worst_lag{};  // of the loop, lately
-    // Who sends what no key of ours opens: "10.0.0.7 (n3)", and how many packets.
+    Duration worst_lag{};  // the recent maximum of the event loop's lag
+    // A sender of packets that failed to decrypt, such as "10.0.0.7 (n3)".
     struct Sender {
         std::string who;
         std::uint64_t packets = 0;
     };
     std::vector<Sender> undeciphered;
     Endpoint advertise;
-    std::string advertise_warning;  // empty: there is none
-    std::string store_trouble;      // each: empty: it can be written
+    std::string advertise_warning;  // empty if there is none
+    std::string store_trouble;      // each of these three is empty if writes succeed
     std::string journal_trouble;
     std::string vote_trouble;
-    // Nobody can be elected.
+    // No leader can be elected.
     struct Leaderless {
         std::string since;
-        std::vector<std::string> missing;  // voters; none: their cluster is not founded
+        std::vector<std::string> missing;  // empty if the cluster is not bootstrapped
         std::size_t voters = 0;
         std::string reason;
     };
     std::optional<Leaderless> leaderless;
-    // One can be elected, but a voter is missing.
+    // A leader can be elected, but a voter is missing.
     struct Weakened {
         std::string since;
         std::vector<std::string> missing;
@@ -62,19 +65,19 @@ struct FindingFacts {
         std::size_t needed = 0;
     };
     std::optional<Weakened> weakened;
-    std::vector<std::string> other_clusters;  // of voters: a leader of each, or its id
-    std::optional<Duration> clock_step;       // lately, forward
+    std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter cluster
+    std::optional<Duration> clock_step;       // a recent wall clock step; positive is forward
     struct Claim {
         std::string name;
-        std::string ours;  // where it is held to be
+        std::string ours;  // the address that we have on record for the name
         std::string other;
-        bool own = false;  // it is our own name
+        bool own = false;  // the name is this agent's
     };
-    std::vector<Claim> claims;  // of names, lately
+    std::vector<Claim> claims;  // recent name conflicts
     std::vector<hooks::HookStatus> hooks;
 };
 
-// In the order of how much else each explains.
+// Applies all rules. Findings that can explain other findings come first.
 std::vector<api::Finding> findings(const FindingFacts& facts);
 
 }  // namespace muster

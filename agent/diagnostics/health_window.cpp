@@ -22,7 +22,7 @@ void keep_since(std::optional<TimePoint>& since, TimePoint now, bool holds) {
 void Checkup::look(TimePoint now, std::int64_t wall_ns, const Counters& counters) {
     next_ = now + pace;
     if (now >= epoch_ends_) {
-        // At the very first look there is nothing before: lately is since the start.
+        // The first sample keeps both copies at zero, so the window begins at the agent's start.
         if (epoch_ends_ != TimePoint{})
             before_ = std::exchange(mark_, counters);
         epoch_ends_ = now + epoch;

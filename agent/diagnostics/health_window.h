@@ -1,11 +1,13 @@
-// What has happened to this agent lately, from counters that only rise, and from two clocks that
-// should run alike: looked at every few seconds, asked by whoever wants to know what is wrong now
-// rather than ever. Pure; a few numbers.
+// HealthWindow tracks this agent's recent health, so that diagnostics report current problems and
+// not old ones. It samples cumulative counters and the wall clock every few seconds. Pure.
 //
-// "Lately" is five to ten minutes: two marks, of which the older one is taken every five. A clock
-// step is a change of wall time against the node's clock by more than both may drift apart:
+// "Recent" means the last five to ten minutes. The counters are saved every five minutes, and the
+// older of the last two copies is the baseline.
 //
-//     |change| > 1 s + elapsed / 12        (NTP slews by at most a twelfth)
+// A clock step is a change in the offset between the wall clock and the node's clock that is too
+// large to be drift:
+//
+//     |change| > 1 s + elapsed / 12        (NTP slews by at most 1/12)
 #pragma once
 
 #include <cstdint>
@@ -17,16 +19,16 @@
 
 namespace muster {
 
-// All since the start.
+// Totals since the agent started.
 struct Counters {
     std::uint64_t probes = 0;
     std::uint64_t probes_failed = 0;
-    std::uint64_t refutations = 0;  // of suspicions of ourselves
+    std::uint64_t refutations = 0;  // of suspicions about this agent
     std::uint64_t stalls = 0;
     std::uint64_t log_dropped = 0;
     std::uint64_t journal_lost = 0;
     std::uint64_t missed_events = 0;
-    std::uint64_t exchanges = 0;  // of state, with members that were alive
+    std::uint64_t exchanges = 0;  // with members that were alive
     std::uint64_t exchanges_failed = 0;
 };
 
@@ -34,40 +36,42 @@ class Checkup {
 public:
     static constexpr Duration pace = std::chrono::seconds(10);
     static constexpr Duration epoch = std::chrono::minutes(5);
-    static constexpr Duration memory = std::chrono::hours(1);  // of steps of the clock
+    static constexpr Duration memory = std::chrono::hours(1);  // how long a clock step is reported
     static constexpr std::size_t most_conflicts = 8;
-    // No ordinary election takes as long, nor does a restart of all voters.
+    // Longer than a normal election or a restart of all voters.
     static constexpr Duration leaderless_patience = std::chrono::seconds(15);
-    // Nor does the restart of one host.
+    // Longer than a reboot of one host.
     static constexpr Duration voter_patience = std::chrono::minutes(5);
     static constexpr Duration conflict_memory = std::chrono::minutes(10);
 
     struct Step {
-        TimePoint at;   // when it was noticed
-        Duration by{};  // the wall clock went forward so far; back, if negative
+        TimePoint at;   // when it was detected
+        Duration by{};  // positive if the wall clock jumped forward
     };
     struct Conflict {
-        TimePoint at;  // the last time
+        TimePoint at;  // the most recent occurrence
         NameConflict claim;
     };
 
     bool due(TimePoint now) const { return now >= next_; }
-    // `wall_ns`: since 1970, at the same moment.
+    // Takes a sample. `wall_ns` is the Unix time at `now`.
     void look(TimePoint now, std::int64_t wall_ns, const Counters& counters);
     void note(TimePoint now, const NameConflict& conflict);
-    // Whether the voters can elect a leader, and whether all of them are there; each time that it
-    // looks.
+    // Records whether the voters can elect a leader and whether all are reachable. Call this with
+    // every sample.
     void note_voters(TimePoint now, bool can_elect, bool complete);
 
-    // How far each has risen lately.
+    // Returns the recent increase of each counter.
     Counters recent(const Counters& now) const;
-    // The last step of the wall clock, if there was one in the last hour.
+    // Returns the last step of the wall clock, or nullopt if there was none in the last hour.
     std::optional<Step> step(TimePoint now) const;
-    // Since when the voters cannot elect a leader, if it is more than a passing thing.
+    // Returns since when no leader can be elected, or nullopt unless that has lasted for
+    // leaderless_timeout.
     std::optional<TimePoint> leaderless(TimePoint now) const;
-    // Since when a voter is missing, likewise.
+    // Returns since when a voter has been missing, or nullopt unless that has lasted for
+    // missing_voter_timeout.
     std::optional<TimePoint> incomplete(TimePoint now) const;
-    // Names that were claimed in the last minutes, each once.
+    // Returns the name conflicts within conflict_ttl, one per name.
     std::vector<Conflict> conflicts(TimePoint now) const;
 
 private:
@@ -75,7 +79,7 @@ private:
     TimePoint epoch_ends_{};
     Counters before_;
     Counters mark_;
-    std::optional<std::int64_t> offset_;  // wall - clock, at the last look
+    std::optional<std::int64_t> offset_;  // wall clock minus node clock at the last sample
     TimePoint looked_{};
     std::optional<Step> step_;
     std::vector<Conflict> conflicts_;

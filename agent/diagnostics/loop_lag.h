@@ -1,6 +1,6 @@
-// How late the loop's turns came after the moment for which the timer was armed: an agent that is
-// short of CPU, or was stopped, sees it here. A histogram with fixed buckets, and the worst of the
-// last minutes. Pure; counting costs a few comparisons.
+// LoopLag measures how late the event loop runs after its timer was due. Lag shows that the agent
+// is short of CPU or was paused. It keeps a histogram with fixed buckets and the recent maximum.
+// Pure. Recording a sample costs a few comparisons.
 #pragma once
 
 #include <array>
@@ -14,7 +14,7 @@ namespace muster {
 
 class LoopLag {
 public:
-    // Upper bounds of the buckets; the last bucket has none.
+    // Inclusive upper bounds of the buckets. One more bucket holds all larger values.
     static constexpr std::array<Duration, 12> bounds{
         std::chrono::milliseconds(1),    std::chrono::milliseconds(2),
         std::chrono::milliseconds(5),    std::chrono::milliseconds(10),
@@ -22,17 +22,17 @@ public:
         std::chrono::milliseconds(100),  std::chrono::milliseconds(200),
         std::chrono::milliseconds(500),  std::chrono::milliseconds(1000),
         std::chrono::milliseconds(2000), std::chrono::milliseconds(5000)};
-    // So long the worst is remembered.
+    // How long the maximum is kept.
     static constexpr Duration memory = std::chrono::minutes(10);
 
-    // A turn that was due at `due` came now. One that came for another reason, before, is on time.
+    // Records a loop iteration that was due at `due`. An early iteration has zero lag.
     void note(TimePoint now, TimePoint due);
 
-    // Turns by bucket, each with those up to its bound that are in no bucket before it.
+    // Returns the number of iterations in each bucket. The counts are not cumulative.
     std::span<const std::uint64_t> counts() const { return counts_; }
     std::uint64_t turns() const { return turns_; }
     Duration sum() const { return sum_; }
-    // The worst of about the last ten minutes.
+    // Returns the largest lag of roughly the last ten minutes.
     Duration worst(TimePoint now) const { return now - worst_at_ <= memory ? worst_ : Duration{}; }
 
 private:

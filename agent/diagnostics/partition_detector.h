@@ -1,9 +1,9 @@
-// When fewer than half of the remembered members are there, and when at least half are again: the
-// mark of an agent that is cut off, or of a cluster that is.
+// PartitionDetector reports when fewer than half of the known members are alive, and when at least
+// half are again. This indicates that the agent is cut off or the cluster is partitioned.
 //
 //     missing: 2 * alive < known          back: 2 * alive >= known
 //
-// Nothing is judged before an agent that was started has had time to find the others. Pure.
+// It reports nothing until a newly started agent has had time to find the other members. Pure.
 #pragma once
 
 #include <optional>
@@ -15,11 +15,13 @@ namespace muster {
 
 class Missing {
 public:
-    // From this moment on it is judged.
+    // Enables detection from `start` on.
     void judge_from(TimePoint settled) { settled_ = settled; }
-    // How it is now. What is to be told, if it crosses the half by it.
+    // Returns `reachability` if it has crossed the threshold in either direction, otherwise
+    // nullopt.
     std::optional<api::Turnout> look(TimePoint now, const api::Turnout& turnout);
-    // Since when fewer than half are there; none: at least half are, or it is not judged yet.
+    // Returns since when fewer than half are alive. nullopt if at least half are, or if detection
+    // is not enabled yet.
     const std::optional<TimePoint>& since() const { return since_; }
 
 private:
