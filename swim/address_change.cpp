@@ -6,7 +6,7 @@ namespace muster::swim {
 
 namespace {
 
-// One lost packet must not make a copy of a disk believe that it is alone.
+// Ping several times, so that one lost packet does not hide the original from a clone.
 constexpr unsigned asks = 3;
 
 }  // namespace
@@ -65,7 +65,7 @@ bool Relocation::heard(TimePoint now, HeldAs held) {
     if (departed_) {
         return true;
     }
-    // Nobody was there to hear us before, and now somebody remembers.
+    // The address was announced without a leave, but this peer remembers the old one. Start over.
     held_ = held;
     ask(now);
     return false;
@@ -93,7 +93,8 @@ Relocation::Action Relocation::next(TimePoint now, bool alone) {
             stop();
             return Action::Repeat;
     }
-    // Also when an answer came late: what was said cannot be taken back, but nothing is added.
+    // The ack may arrive late. Updates that were sent cannot be undone, but skip the remaining
+    // ones.
     if (copy_) {
         return arrive(now);
     }
@@ -113,7 +114,7 @@ Relocation::Action Relocation::ask_on(TimePoint now, bool alone) {
         return Action::None;
     }
     if (!held_ && alone && now < latest_) {
-        // Whoever is found meanwhile says how we are held.
+        // Wait for a peer, whose table will show our state.
         due_ = latest_;
         return Action::None;
     }

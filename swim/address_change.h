@@ -1,20 +1,20 @@
-// How a member is believed at another address than its earlier life had, or than it had until now
-// (docs/protocol/memberlist.md sections 7.2 step 4, 7.4 and 7.7).
+// Makes the cluster accept a new address for this node, after a restart at a different address or a
+// move at run time (docs/protocol/memberlist.md sections 7.2 step 4, 7.4 and 7.7).
 //
-// The others accept an address only of a member that they hold for left. So the member speaks for
-// its old self first, one statement after the other, each with time enough to be heard: they would
-// undo each other in another order, and the wire keeps none.
+// Peers accept a new address only for a member that they record as left. So the node first sends
+// updates on behalf of its old address. Their order matters and gossip does not preserve order, so
+// each update gets time to spread before the next is sent.
 //
-//     they hold it     it says
-//     left, or here    alive at the new address
-//     alive, suspect   left; then alive at the new address
-//     dead, unknown    alive at the old address, with a higher incarnation; then as above
+//     state at the peers          what the node sends
+//     left, or the new address    alive at the new address
+//     alive, suspect              left; then alive at the new address
+//     dead, unknown               alive at the old address, higher incarnation; then as above
 //
-// Before all of that it asks, silently, whether somebody answers to its name at the old address. An
-// answer means that its memory is a copy of a disk whose member lives: for that one it must not
-// speak (docs/detection.md, "Renamed with its data directory").
+// After a restart, the node first pings its own name at the old address, without announcing itself.
+// An ack means that its data directory was cloned from a member that is still running. The node
+// must not send updates for that member (docs/detection.md, "Renamed with its data directory").
 //
-// Decides what is said, and when; swim/membership.h says it. Pure.
+// This class only decides what to send and when. Membership sends it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@
 
 namespace muster::swim {
 
-// How another's table holds us, as far as it matters here; in rising order of what has to be said.
+// This node's state in a peer's member table. Later values need at least as many steps to correct.
 enum class HeldAs : std::uint8_t { Left, Alive, Unknown, Dead };
 
 class Relocation {
@@ -32,41 +32,44 @@ public:
     enum class Action : std::uint8_t {
         None,
         Ask,     // ping our name at the old address
-        Revive,  // alive at the old address, with a higher incarnation
-        Depart,  // we have left
-        Arrive,  // alive at the new address
-        Repeat,  // the same again: who heard it before the leave has not believed it
+        Revive,  // send alive at the old address, with a higher incarnation
+        Depart,  // send left
+        Arrive,  // send alive at the new address
+        Repeat,  // resend that alive: peers that got it before the leave rejected it
     };
 
     struct Timing {
-        Duration spacing{};   // between two pings; twice as long for the last one's answer
-        Duration patience{};  // the longest wait for any one thing
+        Duration spacing{};   // between pings; the wait after the last ping is twice this
+        Duration patience{};  // the longest wait in any one step
     };
     explicit Relocation(Timing timing) : timing_(timing) {}
 
-    // A start at another address. Nothing is said before the answers are in.
+    // Begins the check for a clone, after a restart at a different address. No update is sent until
+    // the check ends.
     void ask(TimePoint now);
-    // We ourselves have moved: nobody is left at the old address.
+    // Begins a move at run time. The check is skipped, because the old address was our own.
     void depart(TimePoint now);
-    // Ours is no earlier life: somebody else answered.
+    // Records that another process answered to our name at the old address.
     void answered();
-    // A table that we were given holds us so. True if its owner has missed what we said, and all
-    // others need not hear it again.
+    // Records this node's state at a peer. Returns true if that peer missed our updates and should
+    // be sent them directly, because the other peers already have them.
     bool heard(TimePoint now, HeldAs held);
-    // What was said last has left as often as it should, and is everywhere after `spread`.
+    // Records that the last update has reached its retransmit limit. It is assumed to reach all
+    // members within `spread`.
     void sent(TimePoint now, Duration spread);
-    // Nothing is to be said any more: we leave.
+    // Abandons the remaining steps. Call when the node leaves.
     void stop() { phase_ = Phase::Settled; }
 
-    // What is to be done now, once. `alone`: nobody is there who could hear.
+    // Returns the action that is due and advances to the next step. `alone` means that no other
+    // member is known to be live.
     Action next(TimePoint now, bool alone);
     TimePoint next_deadline() const;
 
-    // Nobody may learn of us yet.
+    // Returns true while the node must not reveal itself to peers.
     bool silent() const { return phase_ == Phase::Asking && !spoken_; }
-    // Nothing but the new address is told, or will be.
+    // Returns true if every further update uses the new address.
     bool settled() const { return phase_ == Phase::Settled || phase_ == Phase::Arriving; }
-    // Whether somebody answered at the old address.
+    // Returns true if another process answered at the old address.
     bool is_copy() const { return copy_; }
 
 private:
@@ -79,18 +82,18 @@ private:
     Timing timing_;
     Phase phase_ = Phase::Settled;
     bool copy_ = false;
-    bool spoken_ = false;    // something was said
-    bool departed_ = false;  // a leave of ours was said
+    bool spoken_ = false;    // at least one update was sent
+    bool departed_ = false;  // a leave was sent
     unsigned asked_ = 0;
-    TimePoint due_ = never;  // the next ping, the end of their answers, or of what was said last
-    TimePoint latest_{};     // for somebody to be found
+    TimePoint due_ = never;  // time of the next ping or step
+    TimePoint latest_{};     // when to stop waiting for a peer to appear
     std::optional<HeldAs> held_;
 };
 
-// Where a member begins that is held so.
+// Returns the first update to send to a peer that records this node as `peer_state`.
 Relocation::Action first_statement(HeldAs held);
 
-// How long a statement takes from its last sending by us to everybody, about:
+// Estimates how long an update needs to reach all members after our last transmission of it:
 //
 //     gossip_interval * (1 + ceil(log2(n)))
 Duration spread_time(Duration gossip_interval, std::size_t n);

@@ -19,7 +19,7 @@ void Stragglers::add(TimePoint now, BytesView peer, HeldAs held, std::uint32_t i
         return;
     }
     const Relocation::Action first = first_statement(held);
-    // A dead one is revived one above what it was when it died.
+    // Reviving a dead entry needs a higher incarnation than the one at which it died.
     const bool dead = first == Relocation::Action::Revive;
     all_.push_back({Bytes(peer), first, dead ? incarnation + 1 : incarnation, now});
 }

@@ -1,10 +1,10 @@
-// Who missed part of what a relocation says to all (swim/address_change.h), and is told again
-// alone: the same statements, one after the other, at incarnations that are old news to everybody
-// else.
+// Repeats an address change (swim/address_change.h) for individual peers that missed part of it.
+// Each such peer is sent the same updates directly and in order, at incarnations that all other
+// members ignore as stale.
 //
-// A straggler gives itself away: its table holds us at the old address, or it accuses us of an
-// incarnation that we had there. Without this it would take us for failed, for about a minute.
-// Decides whom to tell what, and when. Pure.
+// A peer has missed the change if its table lists us at the old address, or if it suspects an
+// incarnation that we had there. Without the retry it would report us as failed for about a minute.
+// This class only decides what to send and when. Pure.
 #pragma once
 
 #include <cstdint>
@@ -19,26 +19,26 @@ namespace muster::swim {
 
 class Stragglers {
 public:
-    // `spacing`: between two statements to one of them.
+    // `spacing` is the time between two updates to the same peer.
     explicit Stragglers(Duration spacing) : spacing_(spacing) {}
 
-    // `peer` holds us so, at the old address, at `incarnation`. Nothing if it is being told
-    // already, or if there are too many.
+    // Starts a retry for `peer`, which records us at the old address with this state and
+    // incarnation. Does nothing if a retry for it is in progress, or if too many are.
     void add(TimePoint now, BytesView peer, HeldAs held, std::uint32_t incarnation);
 
     struct Statement {
         Bytes peer;
         Relocation::Action action = Relocation::Action::None;
-        std::uint32_t incarnation = 0;  // of Revive and Depart
+        std::uint32_t incarnation = 0;  // for Revive and Depart
     };
-    // What is due, if anything.
+    // Returns the next step that is due, or nullopt if there is none.
     std::optional<Statement> next(TimePoint now);
     TimePoint next_deadline() const;
 
 private:
     struct Straggler {
         Bytes peer;
-        Relocation::Action action;  // the next one
+        Relocation::Action action;  // the next action
         std::uint32_t incarnation = 0;
         TimePoint due{};
     };

@@ -1,5 +1,5 @@
-// Lifeguard's local health multiplier: a member that gets few answers, or has to refute, concludes
-// that it may be the sick one, and waits longer before it accuses (docs/protocol/memberlist.md
+// Lifeguard's local health multiplier. A node that misses acks or has to refute suspicions may
+// itself be unhealthy, so it waits longer before it suspects others (docs/protocol/memberlist.md
 // section 8.4; Dadgar, Phillips, Currey, "Lifeguard", section IV-A).
 #pragma once
 

@@ -9,8 +9,8 @@ namespace muster::swim {
 
 namespace {
 
-// How many items a packet is made without before it leaves with what it has. Only members that
-// share an endpoint bring a queue there.
+// The number of items that take() skips before it gives up on filling a packet. This is reached
+// only when members share an endpoint.
 constexpr unsigned most_skipped = 1000;
 
 }  // namespace
@@ -54,7 +54,7 @@ void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ti
 }
 
 void BroadcastQueue::drop(BytesView subject, std::vector<std::uint64_t>& finished) {
-    // Those without a subject are not in there.
+    // Items without a subject are not indexed, so an empty subject matches nothing.
     if (const auto old = by_subject_.find(subject); old != by_subject_.end()) {
         finish(old->second, finished);
     }
@@ -73,7 +73,7 @@ std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsig
            skipped < most_skipped) {
         const std::size_t space = budget - used - overhead;
         if (item->message.size() > space) {
-            // Everything up to there is as long or longer; the place may be in the next tier.
+            // Skip the items that are too long. The result may have a higher transmit count.
             item = by_rank_.lower_bound(Place{item->transmits, space});
             continue;
         }
@@ -112,7 +112,7 @@ void BroadcastQueue::commit(unsigned limit, std::vector<std::uint64_t>& finished
             finish(position, finished);
             continue;
         }
-        // Extracting the node keeps its memory, and with it every iterator to it.
+        // Extracting and reinserting the node keeps its address, so by_subject_ stays valid.
         auto node = by_rank_.extract(position);
         Item& item = node.value();
         item.taken = false;

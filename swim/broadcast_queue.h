@@ -1,10 +1,10 @@
-// A transmit-limited queue: statements that are gossiped a number of times each, the newest and
-// least sent first (docs/protocol/memberlist.md section 9.1; SWIM 2002 section 4.1).
+// A transmit-limited queue of messages to gossip. The least transmitted messages are sent first
+// (docs/protocol/memberlist.md section 9.1; SWIM 2002 section 4.1).
 //
-// A broadcast is counted once for each packet that it goes out in, over all recipients. When it has
-// reached the limit, or a newer statement about the same member replaced it, or the queue
-// overflowed, it is finished, and its ticket is reported to whoever waits for that (a leave, an
-// update).
+// Every packet that carries a broadcast counts as one transmission, whatever its recipient. A
+// broadcast is finished when it reaches the limit, is replaced by a newer update about the same
+// member, or is dropped on overflow. Its ticket is then reported, so that a leave or a metadata
+// update can wait for it.
 #pragma once
 
 #include <array>
@@ -20,51 +20,53 @@ namespace muster::swim {
 
 class BroadcastQueue {
 public:
-    // Beyond `capacity` items, the most sent one is dropped. REQUIRES: capacity >= 1
+    // When the queue is full, push() drops the most transmitted item. REQUIRES: capacity >= 1
     explicit BroadcastQueue(std::size_t capacity) : capacity_(capacity) {}
 
-    // Queues `message`. With a subject, it replaces what is queued about that subject; without, it
-    // replaces nothing. A ticket other than 0 is reported when this is finished. Finished tickets
-    // are appended to `finished`.
+    // Queues `message`. If `subject` is not empty, replaces the queued item with the same subject.
+    // A nonzero ticket is reported when the broadcast finishes. Appends the tickets of replaced or
+    // dropped items to `finished`.
     void push(BytesView subject, BytesView message, std::uint64_t ticket,
               std::vector<std::uint64_t>& finished);
-    // Finishes what is queued about `subject`.
+    // Finishes the queued item about `subject`, if there is one.
     void drop(BytesView subject, std::vector<std::uint64_t>& finished);
 
-    // Which round asks. An extra round is one that leaves between two gossip ticks, as soon as
-    // there is news: an item takes part in one only, and with at most half of its transmissions
-    // (docs/detection.md), so that the rest still spreads over time.
+    // The kind of gossip round. An extra round runs between two gossip ticks, as soon as a new item
+    // is queued. An item takes part in at most one extra round and uses at most half of its
+    // transmissions there, so that the rest are spread over time (docs/detection.md).
     enum class Round : std::uint8_t { Regular, Extra };
 
-    // Whom a packet is for (0: nobody in particular), and how many others could have it. An item
-    // that has gone there already waits for one of the others, while one of them is without: the
-    // few copies of one piece of news go to different members. An item remembers four.
+    // The recipient of a packet (id 0 if unspecified), and the number of other possible recipients.
+    // An item is not sent to the same recipient again while another one has not had it, so its few
+    // copies reach different members. An item remembers its last four recipients.
     struct Recipient {
         std::uint32_t id = 0;
         std::size_t others = 0;
     };
 
-    // Takes messages for one packet: as many as fit into `budget` bytes, `overhead` counted for
-    // each, until `out` holds `most`. Appends views to `out`, valid until the next call of
-    // commit(), push() or clear(); answers the bytes used.
+    // Selects messages for one packet and returns the number of bytes used. Stops when `budget` is
+    // exhausted, counting `overhead` per message, or when `out` holds `max_messages`. The views
+    // appended to `out` are valid until the next call of commit(), push() or drop().
     std::size_t take(std::size_t budget, std::size_t overhead, unsigned limit, Round round,
                      Recipient recipient, std::size_t most, std::vector<BytesView>& out);
-    // Counts what the last take() calls took as transmitted. REQUIRES: `limit` as in those calls.
+    // Counts the items selected by take() as transmitted. REQUIRES: `limit` is the same as in those
+    // calls.
     void commit(unsigned limit, std::vector<std::uint64_t>& finished);
 
-    // The extra round that is going on ends: what took part in it never does again.
+    // Ends the current extra round. Items queued so far take part in no later extra round.
     void end_extra_round();
 
     bool empty() const { return by_rank_.empty(); }
     std::size_t size() const { return by_rank_.size(); }
-    // How many were pushed from the oldest that is still here on; 0: none is. Looks at all.
+    // Returns the number of items pushed since the oldest queued one, inclusive, or 0 if the queue
+    // is empty. Takes linear time.
     std::uint64_t backlog() const;
-    // The messages' lengths together.
+    // Returns the total size of the queued messages.
     std::size_t bytes() const { return bytes_; }
-    // Some item has not taken part in an extra round yet.
+    // Returns true if some item has not yet taken part in an extra round.
     bool has_news() const { return news_ > 0; }
 
-    // Aborts if the counts are not those of the items.
+    // Aborts if the cached counts do not match the items.
     void check() const;
 
 private:
@@ -75,11 +77,11 @@ private:
         std::uint64_t number = 0;  // insertion order
         unsigned transmits = 0;
         unsigned extra_transmits = 0;
-        std::array<std::uint32_t, 4> told{};  // the last recipients, in a circle
-        unsigned told_next = 0;               // also how many, until the circle is full
+        std::array<std::uint32_t, 4> told{};  // ring buffer of the last recipients
+        unsigned told_next = 0;               // write position, and the total number added
         mutable bool taken = false;           // not part of the rank
     };
-    // The first place in a tier where a message of at most `size` bytes can stand.
+    // A search key for the first item with this transmit count and at most `size` bytes.
     struct Place {
         unsigned transmits;
         std::size_t size;
@@ -104,8 +106,8 @@ private:
     std::vector<Items::iterator> taken_;
     std::uint64_t next_number_ = 0;
     std::size_t bytes_ = 0;
-    std::uint64_t first_news_ = 0;  // the number from which on items are news
-    std::size_t news_ = 0;          // how many of these are left
+    std::uint64_t first_news_ = 0;  // items with at least this number are new
+    std::size_t news_ = 0;          // number of new items in the queue
     Round last_round_ = Round::Regular;
     std::uint32_t last_recipient_ = 0;
 };

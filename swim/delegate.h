@@ -1,5 +1,5 @@
-// What the layer above puts into SWIM's messages: asked for at the moment of sending. Questions
-// only; an answer changes nothing.
+// The interface through which the layer above adds its data to SWIM's messages. The methods are
+// called when a message is encoded and must have no side effects.
 #pragma once
 
 #include "swim/base/bytes.h"
@@ -12,7 +12,7 @@ public:
 
     // Appends the user state of a push/pull (Serf's clocks, statuses and recent events).
     virtual void append_user_state(bool join, Bytes& out) const = 0;
-    // Appends the payload of an ack to a direct ping (Serf's coordinates); nothing for none.
+    // Appends the payload of an ack to a direct ping (Serf's coordinates), if there is one.
     virtual void append_ack_payload(Bytes& out) const = 0;
 };
 

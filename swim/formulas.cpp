@@ -42,4 +42,8 @@ Duration push_pull_scale(Duration interval, std::size_t n) {
     return interval * static_cast<Duration::rep>(multiplier);
 }
 
+Duration hearsay_delay(const Config& config, Duration shortest) {
+    return std::max(config.interval(), shortest - max_suspect_notifications * config.probe_timeout);
+}
+
 }  // namespace muster::swim

@@ -6,11 +6,11 @@ namespace muster::swim {
 
 namespace {
 
-// An extra round waits so long for more news to come: it leaves within 1 ms.
+// An extra round waits this long to batch further broadcasts. It is still sent within 1 ms.
 constexpr Duration extra_delay = std::chrono::microseconds(500);
 constexpr Duration first_spacing = std::chrono::milliseconds(20);
-// A broadcast remembers four of whom it went to. Whoever needs nothing after so many who need
-// nothing shares an endpoint with them.
+// A round gives up after this many members for which there was nothing to send. A broadcast
+// remembers only four recipients, so this is reached only when members share an endpoint.
 constexpr unsigned most_in_vain = 8;
 
 }  // namespace
@@ -54,7 +54,7 @@ void Gossip::notice(TimePoint now) {
 void Gossip::tick(TimePoint now, Output& out) {
     if (now >= next_extra_) {
         next_extra_ = never;
-        // More than a packet's worth is no single piece of news: the ticks spread it.
+        // Skip the extra round if the queues exceed one packet. The regular ticks spread that load.
         if (sender_.fits_one_packet()) {
             round(now, BroadcastQueue::Round::Extra, out);
             last_extra_ = now;
@@ -68,12 +68,13 @@ void Gossip::tick(TimePoint now, Output& out) {
     }
 }
 
-// Alive and suspect members, and dead ones for a while: it gives them a chance to refute. Not with
-// what leaves at once: a copy for the dead is one less for those who listen.
+// Gossips to alive and suspect members. A regular round also includes recently dead members, so
+// that they can refute. An extra round does not, because they would use up transmissions.
 //
-// Round after round goes on in the list where the last one stopped, which the prober shuffles: so
-// the few copies of one piece of news go to different members. Drawn anew each time (section 9.3),
-// twice as many changes miss somebody (58 against 29 of 2,000, with 5 to 50 members).
+// Each round continues in the member list where the last one stopped, and the prober shuffles that
+// list. The few copies of an update therefore reach different members. With memberlist's
+// independent random choice (section 9.3), twice as many updates miss a member (58 instead of 29 in
+// 2,000, with 5 to 50 members).
 void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
     const auto hears = [&](const Member& member) {
         if (member.name == config_.name) {
@@ -93,7 +94,7 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
             if (sender_.gossip(member.endpoint, member.understands_crc(), round, out)) {
                 ++sent;
             } else if (round == BroadcastQueue::Round::Extra || sender_.idle()) {
-                // Whose turn it was is the next one's first: what is left of the copies is theirs.
+                // Leave the cursor here, so that the next round starts with this member.
                 return;
             } else if (++in_vain == most_in_vain) {
                 break;
@@ -102,7 +103,7 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
         }
         ++cursor_;
     }
-    // All of it waits for somebody who is nowhere.
+    // Every item is waiting for a recipient that does not exist. Resend so that the queues drain.
     if (round == BroadcastQueue::Round::Regular && sent == 0 && hearer != nullptr) {
         sender_.gossip_again(hearer->endpoint, hearer->understands_crc(), out);
     }

@@ -1,7 +1,8 @@
-// When broadcasts leave: at every gossip tick, and once at once when there is news
-// (docs/protocol/memberlist.md section 9.4; docs/detection.md "Broadcast at once").
+// Sends queued broadcasts on every gossip tick, and in one extra round right after a new one is
+// queued (docs/protocol/memberlist.md section 9.4; docs/detection.md "Broadcast at once").
 //
-// Nothing queued, or nobody to tell it to: no timer. An idle agent does not wake for gossip.
+// No timer runs while the queues are empty or the node is alone, so an idle agent does not wake up
+// to gossip.
 #pragma once
 
 #include <vector>
@@ -17,9 +18,9 @@ class Gossip {
 public:
     Gossip(const Config& config, MemberTable& table, Sender& sender, Random& random);
 
-    // The ticks' phase is random, so that agents started together do not gossip together.
+    // Picks a random phase for the ticks, so that agents started together do not gossip in step.
     void start(TimePoint now);
-    // Looks whether something was queued since; called after every input.
+    // Starts or stops the timers to match the queues. Call after every input.
     void notice(TimePoint now);
 
     void tick(TimePoint now, Output& out);
@@ -35,11 +36,11 @@ private:
     Random& random_;
     bool started_ = false;
     TimePoint phase_{};
-    TimePoint next_tick_ = never;  // never while there is nothing to tell, or nobody
+    TimePoint next_tick_ = never;  // never while the queues are empty or the node is alone
     TimePoint next_extra_ = never;
     TimePoint last_extra_{};
-    Duration spacing_;        // q: between two extra rounds
-    std::size_t cursor_ = 0;  // into the table's list: who is next
+    Duration spacing_;        // minimum time between extra rounds (q in docs/detection.md)
+    std::size_t cursor_ = 0;  // position of the next recipient in the member table
 };
 
 }  // namespace muster::swim

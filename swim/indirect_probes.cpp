@@ -8,12 +8,12 @@ namespace muster::swim {
 
 namespace {
 
-// Relayed pings in flight: beyond it, requests are not served, as if lost.
+// The limit on relayed pings in flight. Further requests are dropped.
 constexpr std::size_t max_relays = 1024;
 
-// How long we wait for an ack before we say that none came. A healthy requester gives up a
-// probe_interval after its own ping, and asked us a probe_timeout after that: a nack after all of
-// probe_timeout would come too late (section 8.6). We know our own configuration only.
+// Returns how long to wait for an ack before sending a nack. A healthy requester contacts us
+// probe_timeout after its own ping and gives up at probe_interval, so a nack after a full
+// probe_timeout would be too late (section 8.6). Assumes that the requester has our configuration.
 Duration nack_delay(const Config& config) {
     const Duration rest = config.probe_interval - config.probe_timeout;
     return (rest > Duration::zero() ? std::min(config.probe_timeout, rest) : config.probe_timeout) *

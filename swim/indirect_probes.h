@@ -1,5 +1,5 @@
-// What this agent does for others' probes: it pings on their behalf, and passes the answer back, or
-// a nack when none came (docs/protocol/memberlist.md sections 8.1 and 8.6).
+// Relays indirect probes for other members. It pings the target and forwards the ack to the
+// requester, or sends a nack if no ack arrives (docs/protocol/memberlist.md sections 8.1 and 8.6).
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ public:
     Relays(const Config& config, Membership& membership, Sender& sender, Counters& counters);
 
     void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Output& out);
-    // True if the ack answers a ping that was sent for somebody.
+    // Forwards the ack and returns true if it belongs to a relayed ping.
     bool ack(TimePoint now, const Ack& ack, Output& out);
 
     void tick(TimePoint now, Output& out);
@@ -27,7 +27,7 @@ public:
 private:
     struct Relay {
         std::uint32_t sequence = 0;   // of our ping
-        std::uint32_t requested = 0;  // the requester's
+        std::uint32_t requested = 0;  // of the requester's probe
         Endpoint requester;
         bool nack = false;
         TimePoint nack_at{};
@@ -42,8 +42,7 @@ private:
     Bytes message_;
 };
 
-// Where the answer to a message goes: to its Source if that is complete, else to where it came
-// from.
+// Returns the address to reply to: the message's Source if it is complete, otherwise `from`.
 Endpoint answer_to(const Source& source, const Endpoint& from);
 
 }  // namespace muster::swim

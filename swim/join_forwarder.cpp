@@ -7,13 +7,14 @@ namespace muster::swim {
 
 namespace {
 
-constexpr std::size_t smallest_crowd = 10;  // of fewer, gossip tells at once
-constexpr std::size_t largest_crowd = 256;  // whoever comes later is left to gossip and exchanges
-// In gossip intervals; with `lan` 50 ms, a second, and 16 packets each 2 ms, which is 90 Mbit/s.
+constexpr std::size_t smallest_crowd = 10;  // gossip is fast enough for fewer
+constexpr std::size_t largest_crowd = 256;  // later joins rely on gossip and push/pull
+// These three are relative to the gossip interval. With the `lan` profile, the quiet period is 50
+// ms, a gap of 1 s starts a new batch, and 16 packets are sent every 2 ms (90 Mbit/s).
 constexpr int lulls_per_interval = 4;
 constexpr int crowds_apart = 5;
 constexpr int bursts_per_interval = 100;
-constexpr unsigned burst = 16;  // packets: a socket's buffer holds some ninety
+constexpr unsigned burst = 16;  // a socket buffer holds about 90 packets
 
 }  // namespace
 
@@ -46,7 +47,7 @@ void Introductions::tick(TimePoint now, Output& out) {
         }
     }
     due_ = never;
-    // Where they trickle in, not each of them costs a packet to all.
+    // Back off, so that a trickle of joins does not cost a packet to every joiner each time.
     lull_ *= 2;
 }
 
@@ -71,7 +72,7 @@ bool Introductions::tell(Newcomer& newcomer, Output& out) {
         encode_alive(*later, message);
         const std::size_t size = message.size() + compound_part_overhead;
         if (size > sender_.gossip_budget())
-            continue;  // as gossip does: it fits no packet
+            continue;  // too large for any packet; gossip drops it too
         if (used + size > sender_.gossip_budget())
             break;
         used += size;

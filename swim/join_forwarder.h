@@ -1,12 +1,13 @@
-// Many join through us at once: each is told directly of those who came after it
-// (docs/detection.md, "Newcomers are introduced").
+// When many members join through this node at once, sends each of them the members that joined
+// after it (docs/detection.md, "Newcomers are introduced").
 //
-// Our answer to its join held all who came before. Of the rest it would learn by gossip, which is
-// at its slowest just then, while we know them all and see when they stop coming. What is sent are
-// plain alive messages, which any memberlist takes; nothing depends on their arrival.
+// The reply to a join lists only the earlier members. The later ones would arrive by gossip, which
+// is slowest during a mass join. This node knows them all and sees when the joins stop. It sends
+// plain alive messages, which any memberlist node accepts. Correctness does not depend on their
+// delivery.
 //
-// Invariant: of two newcomers the earlier is told of the later once at most, so that all of this is
-// no more statements than our answers to their joins were. Pure.
+// Invariant: for each pair of joining members, the earlier one is sent the later one at most once.
+// The forwarded updates therefore never outnumber those in the join replies. Pure.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +27,8 @@ public:
     Introductions(const Config& config, const MemberTable& table, Sender& sender)
         : config_(config), table_(table), sender_(sender) {}
 
-    // It has joined through us, knowing nobody, and has our whole table now.
+    // Records that `name` joined through this node with no other member in its table, and has
+    // received our full table.
     void joined(TimePoint now, BytesView name);
 
     void tick(TimePoint now, Output& out);
@@ -35,20 +37,21 @@ public:
 private:
     struct Newcomer {
         Bytes name;
-        std::size_t knows = 0;  // of so many of the newcomers, from the first on
+        std::size_t knows = 0;  // it knows the first `known` entries of joiners_
     };
 
-    // Null if it is not alive any more, or in doubt.
+    // Returns the joiner's table entry, or null unless it is alive and verified.
     const Member* present(const Newcomer& newcomer) const;
-    // Sends it one packet of those whom it does not know. False if none of them is left to tell of.
+    // Sends `joiner` one packet of members that it does not know. Returns false if there is nothing
+    // to send.
     bool tell(Newcomer& newcomer, Output& out);
 
     const Config& config_;
     const MemberTable& table_;
     Sender& sender_;
-    std::vector<Newcomer> newcomers_;  // of one crowd, in the order in which they came
-    TimePoint last_;                   // when the last of them did
-    Duration lull_{};                  // so long nobody must have come before they are told
+    std::vector<Newcomer> newcomers_;  // the current batch, in order of joining
+    TimePoint last_;                   // time of the latest join
+    Duration lull_{};                  // forwarding starts after this long without a join
     TimePoint due_ = never;
 };
 

@@ -1,6 +1,7 @@
-// Which of the ways to a member its answers to our own probes took last, and how long the last
-// direct one was under way: what tells a blocked UDP port from a dead host. A value of 16 bytes in
-// each member of the wire table; the prober writes it, nothing that is sent depends on it. Pure.
+// Records when a member last acked our probes on each path (direct, relayed, TCP), and its last
+// direct round-trip time. This distinguishes a blocked UDP port from a dead host. Every entry in
+// the member table has one, so it is packed into 16 bytes. The prober writes it, and it is never
+// sent to peers. Pure.
 #pragma once
 
 #include <algorithm>
@@ -22,13 +23,14 @@ public:
     void relayed(TimePoint now) { relayed_ = stamp(now); }
     void streamed(TimePoint now) { streamed_ = stamp(now); }
 
-    // Each: to a tenth of a second; none: never.
+    // These return the time of the last ack with a resolution of 0.1 s, or nullopt if there was
+    // none.
     std::optional<TimePoint> direct() const { return moment(direct_); }
-    // After others were asked to try it too: by way of them, or late.
+    // An ack that arrived after the indirect pings were sent. It was either relayed or late.
     std::optional<TimePoint> relayed() const { return moment(relayed_); }
-    // By TCP, after UDP had brought nothing in time.
+    // An ack over TCP, after the UDP ping timed out.
     std::optional<TimePoint> streamed() const { return moment(streamed_); }
-    // Of the last direct answer, to a microsecond.
+    // Returns the round-trip time of the last direct ack, with a resolution of 1 microsecond.
     std::optional<Duration> round_trip() const {
         return round_trip_ == 0 ? std::nullopt
                                 : std::optional<Duration>(std::chrono::microseconds(round_trip_));

@@ -1,9 +1,9 @@
-// The wire table: every member that this agent knows of, itself included, exactly as memberlist
-// keeps it (docs/protocol/memberlist.md section 7.1). It holds; swim/membership.h decides what
-// changes in it.
+// The member table, also called the wire table. It holds every known member, including this node,
+// exactly as memberlist does (docs/protocol/memberlist.md section 7.1). It only stores state.
+// Membership (swim/membership.h) decides how that state changes.
 //
-// Records have stable addresses until they are erased. The order of iteration is the probe order:
-// random, and shuffled by each completed round (section 8.2).
+// An entry keeps its address in memory until it is erased. Iteration follows the probe order, which
+// is random and is reshuffled after each full pass (section 8.2).
 #pragma once
 
 #include <algorithm>
@@ -25,20 +25,20 @@
 
 namespace muster::swim {
 
-// Most statements that are heard are old: what it takes to see that stands together, at the front.
+// Most received updates are stale. The fields needed to detect that come first, for cache locality.
 struct Member {
     Bytes name;
     std::unique_ptr<Suspicion> suspicion;  // while state is Suspect
     std::uint32_t incarnation = 0;
     State state = State::Dead;
-    bool doubted = false;  // it was alive before a long sleep of ours, and nobody has said so since
+    bool doubted = false;  // no sign that it is alive since this node's last long pause
     Endpoint endpoint;
     Versions versions;
-    std::uint32_t probed = 0;  // when last, in intervals of our clock (swim/probe_schedule.h)
-    bool overdue = false;      // our last probe of it brought no direct answer in time
+    std::uint32_t probed = 0;  // in probe intervals of our clock (swim/probe_schedule.h)
+    bool overdue = false;      // our last probe got no direct ack in time
     Bytes meta;
     TimePoint state_change{};
-    LastHeard heard;  // by our own probes
+    LastHeard heard;  // acks to our own probes
     Relapses relapses;
 
     bool is_live() const { return state == State::Alive || state == State::Suspect; }
@@ -48,69 +48,71 @@ struct Member {
 
 class MemberTable {
 public:
-    // n of the formulas: all entries.
+    // Returns the number of entries, which is n in swim/formulas.h.
     std::size_t size() const { return order_.size(); }
-    // Entries that are alive or suspect.
+    // Returns the number of alive or suspect entries.
     std::size_t live() const { return live_; }
-    // Another number whenever others are alive or suspect than before.
+    // Returns a counter that is incremented whenever a member joins or leaves the live set.
     std::uint64_t turnover() const { return turnover_; }
-    // Who came or went when that number last changed; null: it was erased since.
+    // Returns the member that last changed live_version(), or null if it has been erased.
     Member* last_turned() const { return last_turned_; }
-    // Another number whenever others are suspected.
+    // Returns a counter that changes whenever the set of suspects changes.
     std::uint64_t unrest() const { return unrest_; }
 
     Member* find(BytesView name);
     const Member* find(BytesView name) const;
 
-    // Whom an address tells of. Who dialled did so from another port than the announced one: then
-    // it is the only other member of that host than `self`. An address may have been a dead
-    // member's before: who lives goes first. Null: nobody's, or it could be several.
+    // Returns the member at address `peer`, or null if there is none or the address is ambiguous.
+    // An inbound connection does not come from the advertised port, so without an exact match this
+    // returns the only member on that host other than `self`. Live members take precedence, because
+    // an address may have been reused.
     const Member* resident(const Endpoint& peer, BytesView self) const;
 
-    // A new entry, dead and at incarnation 0, at a random position of the probe order.
+    // Inserts an entry that is dead at incarnation 0, at a random position in the probe order.
     // REQUIRES: find(name) == nullptr
     Member& insert(BytesView name, const Endpoint& endpoint, Random& random);
 
-    // Every change of state goes through here: it keeps the counts.
+    // Sets a member's state. All state changes must go through here to keep the counts correct.
     void set_state(Member& member, State state, TimePoint now);
 
-    // Deletes what went dead or left before `before`, except `self`; answers their names.
+    // Erases the members other than `self` that died or left before `before`. Returns their names.
     std::vector<Bytes> reap(TimePoint before, BytesView self);
 
     void shuffle(Random& random) { random.shuffle(order_); }
 
     const std::vector<std::unique_ptr<Member>>& entries() const { return order_; }
 
-    // Up to k distinct entries that `wanted` accepts, drawn without replacement; fewer only if
+    // Fills `out` with k distinct random entries that satisfy `accept`, or with all such entries if
     // there are fewer.
     template <class Predicate>
     void choose(std::size_t k, Random& random, Predicate wanted, std::vector<Member*>& out);
 
-    // The members under suspicion, in no particular order.
+    // Returns the suspect members, in no particular order.
     const std::vector<Member*>& suspects() const { return suspects_; }
 
-    // The earliest times of all suspicions; never: there is none. Asked for after every input, so
-    // kept.
+    // The earliest deadlines over all suspicions, or `never`. They are cached because they are read
+    // after every input.
     struct Due {
-        TimePoint verdict = never;  // deadline()
-        TimePoint ours = never;     // tell_at, of whom we found silent
-        TimePoint hearsay = never;  // of the others
+        TimePoint verdict = never;  // Suspicion::deadline()
+        TimePoint ours = never;     // notify_at of suspicions raised by our probes
+        TimePoint hearsay = never;  // notify_at of the other suspicions
         bool operator==(const Due&) const = default;
     };
     const Due& due() const {
         return (earliest_ ? *earliest_ : earliest_.emplace(find_earliest())).due;
     }
-    // Who gives a member its suspicion, or changes a time of that, says so. All are looked at again
-    // only if it had one of the earliest: where thousands fall silent, most have not.
+    // Updates the cached deadlines. Call after creating a member's suspicion or changing one of its
+    // times. All suspects are rescanned only if this member held one of the earliest deadlines,
+    // which is rare even when thousands fail at once.
     void retimed(const Member& member);
 
-    // Aborts if counts, times and index are not those of the entries. Walks everything.
+    // Aborts if the counts, deadlines or index do not match the entries. Takes linear time.
     void check() const;
 
 private:
     struct Earliest {
         Due due;
-        std::array<const Member*, 3> whose{};  // each of those times is
+        std::array<const Member*, 3> whose{};  // the member that holds each deadline
         void take(const Member& member);
     };
     Earliest find_earliest() const;
@@ -130,9 +132,8 @@ template <class Predicate>
 void MemberTable::choose(std::size_t k, Random& random, Predicate wanted,
                          std::vector<Member*>& out) {
     out.clear();
-    // Few entries are sought in many: drawing at random nearly always succeeds at once. What it
-    // does not find, a partial shuffle of all positions does, so that a small cluster is never
-    // short of relays.
+    // In a large table, a few random draws almost always succeed. If they do not, fall back to a
+    // partial shuffle of all positions, so that a small cluster still finds every possible relay.
     const std::size_t n = order_.size();
     const auto taken = [&](const Member* member) {
         return std::find(out.begin(), out.end(), member) != out.end();

@@ -7,15 +7,14 @@
 #include "swim/base/assert.h"
 #include "swim/formulas.h"
 #include "swim/precedence.h"
-#include "swim/suspect_notifier.h"
 #include "swim/wire/codec.h"
 
 namespace muster::swim {
 
 namespace {
 
-// Section 3.12. Shorter than the six bytes means unknown versions, which would fail every later
-// exchange of whoever stores them; the reference refuses them too, once its application has a say.
+// See section 3.12. Fewer than six bytes mean unknown versions, and a node that stored them would
+// fail every later push/pull. memberlist rejects them too when it has an alive delegate.
 bool acceptable_versions(BytesView vsn) {
     return vsn.size() >= 6 && octet(vsn[0]) != 0 && octet(vsn[1]) != 0 &&
            octet(vsn[0]) <= octet(vsn[1]);
@@ -144,7 +143,7 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
     bool moves = false;
     if (about_self && member->endpoint != *endpoint &&
         (endpoint == former_ || endpoint->plain() == here_.plain())) {
-        // Nobody else: an echo of what was said before, or a peer that has missed something.
+        // This is not a conflict. It is an echo of our earlier update, or the peer is out of date.
         incarnation_ = std::max(incarnation_, alive.incarnation);
         return;
     }
@@ -178,10 +177,10 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
     apply_alive(now, *member, alive, *endpoint, cause_of_alive(origin, *member), out);
 }
 
-// Somebody says that a member is alive whom we hold for gone since a later incarnation: it has come
-// back through an agent that had forgotten it, and does not know of its earlier life. Told of that,
-// it refutes at once; by the reference's rule it would stay dead here until an exchange of state.
-// A few of us are enough to tell it.
+// Handles a stale alive message about a member that we record as dead or left. The member has
+// rejoined through a peer that had reaped it, so it does not know its previous incarnation. A dead
+// message makes it refute at once. Under memberlist's rules it would stay dead here until the next
+// push/pull. Only about eight members need to send that message.
 void Membership::remind(const Member& member, Output& out) {
     constexpr double enough = 8;
     if (config_.correct_stale && !member.is_live() &&
@@ -198,8 +197,8 @@ void Membership::tell_of_its_end(const Member& member, Output& out) {
     sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
 }
 
-// A left member's name is free; a dead one's only after a time that is off by default (section 7.2
-// step 4).
+// A member that has left may change its address. A dead member may do so only after
+// dead_node_reclaim_time, which is disabled by default (section 7.2 step 4).
 bool Membership::may_move(const Member& member, TimePoint now) const {
     if (member.state == State::Left) {
         return true;
@@ -281,7 +280,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     pass_on();
     member->incarnation = suspect.incarnation;
     table_.set_state(*member, State::Suspect, now);
-    // With too few members to confirm, nobody is waited for (section 8.5).
+    // Expect no confirmations if there are too few members to provide them (section 8.5).
     const std::size_t n = table_.size();
     const unsigned expected = config_.suspicion_mult > 2 ? config_.suspicion_mult - 2 : 0;
     const bool enough = n >= 2 && n - 2 >= expected;
@@ -326,13 +325,13 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
         Verdict::Ignore) {
         return;
     }
-    // The cause reads the suspicion and the views may point into the member: both before it
-    // changes.
+    // Compute the cause and broadcast before changing the member. The cause reads its suspicion,
+    // and the views in `dead` may point into it.
     Cause cause = cause_of_dead(origin, dead, *member);
     broadcast_dead(dead, 0, out);
     declare_dead(now, *member, dead, std::move(cause), out);
-    // Another's table may tell of the leave of an earlier life, which all here had forgotten; and
-    // nobody gossips to who has left.
+    // A peer's table may contain the leave of a previous run that all other members have reaped.
+    // Left members receive no gossip, so notify the member directly to let it refute.
     if (origin.kind == Origin::Kind::Exchange && config_.correct_stale) {
         tell_of_its_end(*member, out);
     }
@@ -353,14 +352,14 @@ void Membership::declare_dead(TimePoint now, Member& member, const Dead& dead, C
                           {}});
 }
 
-// Only a stranger's accusation, or a bit that has turned, brings one to the highest. Above it there
-// is none: it begins anew, and is believed once the others have forgotten their dead.
+// Only a forged or corrupted message can push the incarnation to its maximum. It then wraps to 1,
+// which peers accept once they have reaped the dead entry.
 std::uint32_t Membership::raise() {
     incarnation_ = incarnation_ == std::numeric_limits<std::uint32_t>::max() ? 1 : incarnation_ + 1;
     return incarnation_;
 }
 
-// Section 7.5.
+// See section 7.5.
 void Membership::refute(std::uint32_t accused, Output& out) {
     incarnation_ = std::max(incarnation_, accused);
     self().incarnation = raise();
@@ -378,8 +377,9 @@ void Membership::refute(std::uint32_t accused, Output& out) {
                           {}});
 }
 
-// Who accuses an incarnation that we have refuted did not hear it, and the broadcast of it is over:
-// by the reference's rule we would be silent, and be declared dead there.
+// Sends our alive message to a member that suspects an incarnation we have already refuted. That
+// member missed the refutation, whose broadcast has finished. Under memberlist's rules we would
+// ignore the message, and the member would declare us dead.
 void Membership::correct(std::uint32_t accused, BytesView accuser, Output& out) {
     const Member* member = table_.find(accuser);
     if (!config_.correct_stale || leaving_ || silent_ || accused >= incarnation_ ||
@@ -411,7 +411,7 @@ void Membership::broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& 
 }
 
 void Membership::expire_suspicions(TimePoint now, Output& out) {
-    // Declaring one dead takes it off the list, so the list is not walked while it changes.
+    // Declaring a member dead removes it from the list, so search again after each one.
     while (table_.due().verdict <= now) {
         const auto& suspects = table_.suspects();
         const auto expired = std::find_if(
@@ -420,8 +420,9 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
         MUSTER_ASSERT(expired != suspects.end());
         const Member& member = **expired;
         Suspicion& suspicion = *member.suspicion;
-        // Whoever is cut off has heard nothing for as long as this has lasted. And those who know
-        // already that it is dead do not confirm it.
+        // A node that has received nothing for the whole suspicion is isolated and decides alone.
+        // The extension is bounded, because members that already know of the death do not confirm
+        // it.
         const bool in_touch = now - heard_others_ < suspicion.longest();
         if (config_.second_opinion && in_touch && suspicion.unconfirmed() &&
             now < suspicion.start() + 2 * suspicion.longest()) {
@@ -438,12 +439,11 @@ TimePoint Membership::next_suspicion_deadline() const {
     return table_.due().verdict;
 }
 
-// Membership's second half: another member's whole table (docs/protocol/memberlist.md sections 3.13
-// and 9.4).
+// Merging a peer's table (docs/protocol/memberlist.md sections 3.13 and 9.4).
 
 namespace {
 
-// What all alive members of both tables understand, and must therefore speak.
+// The versions that all alive members of both tables support. Every member must use one of them.
 struct Common {
     std::uint8_t protocol_min = 0;
     std::uint8_t protocol_max = 255;
@@ -473,7 +473,7 @@ struct Common {
     }
 };
 
-// Fewer than six bytes count as speaking version 0 (section 3.13 step 2).
+// Fewer than six bytes count as version 0 (section 3.13 step 2).
 Versions spoken(BytesView vsn) {
     return vsn.size() < 6 ? Versions{} : Versions::from_bytes(vsn);
 }
@@ -508,8 +508,8 @@ std::optional<std::string> Membership::incompatible(const PushPull& remote) cons
 void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer,
                        Output& out) {
     const Origin origin{Origin::Kind::Exchange, peer};
-    // The reference gives the peer's opinion for its own. So a single accuser, whom nobody heard
-    // but by this exchange, would soon hear itself confirmed (docs/detection.md, S13).
+    // memberlist records itself as the reporter of a peer's suspicion. A lone reporter would then
+    // see its own suspicion come back as a confirmation (docs/detection.md, S13).
     const bool ours = !config_.second_opinion || peer.empty();
     const BytesView accuser = ours ? config_.name : peer;
     const auto suspected = [this](BytesView name) {
@@ -525,7 +525,7 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
             case static_cast<std::int64_t>(State::Left):
                 dead(now, {node.incarnation, node.name, node.name}, origin, out);
                 break;
-            // A remote opinion that a member is dead is only a suspicion here.
+            // A member that the peer records as dead only becomes suspect here.
             case static_cast<std::int64_t>(State::Suspect):
             case static_cast<std::int64_t>(State::Dead):
                 if (ours || !suspected(node.name)) {
@@ -538,17 +538,17 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
     }
 }
 
-// Membership's third part: what we say of ourselves at two addresses, and how we hear that others
-// hold us at the former one. When to say what is swim/address_change.h's.
+// Address changes: sending the updates, and detecting peers that still use the old address.
+// swim/address_change.h decides what to send and when.
 
 namespace {
 
-// Members that are told directly beside the gossip. In more, each piece of news is sent by so many
-// that hardly anybody misses it.
+// The largest cluster in which an address change is also sent directly to each member. In larger
+// clusters, gossip sends enough copies that members rarely miss an update.
 constexpr std::size_t told_directly = 64;
-// Of a leave that ends our process more are told: who missed it, as a pair in 60,000 does with 500
-// members, could not learn of it once we are back. In more than so many each member passes news on
-// 16 times, not 12, and hardly any miss it.
+// The same limit for the final leave. It is higher because a member that misses the leave cannot
+// learn of it after we restart. With 500 members, that happens to one pair in 60,000. From this
+// size on, each member transmits an update 16 times instead of 12, and misses are very rare.
 constexpr std::size_t told_of_our_end = 1000;
 
 }  // namespace
@@ -601,13 +601,14 @@ void Membership::repeat(Output& out) {
     broadcast_alive(self(), 0, out);
 }
 
-// Who misses one of the statements in a small cluster, where each is sent a few times, could not
-// hear us tell it again: it speaks to the former address.
+// In a small cluster, gossip sends each update only a few times. A member that misses one keeps
+// sending to the old address, so we might never find out and retry.
 void Membership::tell_all(Output& out) {
     tell_each(told_directly, out);
 }
 
-// Not when the leave is said first: a serf takes one that overtakes our intent for a failure.
+// This is not done in leave(), because Serf reports a failure if the dead message arrives before
+// our leave intent.
 void Membership::say_goodbye(Output& out) {
     MUSTER_ASSERT(leaving_);
     message_.clear();
@@ -628,9 +629,9 @@ void Membership::tell_each(std::size_t most, Output& out) {
     }
 }
 
-// Others hold us where we are, in the other form of that address: a serf was here under our name,
-// and did not leave. They compare bytes, and believe nobody who writes it otherwise. Once: two of
-// them could differ.
+// Adopts the other form (4 or 16 bytes) of our address if a peer uses it. That happens when a Serf
+// agent ran here under our name and did not leave. Peers compare raw bytes and would reject our
+// form. This is done only once, because two peers could disagree.
 void Membership::take_form(const Endpoint& held) {
     if (former_ || leaving_ || held == here_ || held.plain() != here_.plain() ||
         std::exchange(has_taken_form_, true)) {
@@ -640,7 +641,6 @@ void Membership::take_form(const Endpoint& held) {
     self().endpoint = held;
 }
 
-// How the peer holds us is heard before what it says is applied.
 void Membership::hear_about_self(const PushPull& remote, BytesView peer) {
     const auto entry =
         std::find_if(remote.nodes.begin(), remote.nodes.end(),
@@ -663,12 +663,13 @@ void Membership::hear_about_self(const PushPull& remote, BytesView peer) {
         const bool dead = entry->state == static_cast<std::int64_t>(State::Dead);
         heard_ = Heard{dead ? HeldAs::Dead : HeldAs::Alive, entry->incarnation, Bytes(peer)};
     } else {
-        return;  // another's address: no life of ours
+        return;  // an unrelated address, so not a previous run of this node
     }
     incarnation_ = std::max(incarnation_, entry->incarnation);
 }
 
-// Who accuses us of an incarnation of the former address holds us there still.
+// A peer that suspects an incarnation from the old address still records us there. Returns true if
+// this is such a peer.
 bool Membership::hear_straggler(HeldAs held, std::uint32_t accused, BytesView accuser) {
     if (!former_ || accused >= arrived_ || accuser == config_.name) {
         return false;
@@ -682,7 +683,7 @@ void Membership::tell(TimePoint now, const Stragglers::Statement& statement, Out
     if (peer == nullptr || !peer->is_live() || leaving_ || !former_) {
         return;
     }
-    // What the straggler passes on must be old news to all others.
+    // The peer will rebroadcast this update, so it must be stale for all other members.
     if (self().incarnation <= statement.incarnation) {
         incarnation_ = std::max(incarnation_, statement.incarnation);
         announce(now, Endpoint(here_), Bytes(self().meta), 0, out);

@@ -1,9 +1,9 @@
-// What statements about members do to the wire table: alive, suspect, dead, left, refutation, and
-// the merge of another member's whole table (docs/protocol/memberlist.md sections 7 and 9.4).
+// Applies alive, suspect and dead updates to the member table, refutes updates about this node, and
+// merges the tables of peers (docs/protocol/memberlist.md sections 7 and 9.4).
 //
-// The order of the checks is the reference's; which statement wins is swim/precedence.h's. Every
-// change is queued for broadcast and told as a WireEvent with its cause. Knows no timer but the
-// suspicions' deadlines.
+// The checks run in the same order as in memberlist. swim/precedence.h decides which update wins.
+// Every change is queued for broadcast and reported as a WireEvent with its cause. The only timers
+// are the suspicion deadlines.
 #pragma once
 
 #include <cstdint>
@@ -24,19 +24,19 @@
 
 namespace muster::swim {
 
-// How a statement came here: it decides the cause that is told, never what is done.
+// How an update arrived. This determines the reported cause, but not how the table changes.
 struct Origin {
     enum class Kind : std::uint8_t {
         Gossip,    // in a packet
         Exchange,  // in `peer`'s table
         OwnProbe,  // our own probe failed
-        Timeout,   // a suspicion of ours ran out
+        Timeout,   // a suspicion expired here
     };
     Kind kind = Kind::Gossip;
     BytesView peer;
 };
 
-// Makes `message` the statement that the member is alive, as its entry has it.
+// Replaces `message` with an alive message built from the member's entry.
 void encode_alive(const Member& member, Bytes& message);
 
 class Membership {
@@ -44,76 +44,82 @@ public:
     Membership(const Config& config, MemberTable& table, Sender& sender, Awareness& awareness,
                Random& random);
 
-    // Announces ourselves, with the next incarnation: at the start, and after `meta` or `endpoint`
-    // changed. The ticket, if not 0, is reported when the announcement has been sent out.
+    // Broadcasts an alive message for this node with the next incarnation. Call at startup, and
+    // after `meta` or `endpoint` changes. A nonzero ticket is reported when the broadcast finishes.
     void announce(TimePoint now, const Endpoint& endpoint, BytesView meta, std::uint64_t ticket,
                   Output& out);
-    // Begins as ourselves, but in silence: nobody is told of us before announce(), revive() or
-    // depart(). At `endpoint`, where an earlier life of ours was, while we are at `here`.
+    // Adds this node to the table without announcing it. Peers learn of it only after announce(),
+    // revive() or depart(). `endpoint` is the previous run's address and `local_endpoint` is the
+    // current one.
     void begin(TimePoint now, const Endpoint& endpoint, const Endpoint& here, BytesView meta,
                Output& out);
-    // Says that we are alive where an earlier life of ours was, whatever was said of that.
+    // Broadcasts that this node is alive at its old address, with a higher incarnation.
     void revive(TimePoint now, std::uint64_t ticket, Output& out);
-    // Says that we leave. From now on alive messages about us are ignored and our death is not
-    // refuted.
+    // Broadcasts that this node has left. Afterwards, alive messages about it are ignored and dead
+    // messages are not refuted.
     void leave(TimePoint now, std::uint64_t ticket, Output& out);
-    // Says that whoever held our name at our address has left, so that we may be heard at a new
-    // one; we go on. announce() ends that state.
+    // Broadcasts a leave for the old address, so that peers will accept the new one. The node keeps
+    // running, and announce() makes it alive again.
     void depart(TimePoint now, std::uint64_t ticket, Output& out);
-    // Says again that we are alive where we are.
+    // Broadcasts this node's alive message again, with the same incarnation.
     void repeat(Output& out);
-    // Says what was said last of ourselves to each member directly too, if they are few.
+    // Also sends the update that was just broadcast directly to every live member, if the cluster
+    // is small.
     void tell_all(Output& out);
-    // The same with the leave that was said, before we end. REQUIRES: leaving()
+    // Sends the leave directly to every live member, unless the cluster is very large. Call just
+    // before exiting. REQUIRES: leaving()
     void say_goodbye(Output& out);
-    // Where we are to be reached from now on, whatever is announced.
+    // Sets the address at which this node is reachable, regardless of the advertised one.
     void set_here(const Endpoint& here);
-    // Where an earlier life of ours was held: who still says so is behind, and is no other member
-    // of our name. None: whoever is there is another.
+    // Sets this node's old address. Updates that list our name there are treated as stale instead
+    // of as a name conflict. With nullopt, they are a conflict.
     void set_former(std::optional<Endpoint> former) { former_ = former; }
 
     void alive(TimePoint now, const Alive& alive, Origin origin, Output& out);
     void suspect(TimePoint now, const Suspect& suspect, Origin origin, Output& out);
     void dead(TimePoint now, const Dead& dead, Origin origin, Output& out);
 
-    // The version check over both tables (section 3.13). An error says which member and which
-    // version.
+    // Checks the protocol versions in both tables (section 3.13). Returns an error that names the
+    // incompatible member and version, or nullopt if there is none.
     std::optional<std::string> incompatible(const PushPull& remote) const;
-    // What a table that passed it says of ourselves, if we have a former address.
+    // Reads this node's entry in a compatible table. Records a PeerReport if there is an old
+    // address. Otherwise adopts the peer's form of our address. Call before merge().
     void hear_about_self(const PushPull& remote, BytesView peer);
-    // Merges that table, or a part of it.
+    // Merges all or part of a compatible table.
     void merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
 
-    // We have slept for longer than others tell of who is gone. Whoever was alive before may have
-    // left meanwhile, and nobody would say so: we tell of it again when somebody else has, or when
-    // it answers us.
+    // Marks all other members as unverified. Call after a pause longer than
+    // gossip_to_the_dead_time. A member may have left during the pause and been reaped by all
+    // peers, and we must not reintroduce it. It is verified again when a peer reports it alive or
+    // it acks a probe.
     void doubt_all();
-    // A packet came from another member.
+    // Records that a packet arrived from another member.
     void heard_others(TimePoint now) { heard_others_ = now; }
-    // Declares dead whose suspicion has run out. While others are heard, and none of them confirms
-    // it, that takes twice as long: who gets through to hardly anybody takes all others for dead.
+    // Declares members dead whose suspicion has expired. An unconfirmed suspicion lasts up to twice
+    // as long while packets still arrive, because a node that loses most of its packets suspects
+    // all healthy members.
     void expire_suspicions(TimePoint now, Output& out);
     TimePoint next_suspicion_deadline() const;
 
     Member& self();
     const Member& self() const;
-    // Where answers to us are to be sent: not always where we are announced.
+    // Returns the address for replies to this node. During an address change it differs from the
+    // advertised one.
     const Endpoint& here() const { return here_; }
     const std::optional<Endpoint>& former() const { return former_; }
     bool silent() const { return silent_; }
     bool leaving() const { return leaving_; }
-    // Says one statement of a relocation to one member alone.
+    // Sends one step of an address change directly to a single peer.
     void tell(TimePoint now, const Stragglers::Statement& statement, Output& out);
-    // How another holds us, by its table that was merged or by its accusation, if we have a former
-    // address.
+    // This node's state at a peer, taken from the peer's table or from its suspect or dead message.
+    // Recorded only if there is an old address.
     struct Heard {
         HeldAs held = HeldAs::Unknown;
         std::uint32_t incarnation = 0;
-        Bytes peer;  // whose table it is; empty: not known
+        Bytes peer;  // empty if unknown
     };
     std::optional<Heard> take_heard() { return std::exchange(heard_, std::nullopt); }
-    // How many statements were refused since the last call: with a name or metadata that is longer
-    // than any member's.
+    // Returns and resets the number of updates rejected for an oversized name or metadata.
     std::uint64_t take_refused() { return std::exchange(refused_, 0); }
 
     std::uint64_t refutations() const { return refutations_; }
@@ -147,12 +153,12 @@ private:
     Endpoint here_;
     bool has_taken_form_ = false;
     std::optional<Endpoint> former_;
-    std::uint32_t arrived_ = 0;  // all lower incarnations were at the former address
+    std::uint32_t arrived_ = 0;  // lower incarnations belong to the old address
     std::optional<Heard> heard_;
     std::uint64_t refutations_ = 0;
     std::uint64_t refused_ = 0;
     TimePoint heard_others_{};
-    Bytes message_;  // being encoded
+    Bytes message_;  // encoding buffer
 };
 
 }  // namespace muster::swim

@@ -1,11 +1,11 @@
-// Finds by its name what somebody else owns. Every statement that is heard is looked up here, most
-// of them for nothing: with open addressing that touches one place in memory before the entry
-// itself.
+// A hash index from a name to an entry that is owned elsewhere. Every received update is looked up
+// here, and most turn out to be stale. With open addressing, a lookup touches only one memory
+// location before the entry itself.
 //
-// Names are whatever others say. Those that somebody has made to hash alike go to a tree: they are
-// found nearly as fast, and the table does not grow without end to part them.
+// Peers choose the names. Names that were crafted to collide overflow into a tree, so lookups stay
+// fast and the table does not grow without bound.
 //
-// REQUIRES: a name stays where it is until it is erased, from here first.
+// REQUIRES: the bytes of a key stay valid and in place until it is erased from the index.
 #pragma once
 
 #include <functional>

@@ -1,8 +1,8 @@
-// What the SWIM layer wants done: the one shape in which all of its parts answer.
+// The output of the SWIM layer.
 //
-// Every part appends to an Output that its caller owns; nothing is called back. Datagrams and
-// streams leave the host as they are; events, user messages and user states go to the layer above
-// (agent/node/node.h), which turns them into what people and programs see.
+// Every component appends to an Output that the caller owns. There are no callbacks. Datagrams and
+// streams are sent to the network. Events, user messages and user states go to the layer above
+// (agent/node/node.h), which turns them into what clients see.
 #pragma once
 
 #include <cstdint>
@@ -17,66 +17,64 @@
 
 namespace muster::swim {
 
-// Names a stream between the node and its agent. Streams that we open have ids from the node,
-// streams that others open have ids from the agent; the two count in spaces of their own (see
-// StreamId::inbound).
+// Identifies a stream between the node and the agent. The node numbers outbound streams and the
+// agent numbers inbound ones. `inbound` keeps the two number spaces apart.
 struct StreamId {
     std::uint64_t number = 0;
     bool inbound = false;
-    // NOLINTNEXTLINE(modernize-use-nullptr): of its zero
+    // NOLINTNEXTLINE(modernize-use-nullptr): the defaulted operator compares with a literal 0
     auto operator<=>(const StreamId&) const = default;
 };
 
-// One packet, complete but for label and encryption. Its bytes are Output::bytes[offset, offset +
-// size).
+// A packet that only lacks the label and encryption. Output::view() returns its bytes.
 struct Datagram {
     Endpoint to;
     std::size_t offset = 0;
     std::size_t size = 0;
 };
 
-// Connect to `to`, send the bytes, and hand in what comes back, or the failure, until the deadline.
-// The answer to a request without one (a user message) is its successful sending.
+// Instructs the caller to connect to `to`, send `bytes`, and report the reply or a failure by the
+// deadline. A request that expects no reply (a user message) succeeds once it is sent.
 struct StreamOpen {
     StreamId id;
     Endpoint to;
     Bytes bytes;
     TimePoint deadline;
     bool expects_reply = true;
-    MessageType kind = MessageType::PushPull;  // of the message in the bytes
+    MessageType kind = MessageType::PushPull;  // type of the message in `bytes`
 };
 
-// Send the bytes as the answer on an inbound stream, then close it. No bytes: just close it.
+// Instructs the caller to send `bytes`, if any, on an inbound stream and then close it.
 struct StreamReply {
     StreamId id;
     Bytes bytes;
     MessageType kind = MessageType::PushPull;
 };
 
-// Why a member's state changed, as far as this agent can tell.
+// Why a member's state changed, as far as this agent knows.
 enum class CauseKind : std::uint8_t {
-    Alive,         // it said so itself (its alive message was heard)
-    Refuted,       // it answered a suspicion or a death notice with a higher incarnation
-    ProbeFailed,   // our own probe found it silent
-    Accused,       // `by` says that it is silent
-    TimedOut,      // its suspicion ran out here; confirmations in `others`
-    DeclaredDead,  // `by` says that it is dead
-    Left,          // it said that it leaves
-    PushPull,      // learned from `by`'s table (the peer that we exchanged with; empty if unknown)
+    Alive,         // its alive message was received
+    Refuted,       // it refuted a suspect or dead message with a higher incarnation
+    ProbeFailed,   // our own probe of it failed
+    Accused,       // `by` suspects it
+    TimedOut,      // its suspicion expired here; `others` confirmed it
+    DeclaredDead,  // `by` declared it dead
+    Left,          // it announced a leave
+    PushPull,      // learned by push/pull with `by` (empty if the peer is unknown)
     Updated,       // its tags changed
-    Reaped,        // forgotten: it failed or left long ago (cluster::Config, reconnect_timeout)
-    Relapsing,     // it refutes again and again: half of what it sends or is sent is lost
+    Reaped,        // removed long after it failed or left (cluster::Config, reconnect_timeout)
+    Relapsing,     // it keeps refuting suspicions, which indicates heavy packet loss
 };
-const char* to_string(
-    CauseKind kind);  // "probe-failed", "accused", ...: the words of `muster history`
+// Returns the name that `muster history` prints, such as "probe-failed" or "accused".
+const char* to_string(CauseKind kind);
 
 struct Cause {
     CauseKind kind = CauseKind::Alive;
-    Bytes by;                   // the member who said so; empty: we ourselves, or unknown
-    std::vector<Bytes> others;  // who confirmed
+    Bytes by;                   // the reporter, possibly this node; empty if none or unknown
+    std::vector<Bytes> others;  // the members that confirmed
 };
 
-// A change of the wire table. `name`'s record is in the table when the event is read.
+// A change in the member table. The entry for `name` still exists when the event is read.
 struct WireEvent {
     enum class Kind : std::uint8_t {
         Join,       // became alive: new, or back from dead or left
@@ -84,19 +82,19 @@ struct WireEvent {
         Update,     // still alive, metadata changed
         Suspect,    // alive -> suspect
         Cleared,    // suspect -> alive
-        Refreshed,  // still alive, a higher incarnation and nothing else: not told by another kind
-        Conflict,   // somebody at `other` claims the name; nothing was changed
+        Refreshed,  // still alive, only the incarnation rose
+        Conflict,   // a node at `other` uses the same name; the table is unchanged
     };
     Kind kind;
     Bytes name;
-    State from = State::Dead;  // before (Dead for a new member)
-    State to = State::Dead;    // now
+    State from = State::Dead;  // previous state (Dead for a new member)
+    State to = State::Dead;    // new state
     std::uint32_t incarnation = 0;
     Cause cause;
     Endpoint other;
 };
 
-// A message of the layer above, as it came: by gossip, directly, or on a stream.
+// A message for the layer above, received by gossip, in a direct packet or on a stream.
 struct UserMessage {
     Bytes payload;
     Endpoint from;
@@ -105,22 +103,22 @@ struct UserMessage {
 // The peer's user state from a push/pull that was merged.
 struct UserState {
     Bytes payload;
-    bool join = false;  // the exchange was a join
-    bool ours = false;  // and it was we who joined
-    StreamId id;        // the exchange
+    bool join = false;  // the push/pull was a join
+    bool ours = false;  // this node initiated that join
+    StreamId id;        // the push/pull's stream
 };
 
-// How an exchange that we started ended.
+// The outcome of a push/pull that this node initiated.
 struct ExchangeResult {
     StreamId id;
     Endpoint peer;
-    std::string error;          // empty: answered and merged
-    std::size_t others = 0;     // members other than ourselves in the answer
-    bool rest_follows = false;  // of a large one: its UserState comes last
+    std::string error;          // empty if the reply was received and merged
+    std::size_t others = 0;     // members in the reply, excluding this node
+    bool rest_follows = false;  // a large state is still being merged; its UserState comes last
 };
 
-// How long a direct probe's answer took, with the ack's payload (Serf's coordinates): both
-// texts stand in Output::bytes, one after the other, so that a round trip costs no memory.
+// The round-trip time of a direct probe, with the target's name and the ack's payload (Serf's
+// coordinates). Name and payload are stored consecutively in Output::bytes to avoid an allocation.
 struct RoundTrip {
     Duration time{};
     std::size_t offset = 0;
@@ -128,21 +126,21 @@ struct RoundTrip {
     std::size_t payload_size = 0;
 };
 
-// How a ping by name that was asked for ended.
+// The outcome of Swim::ping_by_name().
 struct PingResult {
     Bytes name;
     Endpoint peer;
     bool answered = false;
 };
 
-// A peer's table was not merged: its versions and ours do not fit together.
+// A peer's state that was not merged, because its protocol versions are incompatible with ours.
 struct Refusal {
     Endpoint peer;
     std::string error;
 };
 
 struct Output {
-    Bytes bytes;  // of the datagrams and the round trips, one after the other
+    Bytes bytes;  // storage for `datagrams` and `round_trips`
     std::vector<Datagram> datagrams;
     std::vector<StreamOpen> opens;
     std::vector<StreamReply> replies;
@@ -153,13 +151,13 @@ struct Output {
     std::vector<RoundTrip> round_trips;
     std::vector<PingResult> pings;
     std::vector<Refusal> refusals;
-    // Somebody else answers to our name where we believed an earlier life of ours to have been.
+    // Set if another process answers to our name at the address of our previous run.
     std::optional<Endpoint> lives_elsewhere;
-    // All have been told of another address of ours; some may have taken the leave before it for
-    // the end of us.
+    // Set when an address change has finished spreading. Some peers may have taken the leave that
+    // preceded it for a real one.
     bool arrived = false;
-    std::vector<std::uint64_t>
-        finished;  // tickets of broadcasts sent to their limit, replaced or dropped
+    // Tickets of broadcasts that reached their retransmit limit, or were replaced or dropped.
+    std::vector<std::uint64_t> finished;
 
     BytesView view(const Datagram& datagram) const {
         return BytesView(bytes).substr(datagram.offset, datagram.size);
@@ -170,7 +168,7 @@ struct Output {
     BytesView payload(const RoundTrip& trip) const {
         return BytesView(bytes).substr(trip.offset + trip.name_size, trip.payload_size);
     }
-    // Empties everything and keeps the memory.
+    // Clears all fields but keeps their capacity.
     void clear();
 };
 

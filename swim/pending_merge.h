@@ -1,7 +1,8 @@
-// What is left of a large state that another member has sent: merged part by part, so that ten
-// thousand members at once do not hold up the answer to a ping.
+// The part of a peer's large push/pull state that has not been merged yet. The state is merged in
+// batches, so that ten thousand members do not delay the ack to a ping.
 //
-// Holds a copy: the state itself ends with its stream. Stays where it was made.
+// Copies its input, which lives only as long as the stream. It cannot be copied or moved, because
+// it holds views into its own buffer.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +19,8 @@ namespace muster::swim {
 
 class Unmerged {
 public:
-    // `peer`: whose it is, empty if that is not known; `last`: what is told after all of it.
+    // `peer` is the sender's name, or empty if unknown. `user_state` is delivered after the last
+    // batch.
     Unmerged(std::span<const NodeState> nodes, BytesView peer, UserState last)
         : last_(std::move(last)), peer_(peer), nodes_(nodes.begin(), nodes.end()) {
         static constexpr std::array texts = {&NodeState::name, &NodeState::ip, &NodeState::meta,
@@ -28,7 +30,7 @@ public:
             for (const auto text : texts)
                 size += (node.*text).size();
         }
-        bytes_.reserve(size);  // so the views into it stay valid
+        bytes_.reserve(size);  // keeps the views into bytes_ valid
         for (NodeState& node : nodes_) {
             for (const auto text : texts) {
                 const std::size_t offset = bytes_.size();

@@ -6,7 +6,8 @@ namespace muster::swim {
 
 namespace {
 
-// Nobody could refute it, however often it is passed on: no member comes there by itself.
+// A suspect or dead update at the maximum incarnation could never be refuted. No member reaches
+// that incarnation in normal operation.
 bool is_beyond_refuting(Held held, Claim claim, std::uint32_t incarnation) {
     return claim != Claim::Alive && incarnation == UINT32_MAX && held.incarnation != UINT32_MAX;
 }
@@ -44,7 +45,7 @@ Verdict judge_about_self(Held held, Claim claim, std::uint32_t incarnation, bool
             }
             return Verdict::Refute;
         case Claim::Suspect:
-            // Having left, we are dead or left in our own table, which hears no suspicion.
+            // After a leave our own entry is not alive, and such an entry cannot be suspected.
             return held.state == State::Alive ? Verdict::Refute : Verdict::Ignore;
         case Claim::Dead:
             if (held.state == State::Dead || held.state == State::Left) {

@@ -1,12 +1,14 @@
-// Which of two statements about a member wins: the whole rule of SWIM, here and nowhere else
+// SWIM's precedence rule, which decides whether an update overrides a member's entry
 // (docs/protocol/memberlist.md sections 7.2 to 7.6; SWIM 2002 section 4.2).
 //
 //     at equal incarnation   dead, left  >  suspect  >  alive;   otherwise the higher incarnation
 //
-// with the reference's exceptions: dead and left hear nothing but a higher alive, and a suspect
-// keeps the incarnation that it was first suspected at. And one of ours: an accusation at the
-// highest incarnation of all counts only for a member that is known to have it. Addresses, versions
-// and the reclaim of a left member's name are checked before (swim/membership.cpp).
+// memberlist adds two exceptions. A dead or left entry accepts only an alive update with a higher
+// incarnation. A suspect keeps the incarnation at which it was first suspected. muster adds a
+// third: a suspect or dead update at the maximum incarnation is ignored unless the entry already
+// has that incarnation.
+//
+// swim/membership.cpp checks addresses, versions and name reclaiming first.
 #pragma once
 
 #include <cstdint>
@@ -15,26 +17,27 @@
 
 namespace muster::swim {
 
-enum class Claim : std::uint8_t { Alive, Suspect, Dead };  // Dead: also "left"
+enum class Claim : std::uint8_t { Alive, Suspect, Dead };  // Dead includes "left"
 
 enum class Verdict : std::uint8_t {
-    Ignore,   // old or known
-    Apply,    // change the entry, pass the statement on
-    Confirm,  // one more accuser of a member that is suspected already
-    Refute,   // it is about ourselves and wrong: say so with a higher incarnation
+    Ignore,   // stale or already known
+    Apply,    // change the entry and rebroadcast the update
+    Confirm,  // another report about a member that is already suspect
+    Refute,   // wrong about this node: refute it with a higher incarnation
 };
 
-// What we hold of a member.
+// A member's current entry in the table.
 struct Held {
     State state = State::Dead;
     std::uint32_t incarnation = 0;
 };
 
-// A statement about another member.
+// Returns how to handle an update about another member.
 Verdict judge(Held held, Claim claim, std::uint32_t incarnation);
 
-// A statement about ourselves. `same`: an alive with the metadata and versions that we have.
-// `leaving`: we have said that we leave, so our death is no slander.
+// Returns how to handle an update about this node. `same` means that an alive update matches our
+// metadata and versions. `leaving` means that we have announced a leave, so a dead update is
+// correct.
 Verdict judge_about_self(Held held, Claim claim, std::uint32_t incarnation, bool same,
                          bool leaving);
 

@@ -1,5 +1,5 @@
-// How our own probes ended, and how long those took that were answered at once: a histogram with
-// fixed buckets. Pure; counting costs a few comparisons.
+// Counters for the outcomes of this node's probes, and a fixed-bucket histogram of direct
+// round-trip times. Pure.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 namespace muster::swim {
 
 struct ProbeCounts {
-    // Upper bounds of the buckets of round trips; the last bucket has none.
+    // Inclusive upper bounds of the histogram's buckets. The last bucket is unbounded.
     static constexpr std::array<Duration, 14> bounds{
         std::chrono::microseconds(100),  std::chrono::microseconds(250),
         std::chrono::microseconds(500),  std::chrono::milliseconds(1),
@@ -23,12 +23,12 @@ struct ProbeCounts {
         std::chrono::milliseconds(1000), std::chrono::milliseconds(2500)};
 
     std::uint64_t begun = 0;
-    // Answered: at once; after others were asked to try it too (by way of them, or late); by TCP.
+    // Successful probes: acked directly, after the indirect pings (relayed or late), or over TCP.
     std::uint64_t direct = 0, relayed = 0, streamed = 0;
     std::uint64_t failed = 0;
-    // Ended without a verdict, because this agent itself had stalled.
+    // Probes that ended without a result because this agent had stalled.
     std::uint64_t forgiven = 0;
-    // Of the direct ones: by bucket, each with those up to its bound that are in no bucket before.
+    // The number of direct acks in each bucket. Not cumulative.
     std::array<std::uint64_t, bounds.size() + 1> round_trips{};
     Duration round_trips_sum{};
 

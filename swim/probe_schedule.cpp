@@ -11,7 +11,7 @@ namespace muster::swim {
 
 namespace {
 
-// In how many rounds somebody else is sought whom a slot is worth: all of a small cluster.
+// How many later rounds to search for a target worth probing. Covers all of a small cluster.
 constexpr std::uint64_t rounds_ahead = 64;
 
 }  // namespace
@@ -31,7 +31,7 @@ std::size_t slot_distance(std::uint64_t round, std::size_t n) {
     return static_cast<std::size_t>(1 + (a * (round % m) + (drawn >> 32U)) % m);
 }
 
-// Where a name stands among the ranks, or would.
+// Returns the position of `name` in ranks_, or where it would be inserted.
 std::vector<Slots::Rank>::iterator Slots::place(BytesView name) {
     const std::uint64_t hash = xxh3_64(name);
     return std::partition_point(ranks_.begin(), ranks_.end(), [&](const Rank& rank) {
@@ -39,7 +39,7 @@ std::vector<Slots::Rank>::iterator Slots::place(BytesView name) {
     });
 }
 
-// False: there is nobody to rank, or we are not among them.
+// Brings ranks_ up to date. Returns false if this node is not live, or is the only live member.
 bool Slots::rank() {
     if (ranked_ != table_.turnover()) {
         Member* const turned = table_.last_turned();
@@ -73,7 +73,8 @@ const Slots::Rank& Slots::after_us(std::size_t ranks) const {
     return ranks_[(self_ + ranks) % ranks_.size()];
 }
 
-// Who is suspected may not do its part: its slots fall to the next before it who is not.
+// Counts the consecutive suspects ranked after this node. A suspect may be unable to probe, so the
+// nearest alive member before it takes over its slots.
 std::size_t Slots::suspects_after_us() const {
     std::size_t count = 0;
     while (count + 1 < ranks_.size() && after_us(count + 1).member->state == State::Suspect) {
@@ -82,7 +83,8 @@ std::size_t Slots::suspects_after_us() const {
     return count;
 }
 
-// The first slot of a round after a moment that belongs to us, or to one of the next `owners`.
+// Returns the first slot in `round` later than `after` that belongs to this node or to one of the
+// next `owners` ranks.
 std::optional<Slots::Slot> Slots::first_in(std::uint64_t round, std::uint64_t after,
                                            std::size_t owners) const {
     const auto interval = static_cast<std::uint64_t>(config_.probe_interval.count());
@@ -105,8 +107,8 @@ std::optional<TimePoint> Slots::next(TimePoint now, unsigned score) {
     }
     const auto interval = static_cast<std::uint64_t>(config_.probe_interval.count());
     const auto wall = static_cast<std::uint64_t>((now.time_since_epoch() + *ahead_).count());
-    // We go on after the last one. If we slept, or the wall clock was changed since, we begin anew:
-    // once, or whoever is asked again before a sick agent's next slot would put it off each time.
+    // Continue after the last slot, or restart from now after a pause or a wall clock change. The
+    // restart is stored. Otherwise, with a nonzero score, every call would postpone the next slot.
     if (taken_ > wall + interval || taken_ + (score + 2) * interval < wall) {
         taken_ = wall;
     }
@@ -121,9 +123,9 @@ std::optional<TimePoint> Slots::next(TimePoint now, unsigned score) {
     return std::max(now, TimePoint(Duration(moment) - *ahead_));
 }
 
-// Slots leave nobody out for long. Differing views and clocks may: whoever was not probed for two
-// times as many intervals as there are members comes first. By our own clock: the wall's may be put
-// back again and again.
+// Returns a member that has not been probed for 2n (score + 1) intervals, or null. The schedule
+// alone never skips a member for long, but differing member lists or clocks can. This uses our own
+// clock, because the wall clock may be set back repeatedly.
 Member* Slots::overdue(std::uint32_t now, unsigned score) {
     const std::uint64_t patience = 2 * ranks_.size() * (score + 1);
     if (std::uint64_t{now - scanned_} + longest_ < patience) {
@@ -145,14 +147,16 @@ Member* Slots::overdue(std::uint32_t now, unsigned score) {
     return longest_ >= patience ? first : nullptr;
 }
 
-// A suspect that needs our word no more is not asked again. Else who is alone with two dead ones,
-// and so takes himself for sick, may ask the first of them again and again, at growing distances.
+// Skips suspects whose suspicion this node can no longer confirm. Otherwise a node that is alone
+// with two dead members, and so has a high awareness score, might keep probing the first one at
+// growing intervals and find the second one late.
 bool Slots::is_worth_asking(const Member& member) const {
     return &member != ranks_[self_].member &&
            (member.suspicion == nullptr || member.suspicion->awaits(config_.name));
 }
 
-// Whom the slot is for; if he is not worth asking, whom one of the next rounds would be for.
+// Returns the slot's target. If that member is not worth probing, returns the first target of a
+// later round that is.
 Member* Slots::scheduled() const {
     const auto length = static_cast<std::uint64_t>(config_.probe_interval.count());
     const std::uint64_t round = next_.moment / length;
@@ -161,7 +165,7 @@ Member* Slots::scheduled() const {
     };
     Member* const first = in(0);
     if (first == ranks_[self_].member) {
-        return nullptr;  // a suspect's slot was for us
+        return nullptr;  // the slot was taken over from a suspect, and we are its target
     }
     for (std::uint64_t later = 0; later < rounds_ahead; ++later) {
         if (Member* const member = in(later); is_worth_asking(*member)) {

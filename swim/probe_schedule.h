@@ -1,9 +1,9 @@
-// Probe slots: a schedule that all muster agents compute alike, from the members' names and the
-// wall clock, by which each member is probed once per interval by one other, instead of a random
-// number of times (docs/detection.md, "Probe slots").
+// A probe schedule that all muster agents compute independently from the member names and the wall
+// clock. Each member is probed exactly once per interval, instead of a random number of times
+// (docs/detection.md, "Probe slots").
 //
-// Nothing is agreed on: who sees other members or another time than the rest probes as if by
-// chance, and is no worse for it. Pure; the wall's distance from our clock is handed in.
+// Agents do not coordinate. One with a different member list or clock effectively probes at random,
+// which is no worse than memberlist. Pure. The caller supplies the offset of the wall clock.
 #pragma once
 
 #include <cstddef>
@@ -16,28 +16,30 @@
 
 namespace muster::swim {
 
-// How many ranks on is whom each of n members probes in a round: from 1 to n - 1, and in n - 1
-// rounds from a multiple of it on each of them once.
+// Returns how many ranks ahead of itself each of n members probes in `round`. Each value from 1 to
+// n - 1 occurs once in the n - 1 rounds that start at a multiple of n - 1.
 //
 //     m = n - 1, e = round div m, j = round mod m:   1 + (a j + b) mod m
 //
-// with a, coprime to m, and b drawn from XXH3-64(e, n). REQUIRES: n >= 2
+// a and b are derived from XXH3-64(e, n), and a is coprime to m. REQUIRES: n >= 2
 std::size_t slot_distance(std::uint64_t round, std::size_t n);
 
 class Slots {
 public:
     Slots(const Config& config, const MemberTable& table) : config_(config), table_(table) {}
 
-    // From now on wall time since 1970 = our clock's + ahead.
+    // Sets the offset such that Unix time = our clock + wall_offset.
     void set_wall(Duration ahead) { ahead_ = ahead; }
 
-    // When our next slot begins, at this awareness score: every (score + 1)-th is ours, and with a
-    // score of 0 those of the suspects who follow us too. None, if there are no slots: then whom to
-    // probe, and when, is left to chance.
+    // Returns the start of this node's next slot at the given awareness score. The node uses every
+    // (score + 1)-th slot. At score 0 it also takes over the slots of the suspects ranked right
+    // after it. Returns nullopt if no schedule is available, and the caller then probes in list
+    // order.
     std::optional<TimePoint> next(TimePoint now, unsigned score);
-    // Others are suspected than when next() answered: it may answer otherwise.
+    // Returns true if the set of suspects has changed since next() was called, which may change its
+    // result.
     bool stale() const { return unrest_ != table_.unrest(); }
-    // Takes the slot that was answered last: whom to probe in it. Null if that is nobody any more.
+    // Consumes the slot last returned by next() and returns its target, or null if it has none.
     Member* target(TimePoint now, unsigned score);
 
 private:
@@ -45,7 +47,7 @@ private:
         std::uint64_t hash = 0;  // of the name
         Member* member = nullptr;
     };
-    // Whose it is: ours, or that of so many ranks after us.
+    // `owner` is the distance in ranks from this node to the owner of the slot, or 0 for our own.
     struct Slot {
         std::uint64_t moment = 0;  // wall time
         std::size_t owner = 0;
@@ -65,14 +67,14 @@ private:
     const MemberTable& table_;
     std::optional<Duration> ahead_;
     Slot next_;
-    std::uint64_t taken_ = 0;  // the last slot's moment, or when we began anew
+    std::uint64_t taken_ = 0;  // wall time of the last slot, or of the last restart
 
-    std::vector<Rank> ranks_;    // all who are live, by hash, then by name
-    std::size_t self_ = 0;       // our place there
-    std::uint64_t ranked_ = 0;   // the table's turnover then
-    std::uint64_t unrest_ = 0;   // the table's, when next() answered
-    std::uint32_t scanned_ = 0;  // when all were looked at last, in intervals of our clock
-    std::uint32_t longest_ = 0;  // how long the longest had not been probed then
+    std::vector<Rank> ranks_;    // the live members, sorted by hash and then by name
+    std::size_t self_ = 0;       // this node's index in ranks_
+    std::uint64_t ranked_ = 0;   // the table's live_version() for ranks_
+    std::uint64_t unrest_ = 0;   // the table's value at the last next()
+    std::uint32_t scanned_ = 0;  // time of overdue()'s last scan, in intervals of our clock
+    std::uint32_t longest_ = 0;  // the most intervals without a probe, as of that scan
 };
 
 }  // namespace muster::swim

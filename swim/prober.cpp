@@ -9,7 +9,7 @@ namespace muster::swim {
 
 namespace {
 
-// Pings by name that wait for an answer at one time: the layer above has one in flight.
+// The limit on pings by name in flight. The layer above normally has only one.
 constexpr std::size_t max_named_pings = 64;
 
 }  // namespace
@@ -32,7 +32,7 @@ void Prober::start(TimePoint now) {
     }
 }
 
-// At its end the list is shuffled, and who has been dead for long is forgotten.
+// At the end of the probe list, reaps members that have been dead or left for long, and reshuffles.
 void Prober::turn_list(TimePoint now) {
     if (index_ < table_.size()) {
         return;
@@ -45,7 +45,7 @@ void Prober::turn_list(TimePoint now) {
     index_ = 0;
 }
 
-// Section 8.2: in the order of the list.
+// Returns the next live member in list order (section 8.2), or null if there is none.
 Member* Prober::next_target(TimePoint now) {
     const std::size_t n = table_.size();
     for (std::size_t looked = 0; looked < n; ++looked) {
@@ -58,10 +58,10 @@ Member* Prober::next_target(TimePoint now) {
     return nullptr;
 }
 
-// How long the direct answer of a target may take, before others are asked to try: ten times as
-// long as its last one did, but a tenth of the interval for a moment's pause. Of whom has not
-// answered us yet as much is expected as of the slowest of late. Whose answer was late has all the
-// time there is: else it would always be.
+// Returns how long to wait for a direct ack before sending indirect pings. This is ten times the
+// target's last round-trip time, but at least a tenth of the interval to tolerate short pauses. For
+// a target that has never acked, the slowest recent round trip is used. A target whose last ack was
+// late gets the full probe_timeout, or it would be late every time.
 Duration Prober::patience(const Member& target) const {
     const Duration round_trip = target.heard.round_trip().value_or(slowest_);
     if (!config_.measured_timeout || round_trip == Duration::zero() || awareness_.score() > 0 ||
@@ -86,7 +86,7 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     probe.sent = now;
     const Duration direct = patience(*target);
     probe.relays_at = now + direct;
-    // Who is asked then has as long as ever.
+    // A shorter direct timeout leaves the time for the indirect pings unchanged.
     probe.expires =
         now + awareness_.scale(config_.probe_interval) - (config_.probe_timeout - direct);
 
@@ -96,7 +96,7 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
         sender_.send(target->endpoint, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
         return;
     }
-    // The buddy system: who is suspected hears so with the very probe, and can refute at once.
+    // Lifeguard's buddy system: send the suspicion with the ping, so the target can refute at once.
     message2_.clear();
     encode(Suspect{target->incarnation, target->name, config_.name}, message2_);
     const BytesView parts[] = {message_, message2_};
@@ -159,9 +159,9 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
         return candidate.sequence == ack.sequence;
     });
     if (probe != probes_.end()) {
-        // In time, as long as no verdict has fallen: a stalled agent reads its socket before its
-        // clock. A relayed ack looks the same; only the direct one, before relays were asked,
-        // measures a round trip.
+        // An ack counts until the probe has failed, even past its deadline, because a stalled agent
+        // drains its socket before it runs timers. Relayed acks look like direct ones, so only an
+        // ack that arrives before the indirect pings are sent measures a round trip.
         if (!probe->relayed) {
             out.round_trips.push_back(
                 {now - probe->sent, out.bytes.size(), probe->name.size(), ack.payload.size()});
@@ -276,11 +276,11 @@ void Prober::accuse(TimePoint now, Member& member, std::uint32_t incarnation, Ou
     if (!config_.accuse_first || before != State::Alive || member.state != State::Suspect) {
         return;
     }
-    // The accused hears it first: if it lives, its refutation overtakes the accusation.
+    // Notify the suspect first. If it is alive, its refutation overtakes the suspicion.
     accuser_.accuse(now, member, out);
 }
 
-// The tick that came while the probe ran.
+// Runs the tick that was deferred while a probe was in flight, if any.
 void Prober::follow_up(TimePoint now, Output& out) {
     if (tick_kept_) {
         tick_kept_ = false;
@@ -316,10 +316,10 @@ void Prober::review(TimePoint now) {
 
 void Prober::take_turn(TimePoint now, Output& out) {
     if (table_.size() <= 1) {
-        awareness_.apply(-1);  // nobody is left whose answer would say that we are well
+        awareness_.apply(-1);  // no peer is left whose ack could lower the score
     }
     if (in_slots_) {
-        next_target(now);  // the list goes on, for its end
+        next_target(now);  // keep advancing the list, so that it is still reaped and shuffled
         begin(now, slots_.target(now, awareness_.score()), out);
     } else if (!probes_.empty()) {
         tick_kept_ = true;
@@ -332,7 +332,7 @@ void Prober::take_turn(TimePoint now, Output& out) {
         next_tick_ = *slot;
         return;
     }
-    // Ticks that were missed altogether are dropped, not caught up.
+    // Drop missed ticks instead of catching up.
     const auto missed = (now - next_tick_) / config_.probe_interval;
     next_tick_ += (missed + 1) * config_.probe_interval;
 }
@@ -361,7 +361,7 @@ void Prober::tick(TimePoint now, Output& out) {
 }
 
 TimePoint Prober::next_deadline() const {
-    // While a tick is kept, further ticks would be dropped: they are no reason to wake.
+    // While a tick is deferred, further ticks would be dropped, so do not wake up for them.
     TimePoint next = tick_kept_ ? never : next_tick_;
     for (const Probe& probe : probes_) {
         next = std::min(next,

@@ -1,13 +1,12 @@
-// Finding out who is silent: our own probes, and pings by name for the layer above
+// The failure detector. Probes other members, and sends pings by name for the layer above
 // (docs/protocol/memberlist.md sections 8.2 and 8.3; SWIM 2002 section 3.1; Lifeguard sections III
 // and IV).
 //
-//     ping -> (probe_timeout) -> indirect pings by relays, and a stream ping -> (interval) ->
-//     suspicion
+//     ping -> (probe_timeout) -> indirect pings and a TCP ping -> (interval) -> suspicion
 //
-// Whom, and when: by slots (swim/probe_schedule.h); without them by the order of the list, one
-// after the other, and of the ticks that come while a probe runs at most one is kept. What a relay
-// does for others is swim/indirect_probes.h; answering is swim/swim.h.
+// Targets and times come from the probe schedule (swim/probe_schedule.h). Without it, members are
+// probed one at a time in list order, and at most one tick is deferred while a probe is in flight.
+// swim/indirect_probes.h relays probes for other members, and swim/swim.h responds to pings.
 #pragma once
 
 #include <cstdint>
@@ -32,30 +31,33 @@ public:
            Awareness& awareness, Accuser& accuser, Random& random, Counters& counters);
 
     void start(TimePoint now);
-    // From now on wall time since 1970 = our clock's + ahead. Unknown before: no slots.
+    // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule is not used
+    // until this is called.
     void set_wall(Duration ahead) { slots_.set_wall(ahead); }
 
-    // Two members at least have not answered our probes, and none has since: it may be us.
+    // Returns true if probes of at least two different members have failed since the last success.
+    // The fault may then be local.
     bool hears_nobody() const { return unanswered_.size() >= 2; }
 
-    // An ack or nack that may be for us. True if it was for one of our pings.
+    // Handles an ack or a nack. ack() returns true if it belongs to one of our pings.
     bool ack(TimePoint now, const Ack& ack, Output& out);
     void nack(const Nack& nack);
-    // The answer to our stream ping, or its end without one. True if the stream was ours.
+    // Handles the ack to a TCP ping, or the failure of its stream. Returns true if the stream
+    // belongs to a probe.
     bool stream_ack(TimePoint now, StreamId id, std::uint32_t sequence, Output& out);
     bool stream_failed(StreamId id);
 
-    // Sends a ping that only a member of this name answers, to where it was last. Its end is a
-    // PingResult.
+    // Sends a ping to `endpoint` that only a member called `name` acks. The outcome is reported as
+    // a PingResult.
     void ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out);
 
-    // We were not looking: what is in flight ends without a verdict, and nobody is accused before
+    // Abandons the probes in flight after a local stall. No probe raises a suspicion before
     // `until`.
     void forgive(TimePoint until);
-    // A probe has come to a verdict since it last forgave.
+    // Returns true if a probe has succeeded or timed out since the last abandon_probes().
     bool has_verdict() const { return has_verdict_; }
 
-    // After every input: whose slots are ours may have changed.
+    // Recomputes the next slot if the set of suspects has changed. Call after every input.
     void review(TimePoint now);
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
@@ -70,10 +72,10 @@ private:
         std::uint32_t incarnation = 0;
         Versions versions;
         TimePoint sent{};
-        TimePoint relays_at{};  // patience() after sent
-        TimePoint expires{};    // the rest of the interval after that, scaled by our health
+        TimePoint relays_at{};  // sent + direct_timeout()
+        TimePoint expires{};    // end of the probe, scaled by awareness
         bool relayed = false;
-        unsigned asked = 0;  // relays that promised a nack
+        unsigned asked = 0;  // relays that support nacks
         unsigned nacks = 0;
         std::optional<StreamId> stream;
     };
@@ -114,17 +116,17 @@ private:
     bool tick_kept_ = false;
     std::size_t index_ = 0;  // in the probe order
     Slots slots_;
-    bool in_slots_ = false;  // the next tick is a slot's
-    Duration slowest_{};     // round trip of late; zero: none yet
-    Probes probes_;          // in flight: with slots two may overlap
-    Bytes spare_name_;       // a probe's that has ended: its memory is the next one's
+    bool in_slots_ = false;  // next_tick_ comes from the probe schedule
+    Duration slowest_{};     // slowest recent round trip; zero before the first
+    Probes probes_;          // in flight; scheduled probes may overlap
+    Bytes spare_name_;       // buffer of a finished probe, reused to avoid an allocation
     std::vector<NamedPing> named_;
     TimePoint forgiving_until_{};
-    std::vector<Bytes> unanswered_;  // members, of late: see hears_nobody()
+    std::vector<Bytes> unanswered_;  // failed targets; see may_be_isolated()
     bool has_verdict_ = true;
     ProbeCounts counts_;
-    Bytes message_;   // being encoded
-    Bytes message2_;  // its companion in a compound
+    Bytes message_;   // encoding buffer
+    Bytes message2_;  // the second message of a compound
     std::vector<Member*> chosen_;
 };
 

@@ -12,10 +12,10 @@ namespace muster::swim {
 
 namespace {
 
-constexpr std::size_t part = 1'000;  // members: some 10 ms, with all that they bring about
-constexpr std::size_t waiting = 4;   // states: one more is merged at once
+constexpr std::size_t part = 1'000;  // members per batch; about 10 ms including their events
+constexpr std::size_t waiting = 4;   // further states are merged at once
 
-// Each member that comes is missed by one in some thousands, so a few need no review.
+// Gossip misses only one member in several thousand per join, so a few joins need no catch-up.
 constexpr std::size_t many_arrivals = 10;
 constexpr Duration arrivals_apart = std::chrono::seconds(1);
 
@@ -69,7 +69,8 @@ void Exchanges::count_arrivals(TimePoint now) {
     }
 }
 
-// When gossip has told most of it, and not all at once.
+// Waits until gossip has delivered most of the joins. The jitter keeps members from all catching up
+// at once.
 void Exchanges::schedule_review(TimePoint now) {
     review_ = std::max(now + config_.gossip_interval, reviewed_ + apart_) +
               random_.below(config_.gossip_interval);
@@ -183,14 +184,14 @@ std::string Exchanges::merge(TimePoint now, StreamId id, const PushPull& remote,
     const Member* const known = table_.resident(peer, config_.name);
     const BytesView name = known != nullptr ? BytesView(known->name) : BytesView();
     membership_.hear_about_self(remote, name);
-    // The answer to our join is merged at once: its user state says who is held out, before they
-    // are heard of.
+    // Merge the reply to our own join in full. Its user state lists the held-out members, and must
+    // be delivered before they are reported as alive.
     const bool whole = ours || unmerged_.size() == waiting;
     const std::span<const NodeState> nodes = remote.nodes;
     const std::size_t first = whole ? nodes.size() : std::min(part, nodes.size());
     merge_part(now, nodes.first(first), name, out);
     if (ours) {
-        live_ = table_.live();  // they were here before us
+        live_ = table_.live();  // existing members do not count as arrivals
     }
     UserState last{Bytes(remote.user_state), remote.join, ours, id};
     if (first < nodes.size()) {
@@ -232,11 +233,12 @@ void Exchanges::tick(TimePoint now, Output& out) {
     if (now < next_tick_ && now < review_) {
         return;
     }
-    // Any exchange does for the one that was to come.
+    // Any push/pull also serves as the pending catch-up.
     if (std::exchange(review_, never) != never) {
         reviewed_ = now;
         apart_ = std::min(2 * apart_, config_.push_pull_interval);
-        // Again, if it brings anybody, or others came meanwhile, whom the peer may not know either.
+        // Catch up again if this push/pull brings a new member, or if members are still arriving,
+        // because the peer may not know them either.
         arrivals_ = many_arrivals - 1;
         if (now - last_arrival_ < config_.gossip_interval) {
             schedule_review(now);
@@ -254,7 +256,7 @@ void Exchanges::tick(TimePoint now, Output& out) {
     }
     const StreamId id = open(now, chosen_.front()->endpoint, /*join=*/false, out);
     running_.at(id).periodic = true;
-    // The interval starts over when this one has ended.
+    // The interval restarts when this push/pull ends.
     next_tick_ = never;
 }
 

@@ -1,10 +1,10 @@
-// Push/pull: two members exchange everything that they know, on a stream
+// Push/pull, in which two members exchange their full state over a stream
 // (docs/protocol/memberlist.md sections 4.3, 4.5, 9.4).
 //
-// Periodically with a random member; as a join with an address that somebody gave; and when the
-// layer above asks. Versions are checked over both tables before anything is merged. What others
-// tell us unasked, or in a periodic exchange, is merged in parts if it is large: one at once, and
-// one at each tick().
+// It runs periodically with a random member, to join at a given address, and on request from the
+// layer above. The versions in both tables are checked before anything is merged. A large state is
+// merged in batches, the first one immediately and then one per tick(). The reply to our own join
+// is always merged in full.
 #pragma once
 
 #include <algorithm>
@@ -30,23 +30,26 @@ public:
 
     void start(TimePoint now);
 
-    // Opens an exchange. Its end is an ExchangeResult with this id.
+    // Starts a push/pull with `peer`. The outcome is reported as a PushPullResult with the returned
+    // id.
     StreamId open(TimePoint now, const Endpoint& peer, bool join, Output& out);
-    // A peer's request: answered with our state as it was before, then merged.
+    // Replies to a peer's push/pull with our current state, and then merges the peer's state.
     void request(TimePoint now, StreamId id, const Endpoint& from, const PushPull& remote,
                  Output& out);
-    // The answer to ours, or its end without one. False if the stream is not ours.
+    // Handles the reply to our push/pull, or the failure of its stream. Returns false if the stream
+    // does not belong to a push/pull.
     bool answer(TimePoint now, StreamId id, const PushPull& remote, Output& out);
     bool failed(TimePoint now, StreamId id, const std::string& error, Output& out);
 
-    // More news waits than gossip can carry soon: the next periodic exchange comes early, and so on
-    // while they bring members that we did not know as alive.
+    // Brings the next periodic push/pull forward. Call when gossip is overloaded or has missed
+    // updates. The delay doubles with each push/pull, and is reset when one brings a member that
+    // was not known to be alive.
     void hurry(TimePoint now);
 
-    // Looks whether members have come. After many, one soon after the other, as when all start or a
-    // network heals, exchanges ask for those that gossip missed, until one brings nobody. If many
-    // come again and again, as when a whole cluster is restarted some at a time, these exchanges
-    // are further apart each time.
+    // Counts members that have become live. After many arrive in quick succession, as in a mass
+    // start or a healed partition, runs catch-up push/pulls to find those that gossip missed. They
+    // stop when one brings no new member. They back off if arrivals keep coming, as in a rolling
+    // restart.
     void count_arrivals(TimePoint now);
 
     void tick(TimePoint now, Output& out);
@@ -63,7 +66,8 @@ private:
     };
 
     void encode_state(bool join, Bytes& out) const;
-    // An error if the tables do not fit together; then nothing was merged.
+    // Returns an empty string on success. If the versions are incompatible, merges nothing and
+    // returns the error.
     std::string merge(TimePoint now, StreamId id, const PushPull& remote, const Endpoint& peer,
                       bool ours, Output& out);
     void merge_part(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
@@ -78,18 +82,18 @@ private:
     Random& random_;
     Counters& counters_;
     TimePoint next_tick_ = never;
-    bool hurried_ = false;  // the next one
-    Duration hurry_;        // it comes within that time: longer each time, until one brings members
-    std::size_t live_ = 1;  // in the table, when it was last looked at; we are
-    std::size_t arrivals_ = 0;  // since no member came for a while
+    bool hurried_ = false;      // next_tick_ was already brought forward
+    Duration hurry_;            // an expedited push/pull starts within this time
+    std::size_t live_ = 1;      // live members at the last count, including this node
+    std::size_t arrivals_ = 0;  // in the current burst
     TimePoint last_arrival_;
-    TimePoint review_ = never;  // the exchange after many arrivals
-    TimePoint reviewed_;        // when the last one was
-    Duration apart_;            // at least, these are
+    TimePoint review_ = never;  // the next catch-up push/pull
+    TimePoint reviewed_;
+    Duration apart_;  // minimum time between catch-ups
     std::map<StreamId, Exchange> running_;
     std::vector<Member*> chosen_;
     std::deque<Unmerged> unmerged_;
-    TimePoint next_part_;  // of the first of these
+    TimePoint next_part_;  // when to merge the next batch
 };
 
 }  // namespace muster::swim

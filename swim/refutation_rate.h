@@ -1,8 +1,8 @@
-// Whether a member is half broken: how often it has had to refute of late.
+// Tracks how often a member has refuted suspicions recently, to detect that it is degraded.
 //
-// In a lossy network each member is accused a few times a minute. One of whose packets a
-// fifth get through refutes twenty times a minute, and so never dies (docs/detection.md, "Half
-// broken").
+// In a lossy network, every member is suspected a few times a minute. A member that loses four
+// fifths of its packets refutes about twenty times a minute and so is never declared dead
+// (docs/detection.md, "Half broken").
 #pragma once
 
 #include <algorithm>
@@ -14,22 +14,25 @@ namespace muster::swim {
 
 class Relapses {
 public:
-    // Its incarnation has risen by so much, by refutations, since that was noted last. One counts
-    // in a probe interval, or a burst of accusations would be an illness; a leap is one, since
-    // somebody accused an incarnation that never was. One is forgotten every eight intervals.
+    // Records that refutations raised the member's incarnation by `rise`. At most one refutation
+    // counts per probe interval, so that a burst of suspicions does not mark the member as
+    // degraded. A rise greater than the number of elapsed intervals counts as one, because it
+    // answers a suspicion of an incarnation that never existed. The count decays by one every eight
+    // intervals.
     void note(TimePoint now, Duration interval, std::uint32_t rise) {
         const auto passed = interval > Duration::zero() ? (now - noted_) / interval : 0;
         if (passed < 1) {
             return;
         }
         const Duration::rep times = rise > passed ? 1 : rise;
-        // We may hear of many at once that are hours apart: all but the last are forgotten since.
+        // Refutations that are reported together may be hours apart. Assume that they started at
+        // the previous report and have decayed since, but always count the last one.
         const Duration remembered = std::max(forgotten_, noted_) + times * lasting * interval - now;
         noted_ = now;
         forgotten_ =
             now + std::clamp<Duration>(remembered, lasting * interval, most * lasting * interval);
     }
-    // No network's loss explains it.
+    // Returns true if the count exceeds seven, which general packet loss does not explain.
     bool half_broken(TimePoint now, Duration interval) const {
         return forgotten_ - now > 7 * lasting * interval;
     }
@@ -39,7 +42,7 @@ private:
     static constexpr int most = 10;
 
     TimePoint noted_{};
-    TimePoint forgotten_{};  // when all of them are
+    TimePoint forgotten_{};  // when the count reaches zero
 };
 
 }  // namespace muster::swim

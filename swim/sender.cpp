@@ -8,11 +8,12 @@ namespace muster::swim {
 
 namespace {
 
-// Ours: far above what a healthy cluster queues, so that only a flood is cut.
+// memberlist has no limit. This is far above what a healthy cluster queues, so it only cuts floods.
 constexpr std::size_t member_queue_capacity = 65536;
 constexpr std::size_t user_queue_capacity = 4096;  // docs/protocol/serf.md section 8.6
 
-// FNV-1a over address and port, never 0. Two members of one number only wait for each other.
+// Returns a nonzero FNV-1a hash of the address and port. A collision only makes the broadcast queue
+// treat two members as one recipient.
 std::uint32_t recipient_id(const Endpoint& to) {
     std::uint32_t hash = 2166136261U;
     const auto mix = [&](std::uint8_t byte) { hash = (hash ^ byte) * 16777619U; };
@@ -56,7 +57,7 @@ void Sender::push(BroadcastQueue& queue, BytesView subject, BytesView message, s
         queue.push(subject, message, ticket, out.finished);
         return;
     }
-    // It would stay in the queue for ever, and keep the rounds going.
+    // The message fits no packet. It would stay queued forever and keep the gossip timer running.
     queue.drop(subject, out.finished);
     if (ticket != 0) {
         out.finished.push_back(ticket);
@@ -114,9 +115,9 @@ BroadcastQueue::Recipient Sender::recipient(const Endpoint& to) const {
     return {.id = recipient_id(to), .others = hearers_ > 0 ? hearers_ - 1 : 0};
 }
 
-// What waits does not always fit. SWIM's statements go first, but in each fourth packet the layer
-// above does: members that start together, or that lose packets and accuse each other, say more
-// than gossip carries, and nothing else would leave meanwhile.
+// Fills the packet with broadcasts. Membership updates go first, except in every fourth packet.
+// Otherwise a mass start or heavy packet loss would produce more updates than gossip can carry, and
+// would starve the layer above.
 void Sender::collect(BroadcastQueue::Recipient recipient, std::size_t budget,
                      BroadcastQueue::Round round) {
     std::size_t used = 0;

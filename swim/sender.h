@@ -1,8 +1,8 @@
-// Packing: what a member wants to say becomes packets, filled up with the broadcasts that wait
-// (docs/protocol/memberlist.md sections 1.3, 1.7, 9.1, 9.2).
+// Builds outgoing packets and piggybacks queued broadcasts on them (docs/protocol/memberlist.md
+// sections 1.3, 1.7, 9.1, 9.2).
 //
-// Owns the broadcast queues: memberlist's own statements, and Serf's intents, queries and user
-// events. Where not all fits, each fourth packet belongs to these.
+// Owns the broadcast queues for membership updates and for Serf's intents, queries and user events.
+// Serf's queues have priority in every fourth packet.
 #pragma once
 
 #include <array>
@@ -28,40 +28,43 @@ class Sender {
 public:
     explicit Sender(const Config& config);
 
-    // What the retransmit limits count: entries of the wire table, and members that the layer above
-    // knows.
+    // Set the cluster sizes that determine the retransmit limits: the entries in the member table,
+    // and the members known to the layer above.
     void set_member_population(std::size_t n);
     void set_user_population(std::size_t n);
-    // How many members could be told, ourselves not counted.
+    // Sets the number of possible gossip recipients, excluding this node.
     void set_hearers(std::size_t n) { hearers_ = n; }
 
-    // Queues a statement about `subject`, replacing what is queued about it. What is too large for
-    // any packet of gossip is never sent: it is finished at once.
+    // Queues an update about `subject`, replacing any queued update about it. A message that is too
+    // large for a gossip packet is never sent and finishes immediately.
     void broadcast(BytesView subject, BytesView message, std::uint64_t ticket, Output& out);
-    // Queues a message of the layer above, without its type byte, likewise. It replaces nothing.
+    // Like broadcast(), but queues a user message and replaces nothing. `payload` excludes the type
+    // byte.
     void broadcast_user(Tier tier, BytesView payload, std::uint64_t ticket, Output& out);
 
     enum class Fill : std::uint8_t { Piggyback, Bare };
-    // Sends messages to one member: as they are, or filled up with broadcasts.
-    // REQUIRES: at least one message, each complete; no more than a compound holds.
+    // Sends `messages` to one member in a single packet, with piggybacked broadcasts if `fill`
+    // allows.
+    // REQUIRES: there is at least one message, and no more than fit into a compound message.
     void send(const Endpoint& to, std::span<const BytesView> messages, Fill fill, bool crc,
               Output& out);
 
-    // Sends one message of the layer above, given without its type byte, by itself.
+    // Sends a user message in a packet of its own. `payload` excludes the type byte.
     void send_user(const Endpoint& to, BytesView payload, Output& out);
 
-    // Sends one packet of broadcasts. False if there was nothing to send, or nothing that would not
-    // better go to somebody else.
+    // Sends one packet of broadcasts. Returns false if no queued broadcast is eligible for this
+    // recipient and round.
     bool gossip(const Endpoint& to, bool crc, BroadcastQueue::Round round, Output& out);
-    // The same in a regular round, also with what has gone there already.
+    // Like gossip() in a regular round, but includes broadcasts that were already sent to `to`.
     bool gossip_again(const Endpoint& to, bool crc, Output& out);
     void end_extra_round();
 
-    // Bytes that a packet of gossip holds: messages, and compound_part_overhead for each.
+    // Returns the bytes available in a gossip packet. Each message also uses
+    // compound_part_overhead.
     std::size_t gossip_budget() const;
     bool idle() const;
     bool has_news() const;
-    // All that waits would fit into one packet.
+    // Returns true if all queued broadcasts would fit into one packet.
     bool fits_one_packet() const;
     std::size_t queued(Tier tier) const { return users_[static_cast<std::size_t>(tier)].size(); }
     std::size_t queued() const { return members_.size(); }
@@ -90,7 +93,7 @@ private:
     unsigned member_limit_ = 0;
     unsigned user_limit_ = 0;
     std::size_t hearers_ = 0;
-    std::vector<BytesView> parts_;  // of the packet being packed
+    std::vector<BytesView> parts_;  // messages of the packet being built
     Bytes message_;                 // one user message with its type byte
     std::uint64_t packets_ = 0;
     std::uint64_t bytes_ = 0;

@@ -1,4 +1,4 @@
-// Numbers that direct pings, relayed pings and streams of ours are told apart by.
+// Allocates sequence numbers for direct and relayed pings, and ids for outbound streams.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace muster::swim {
 
-// Both wrap; 0 is never used.
+// Both counters start at 1. The ping sequence skips 0 when it wraps.
 struct Counters {
     std::uint32_t sequence = 0;
     std::uint64_t stream = 0;

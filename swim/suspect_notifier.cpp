@@ -2,24 +2,18 @@
 
 #include <algorithm>
 
+#include "swim/formulas.h"
 #include "swim/wire/codec.h"
 
 namespace muster::swim {
 
 namespace {
 
-// At 30 % loss one of 15,000 misses so many packets.
-constexpr unsigned most = 9;
-
-// Whom only others accuse, in one probe_timeout. More are not suspected at once for lost packets,
-// and of thousands that are dead each is asked by many others.
+// The limit on notifications per probe_timeout for suspicions reported by others. Packet loss alone
+// rarely causes this many suspects. In a mass failure, many other members notify each suspect.
 constexpr std::size_t most_in_a_turn = 32;
 
 }  // namespace
-
-Duration hearsay_delay(const Config& config, Duration shortest) {
-    return std::max(config.interval(), shortest - most * config.probe_timeout);
-}
 
 Accuser::Accuser(const Config& config, MemberTable& table, const Membership& membership,
                  Sender& sender, Counters& counters)
@@ -45,7 +39,7 @@ void Accuser::tell(TimePoint now, const Member& accused, Output& out) {
     sender_.send(accused.endpoint, parts, Sender::Fill::Bare, accused.understands_crc(), out);
     Suspicion& suspicion = *accused.suspicion;
     const TimePoint again = suspicion.ours ? now + config_.probe_timeout : turn_ends_;
-    suspicion.tell_at = ++suspicion.told < most ? again : never;
+    suspicion.tell_at = ++suspicion.told < max_suspect_notifications ? again : never;
     table_.retimed(accused);
 }
 

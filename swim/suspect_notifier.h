@@ -1,14 +1,14 @@
-// Tells suspects that they are suspected, until they have refuted (docs/detection.md, "Accused
-// first"). Gossip alone leaves it to chance whether the accused hears of it, and whether all others
-// hear its answer: with a third of all packets lost, now and then somebody misses one of them until
-// the suspicion has run out.
+// Notifies suspects directly until they refute (docs/detection.md, "Accused first"). Gossip does
+// not guarantee that a suspect learns of the suspicion, or that every member receives its
+// refutation. With a third of all packets lost, a member occasionally misses one of them until the
+// suspicion expires.
 //
-//     we found it silent     at once, and again every probe_timeout
-//     others said so         the same, but first after hearsay_delay(): gossip has its turn before
+//     our own probe failed     notify at once, then every probe_timeout
+//     reported by others       the same, but start after hearsay_delay() to let gossip work first
 //
-// When many die at once, others say so of each: of those, only a few are told in a probe_timeout,
-// who has waited longest first, and from the second time on together, at one wake-up. When each is
-// to be told next is kept in its Suspicion.
+// When many members fail at once, most suspicions are reported by others. Only a limited number of
+// those suspects are notified per probe_timeout, longest waiting first. Their repeat notifications
+// are batched into one wake-up. Each Suspicion stores the time of its next notification.
 #pragma once
 
 #include <cstddef>
@@ -23,17 +23,13 @@
 
 namespace muster::swim {
 
-// How long who only heard of a suspicion waits before asking the accused: a probe_interval, or as
-// much longer as leaves time for all tries within `shortest`, the least that the suspicion lasts.
-// All members hear of it, and a host that is suspected for being slow must not be asked by all.
-Duration hearsay_delay(const Config& config, Duration shortest);
-
 class Accuser {
 public:
     Accuser(const Config& config, MemberTable& table, const Membership& membership, Sender& sender,
             Counters& counters);
 
-    // We found it silent: tells it now, and goes on. REQUIRES: accused.state == State::Suspect
+    // Sends the first notification after our own probe failed, and schedules the rest.
+    // REQUIRES: member.state == State::Suspect
     void accuse(TimePoint now, const Member& accused, Output& out);
 
     void tick(TimePoint now, Output& out);
@@ -47,11 +43,11 @@ private:
     const Membership& membership_;
     Sender& sender_;
     Counters& counters_;
-    // Of whom only others accuse, so many more may be told before then.
+    // The notifications left in the current window for suspicions reported by others.
     std::size_t left_ = 0;
     TimePoint turn_ends_{};
     std::vector<const Member*> waiting_;
-    Bytes ping_, suspect_;  // being encoded
+    Bytes ping_, suspect_;  // encoding buffers
 };
 
 }  // namespace muster::swim

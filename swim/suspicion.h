@@ -1,7 +1,8 @@
-// One running suspicion: who accuses, who confirms, and when it turns into a declaration of death.
+// The state of one suspicion: who reported it, who confirmed it, and when the member is declared
+// dead.
 //
-// The more members confirm independently, the sooner it expires; with nobody to confirm it lasts
-// the minimum (docs/protocol/memberlist.md section 8.5; Lifeguard section IV-B).
+// Each independent confirmation shortens the timeout. If no confirmations are expected, the minimum
+// timeout applies (docs/protocol/memberlist.md section 8.5; Lifeguard section IV-B).
 #pragma once
 
 #include <algorithm>
@@ -16,39 +17,38 @@ namespace muster::swim {
 class Suspicion {
 public:
     struct Limits {
-        unsigned confirmations =
-            0;  // k: how many shorten it to `min`; 0: it lasts `min` from the start
+        // The confirmations needed to shorten the timeout to `min` (k). With 0, it starts at `min`.
+        unsigned confirmations = 0;
         Duration min{};
         Duration max{};
     };
 
     Suspicion(TimePoint start, Limits limits, BytesView accuser);
 
-    // An accusation by `from`. True if it is news: a confirmation that shortened the timer, and is
-    // passed on.
+    // Records a suspect message from `from`. Returns true if it is a new confirmation, which
+    // shortens the timeout and must be rebroadcast.
     bool confirm(BytesView from);
-    // It would be news.
+    // Returns true if confirm(from) would return true.
     bool awaits(BytesView from) const;
 
     TimePoint deadline() const { return std::max(expires_, not_before_); }
-    // Others are waited for, and nobody but the first accuser has said so yet.
+    // Returns true if confirmations are expected but none has arrived.
     bool unconfirmed() const { return limits_.confirmations > 0 && accusers_.size() == 1; }
     TimePoint start() const { return start_; }
-    // How long it lasts if nobody confirms it.
+    // Returns the timeout that applies while the suspicion is unconfirmed.
     Duration longest() const { return limits_.max; }
-    // The first accuser, then who confirmed, in order.
+    // Returns the first reporter, followed by the confirming members in order.
     const std::vector<Bytes>& accusers() const { return accusers_; }
 
-    // We were not looking for a while: keeps the suspicion alive until `earliest` at least, so that
-    // a refutation that waits in our own socket is read first. Once in its life; further calls
-    // change nothing.
+    // Postpones the deadline to at least `earliest` after a local stall, so that a refutation
+    // waiting in our socket is read first. Only the first call has an effect.
     void postpone(TimePoint earliest);
-    // Its time is over, but it waits for a confirmation until `next` at least. The accused is told
-    // on.
+    // Extends an expired suspicion until `next` to wait for a confirmation. Restarts the
+    // notifications to the suspect if they have run out.
     void wait(TimePoint next);
 
-    // When the accused is told next, how often it was, and whether we found it silent ourselves:
-    // swim/suspect_notifier.h's.
+    // The state of SuspectNotifier: when to notify the suspect next, how many notifications were
+    // sent, and whether our own probe raised the suspicion.
     TimePoint tell_at = never;
     unsigned told = 0;
     bool ours = false;
@@ -59,7 +59,7 @@ private:
     TimePoint start_;
     Limits limits_;
     std::vector<Bytes> accusers_;
-    TimePoint expires_;  // takes two logarithms, so kept
+    TimePoint expires_;  // cached, because it takes two logarithms
     TimePoint not_before_{};
     bool postponed_ = false;
 };

@@ -9,10 +9,10 @@ namespace muster::swim {
 
 namespace {
 
-// Tickets of the layer above count up from 1; the top bit is ours.
+// The layer above numbers its tickets from 1. The top bit is reserved for this layer.
 constexpr std::uint64_t move_ticket = std::uint64_t{1} << 63U;
 constexpr Duration move_patience = std::chrono::seconds(5);
-constexpr std::size_t flood = 150;  // statements: gossip needs 4 s to tell all of them to all
+constexpr std::size_t flood = 150;  // queued updates; gossip needs 4 s to spread this many
 
 }  // namespace
 
@@ -37,7 +37,7 @@ Swim::Swim(const Config& config, const LocalState& local, Random random)
 
 void Swim::start(TimePoint now, BytesView meta, Output& out) {
     const std::optional<FormerLife>& former = config_.former;
-    // Where the others hold us in the other form of the same address, that form stays.
+    // If the previous run used the other form of the same address, keep that form. Peers expect it.
     const bool is_here = former && former->endpoint.plain() == config_.advertise.plain();
     const Endpoint& here = is_here ? former->endpoint : config_.advertise;
     const bool moved = former && !is_here;
@@ -71,9 +71,8 @@ void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output
     for (const Message& message : reader_.messages()) {
         dispatch(now, from, message, out);
     }
-    // The newest leaves first (section 9.1), and the reference handles what it has received from
-    // the last to the first (section 9.7): so events that follow each other are told in their
-    // order.
+    // Senders pack the newest message first (section 9.1), and memberlist handles received messages
+    // in reverse (section 9.7). Do the same, so that consecutive events are delivered in order.
     std::reverse(out.user_messages.begin() + heard, out.user_messages.end());
     settle(now, out);
 }
@@ -102,8 +101,8 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
     }
 }
 
-// Who probes us is there. If we do not know that, we have missed the news of it, and perhaps of all
-// who came with it.
+// A member that pings us is alive. If our table disagrees, we missed its join and may have missed
+// others too.
 void Swim::notice_stranger(TimePoint now, BytesView name) {
     const Member* member = table_.find(name);
     if (config_.exchange_floods && !name.empty() && (member == nullptr || member->is_gone())) {
@@ -111,7 +110,7 @@ void Swim::notice_stranger(TimePoint now, BytesView name) {
     }
 }
 
-// Section 8.1. A left member still answers.
+// See section 8.1. A node that has left still responds.
 void Swim::answer(const Endpoint& from, const Ping& ping, Output& out) {
     if (!ping.node.empty() && ping.node != config_.name) {
         return;
@@ -208,9 +207,9 @@ void Swim::stream_refused(StreamId id, const StreamFault& fault, Output& out) {
     out.replies.push_back(std::move(reply));
 }
 
-// A virtual machine that was stopped and goes on with the clock of then learns from the calendar,
-// once that is set right, how long it was away. So do all members where a time server was
-// wrong: an exchange that comes soon tells which.
+// A resumed virtual machine continues with its old clock, and the pause only shows when the wall
+// clock is corrected. So treat a large forward jump as a long pause. A faulty time server causes
+// the same jump, and the early push/pull then verifies the members again.
 void Swim::set_wall(TimePoint now, Duration ahead) {
     if (ahead - ahead_.value_or(ahead) > config_.gossip_to_the_dead_time) {
         membership_.doubt_all();
@@ -220,8 +219,9 @@ void Swim::set_wall(TimePoint now, Duration ahead) {
     prober_.set_wall(ahead);
 }
 
-// docs/detection.md "Own stall": we were paused, or our loop lagged, and have not been looking. Not
-// again until a probe has come to a verdict: an agent that always stalls still detects.
+// Detects that the process was paused or its event loop lagged (docs/detection.md "Own stall"). A
+// new grace period starts only after a probe has completed, so that an agent that stalls constantly
+// still detects failures.
 void Swim::notice_stall(TimePoint now) {
     if (!config_.notice_own_stall || promised_ == never ||
         now - promised_ <= config_.probe_timeout / 2) {
@@ -291,7 +291,7 @@ void Swim::say_left(TimePoint now, BytesView name, std::uint32_t incarnation, Ou
 
 void Swim::update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out) {
     if (!relocation_.settled()) {
-        // Said with the announcement that follows.
+        // The announcement of the new address will carry the metadata.
         membership_.self().meta = meta;
         out.finished.push_back(ticket);
         return;
@@ -312,7 +312,8 @@ void Swim::move(TimePoint now, const Endpoint& endpoint, Output& out) {
     settle(now, out);
 }
 
-// What every input may have brought about: news to gossip, the end of a move.
+// Does the follow-up work that any input may cause, such as advancing an address change or starting
+// the gossip timer.
 void Swim::settle(TimePoint now, Output& out) {
     faults_[static_cast<std::size_t>(Fault::Body)] += membership_.take_refused();
     relocate(now, out);
@@ -324,8 +325,8 @@ void Swim::settle(TimePoint now, Output& out) {
         if (sender_.queued() > flood)
             exchanges_.hurry(now);
     }
-    // What is overdue stays so until a tick has noticed it. A confirmation may move a suspicion's
-    // end into the past: that is no stall.
+    // Keep a missed deadline until tick() has seen it. Clamp a new one to `now`, because a
+    // confirmation can move a suspicion's deadline into the past, and that is not a stall.
     if (now < promised_) {
         promised_ = std::max(now, next_deadline());
     }

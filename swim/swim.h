@@ -1,13 +1,20 @@
-// SWIM with Lifeguard, as memberlist speaks it: one member's whole gossip layer, composed of its
-// parts.
+// The gossip layer of one member: SWIM with Lifeguard, compatible with memberlist. Its main
+// components are:
 //
-//     membership     what statements do to the table       prober     who is silent
-//     sender         packets and their broadcasts          relays     pings for others
-//     gossip         when broadcasts leave                 exchanges  push/pull
-//     introductions  newcomers are told of each other
+//     Membership       applies updates to the member table
+//     Prober           detects failures
+//     IndirectProbes   relays probes for other members
+//     SuspectNotifier  notifies suspects, so that they can refute
+//     Sender           builds packets and owns the broadcast queues
+//     Gossip           decides when and where to send broadcasts
+//     PushPull         exchanges the full state with a peer
+//     JoinForwarder    forwards joins to members that have just joined
+//     AddressChange    moves this node to a new address
 //
-// Pure: time, packets and stream messages in; effects are appended to an Output. This class routes
-// and keeps the deadline; every rule is in a part. Not thread-safe.
+// Pure. The caller passes in the time, packets and stream messages, and the effects are appended to
+// an Output. This class routes inputs to the components and combines their deadlines.
+//
+// Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -38,51 +45,56 @@ namespace muster::swim {
 
 class Swim {
 public:
-    // REQUIRES: config's name is not empty, its advertise is specified; local outlives this.
+    // REQUIRES: config.name is not empty, config.advertise is specified, and `delegate` outlives
+    // this object.
     Swim(const Config& config, const LocalState& local, Random random);
     Swim(const Swim&) = delete;
     Swim& operator=(const Swim&) = delete;
 
-    // Becomes alive with this metadata and starts the timers. Once, before anything else.
+    // Makes this node alive with the given metadata and starts the timers. Call once, before any
+    // other input.
     void start(TimePoint now, BytesView meta, Output& out);
 
-    // One datagram, label and encryption undone. Faults are counted.
+    // Handles a datagram that has been decrypted and stripped of its label. Malformed parts are
+    // counted by reason.
     void receive(TimePoint now, const Endpoint& from, BytesView packet, Output& out);
     void receive_stream(TimePoint now, StreamId id, const Endpoint& from,
                         const StreamMessage& message, Output& out);
     void stream_failed(TimePoint now, StreamId id, const std::string& error, Output& out);
-    // An inbound stream that does not decode: answered with an error where the reference does, and
-    // closed.
+    // Closes an inbound stream that failed to decode. Sends an error reply first in the cases where
+    // memberlist does.
     void stream_refused(StreamId id, const StreamFault& fault, Output& out);
     void refused(Fault fault) { ++faults_[static_cast<std::size_t>(fault)]; }
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
 
-    // Joins the cluster at `peer`, or exchanges state with it. Its end is an ExchangeResult.
+    // Starts a push/pull with `peer`, optionally as a join. The outcome is reported as a
+    // PushPullResult.
     StreamId exchange(TimePoint now, const Endpoint& peer, bool join, Output& out);
     void ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out);
     void leave(TimePoint now, std::uint64_t ticket, Output& out);
-    // After a leave, as the last thing before our end: tells each member once more, itself.
+    // Sends the leave once more, directly to each member. Call after leave(), just before exiting.
     void say_goodbye(Output& out) { membership_.say_goodbye(out); }
-    // Says in the name of another member that it has left: of the one that we were.
+    // Broadcasts a leave on behalf of another member. Used for this node's old name after a rename.
     void say_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta
     void update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out);
-    // Announces a new address of ours (swim/address_change.h).
+    // Changes this node's address (swim/address_change.h).
     void move(TimePoint now, const Endpoint& endpoint, Output& out);
     void broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t ticket, Output& out);
-    // One message of the layer above for one member, as one packet.
+    // Sends a user message directly to one member, in a single packet.
     void send(const Endpoint& to, BytesView payload, Output& out) {
         sender_.send_user(to, payload, out);
     }
-    // Wall time since 1970 = our clock's + ahead, from now on: what members time their probes by.
+    // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule needs it.
     void set_wall(TimePoint now, Duration ahead);
     void set_user_population(std::size_t n) { sender_.set_user_population(n); }
 
     const MemberTable& table() const { return table_; }
     const Member& self() const { return membership_.self(); }
-    // Where we are: while we move, not where we are announced.
+    // Returns the address at which this node is reachable. During an address change it differs from
+    // the advertised one.
     const Endpoint& here() const { return membership_.here(); }
     unsigned health() const { return awareness_.score(); }
     const Sender& sender() const { return sender_; }
@@ -125,10 +137,10 @@ private:
 
     Relocation relocation_;
     Stragglers stragglers_;
-    bool heard_ourselves_ = false;   // our own ping to the former address came back here
-    std::optional<Duration> ahead_;  // of our clock the calendar is
-    TimePoint promised_ = never;     // when the next tick was due, as of the last input
-    TimePoint quiet_until_{};        // of the last stall that was noticed
+    bool heard_ourselves_ = false;   // our ping to the old address reached this process
+    std::optional<Duration> ahead_;  // Unix time minus our clock
+    TimePoint promised_ = never;     // when the next tick is due, as of the last input
+    TimePoint quiet_until_{};        // end of the grace period after the last stall
 
     std::uint64_t faults_[fault_count] = {};
     std::uint64_t stalls_ = 0;

@@ -1,5 +1,5 @@
-// Asserts that stay on in release builds: a broken invariant of our own ends the process at once,
-// before it can tell other members anything wrong. Never for input from outside.
+// Assertions that stay enabled in release builds. A broken internal invariant aborts the process
+// before it can send wrong state to other members. Never use them to validate external input.
 #pragma once
 
 namespace muster {

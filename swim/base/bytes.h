@@ -1,5 +1,5 @@
-// Byte strings. Names, tags, metadata, payloads and packets are all bytes on this wire: no encoding
-// is promised for any of them, so none is assumed (docs/protocol/memberlist.md section 2.3).
+// Byte strings. The protocol specifies no encoding for names, tags, metadata, payloads or packets,
+// so muster treats them all as raw bytes (docs/protocol/memberlist.md section 2.3).
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ constexpr std::uint8_t octet(char c) {
     return static_cast<std::uint8_t>(c);
 }
 
-// 16 hex digits.
+// Formats `number` as 16 lowercase hex digits.
 inline Bytes hex16(std::uint64_t number) {
     Bytes text;
     for (unsigned shift = 64; shift > 0; shift -= 4) {

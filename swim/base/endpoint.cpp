@@ -11,7 +11,7 @@ namespace muster {
 
 namespace {
 
-// ::ffff:0:0/96, where IPv4 addresses live in IPv6 (RFC 4291 section 2.5.5.2).
+// ::ffff:0:0/96, the prefix of IPv4-mapped IPv6 addresses (RFC 4291 section 2.5.5.2).
 constexpr BytesView mapped_prefix{"\0\0\0\0\0\0\0\0\0\0\xff\xff", 12};
 
 constexpr std::size_t ipv4_size = 4;
@@ -72,13 +72,13 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
     } else if (const std::size_t colon = text.find(':');
                colon != std::string_view::npos &&
                text.find(':', colon + 1) == std::string_view::npos) {
-        // One colon is a port after an IPv4 address; two or more are an IPv6 address without one.
+        // One colon means an IPv4 address with a port. More mean an IPv6 address without one.
         has_port = true;
         host = text.substr(0, colon);
         port_text = text.substr(colon + 1);
     }
 
-    // inet_pton stops at a NUL, which would hide what stands behind it.
+    // Reject an embedded NUL, because inet_pton would ignore everything after it.
     std::array<char, INET6_ADDRSTRLEN> terminated{};
     if (host.size() >= terminated.size() || host.find('\0') != std::string_view::npos) {
         return bad_address(text);

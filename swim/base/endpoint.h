@@ -1,9 +1,9 @@
-// An IP address as the wire carries it, and a port.
+// An IP address in its wire form, and a port.
 //
-// The 4-byte form of an IPv4 address and its 16-byte mapped form are different on this wire:
-// members compare raw bytes, and a change of form is a name conflict (docs/protocol/memberlist.md
-// section 7.2). So an Endpoint keeps the bytes exactly as received, and == compares them exactly.
-// same_host() and plain() are for the places where a socket is meant.
+// The protocol treats the 4-byte form of an IPv4 address and its 16-byte mapped form as different
+// addresses. Members compare raw bytes, so a change of form is a name conflict
+// (docs/protocol/memberlist.md section 7.2). An Endpoint therefore keeps the bytes as received, and
+// == compares them exactly. Use same_host() or plain() to compare socket addresses.
 #pragma once
 
 #include <array>
@@ -19,15 +19,16 @@ namespace muster {
 
 class Endpoint {
 public:
-    // The unspecified endpoint: no address, port 0.
+    // Constructs the unspecified endpoint, which has no address and port 0.
     Endpoint() = default;
 
-    // None unless ip has 4 or 16 bytes. Takes any port; 0 means "unknown" on this wire.
+    // Returns nullopt unless `ip` has 4 or 16 bytes. Accepts any port. On the wire, port 0 means
+    // "unknown".
     static std::optional<Endpoint> from_bytes(BytesView ip, std::uint16_t port);
 
-    // "10.0.0.1:7946", "[::1]:7946", "10.0.0.1", "[::1]" or "::1" (the last three with
-    // default_port). Port 0 is taken as said. No names, no zones. The error names the text, what is
-    // wrong with it, and what is expected.
+    // Parses "10.0.0.1:7946", "[::1]:7946", "10.0.0.1", "[::1]" or "::1". The last three get
+    // `default_port`. An explicit port 0 is kept. Host names and IPv6 zones are rejected. An error
+    // quotes the text and describes the expected format.
     static Result<Endpoint> parse(std::string_view text, std::uint16_t default_port);
 
     BytesView ip() const { return {ip_.data(), size_}; }
@@ -35,22 +36,23 @@ public:
     bool is_unspecified() const { return size_ == 0; }
     bool is_ipv4() const;  // in either form
     bool is_loopback() const;
-    bool is_wildcard() const;  // 0.0.0.0 or ::, in either form; not the unspecified endpoint
-    // The same address in either form; ports may differ.
+    bool is_wildcard() const;  // 0.0.0.0 or :: in either form; false if unspecified
+    // Returns true if the addresses are equal, ignoring their form and the ports.
     bool same_host(const Endpoint& other) const;
 
     Endpoint with_port(std::uint16_t port) const;
-    // The same address in its shortest form: 4 bytes for a mapped IPv4 address.
+    // Returns this endpoint in its shortest form. A mapped IPv4 address becomes 4 bytes.
     Endpoint plain() const;
-    // The same address in the 16-byte form that a reference node announces when bound to a
-    // wildcard.
+    // Returns this endpoint in the 16-byte form, which memberlist advertises when it is bound to a
+    // wildcard address.
     Endpoint mapped() const;
 
-    // For people; a mapped IPv4 address reads as the IPv4 address that it is. "" when unspecified.
+    // These return human-readable text, or "" if the endpoint is unspecified. A mapped IPv4 address
+    // is printed as a plain IPv4 address.
     std::string ip_text() const;    // "10.0.0.1", "::1"
     std::string to_string() const;  // "10.0.0.1:7946", "[::1]:7946"
 
-    // NOLINTNEXTLINE(modernize-use-nullptr): of its zero
+    // NOLINTNEXTLINE(modernize-use-nullptr): the defaulted operator compares with a literal 0
     auto operator<=>(const Endpoint&) const = default;
 
 private:

@@ -1,4 +1,4 @@
-// The system's words for an errno, safe from any thread.
+// Returns the system's message for an errno value. Thread-safe, unlike strerror().
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
-// XXH3, 64 bits, seed 0: the hash of all that members compute alike, the ring's points
-// (docs/ring.md, "Hash") and the slots of probes. Another hash, or another seed, is another ring.
+// 64-bit XXH3 with seed 0. Used wherever all members must compute the same value: ring points
+// (docs/ring.md, "Hash") and probe slots. Changing the hash or the seed changes every ring.
 //
-// The library is compiled into hash.cpp, and included nowhere else.
+// Only hash.cpp includes the xxHash library.
 #pragma once
 
 #include <cstdint>

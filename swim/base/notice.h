@@ -10,7 +10,7 @@
 
 namespace muster {
 
-// A line for the log, about one thing that was noticed; rate-limited by whoever writes it.
+// A log message. The code that writes it to the log is responsible for rate limiting.
 struct Notice {
     enum class Level : std::uint8_t { Debug, Info, Warning, Error };
     Level level = Level::Info;
@@ -20,7 +20,7 @@ struct Notice {
 // Levels of log records, with spdlog's numbers.
 enum class LogLevel : int { Trace = 0, Debug = 1, Info = 2, Warn = 3, Err = 4 };
 
-// What a log line about a change says beside its text. Empty: it does not say it.
+// Structured fields of a log record about a change. Empty fields are omitted.
 struct LogFields {
     std::string_view event;  // "member-failed": MUSTER_EVENT
     BytesView member;        // MUSTER_MEMBER

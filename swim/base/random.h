@@ -1,6 +1,6 @@
-// The only source of chance in code that decides: given by value, seeded, and the same on every
-// machine and in every build, so that a seed replays a run exactly. (The standard distributions do
-// not promise that.) Not for secrets.
+// The only source of randomness in pure code. It is seeded and passed by value. Unlike the standard
+// distributions, it produces the same sequence on every machine and in every build, so a seed
+// replays a run exactly. Not cryptographically secure.
 #pragma once
 
 #include <cstdint>
@@ -24,25 +24,25 @@ public:
         return z ^ (z >> 31U);
     }
 
-    // Uniform in [0, bound), 0 when bound is 0.
+    // Returns a uniform value in [0, bound), or 0 if bound is 0.
     std::uint64_t below(std::uint64_t bound) {
         __extension__ using Wide = unsigned __int128;
         return static_cast<std::uint64_t>((static_cast<Wide>(next()) * bound) >> 64U);
     }
 
-    // Uniform in [0, bound).
+    // Returns a uniform duration in [0, bound).
     Duration below(Duration bound) {
         return Duration(
             static_cast<Duration::rep>(below(static_cast<std::uint64_t>(bound.count()))));
     }
 
-    // True with probability p in [0, 1].
+    // Returns true with probability p. REQUIRES: 0 <= p <= 1
     bool chance(double p) { return static_cast<double>(next() >> 11U) * 0x1p-53 < p; }
 
-    // A generator whose sequence is independent of this one's rest.
+    // Returns a new generator that is independent of this one's remaining sequence.
     Random split() { return Random(next()); }
 
-    // Fisher-Yates, in place.
+    // Shuffles `range` in place (Fisher-Yates).
     template <class Range>
     void shuffle(Range& range) {
         for (std::size_t i = range.size(); i > 1; --i) {

@@ -9,20 +9,19 @@
 
 namespace muster {
 
-// Identifies a request from the moment it is given to the node until its outcome. The caller
-// chooses it.
+// Identifies a request from its submission to the node until it completes. Chosen by the caller.
 using RequestId = std::uint64_t;
 
-// How a request ended. Exactly one per request that was accepted.
+// The outcome of a request. Every accepted request produces exactly one.
 struct RequestDone {
     RequestId request = 0;
     struct Failure {
         Endpoint peer;
         std::string error;
     };
-    std::size_t succeeded = 0;      // join: members reached and merged
-    std::vector<Failure> failures;  // join: those that were not
-    std::string error;              // empty: done
+    std::size_t succeeded = 0;      // join: number of peers reached and merged
+    std::vector<Failure> failures;  // join: the peers that could not be joined
+    std::string error;              // empty on success
     std::uint64_t ltime = 0;        // user event, query: its Lamport time
 };
 

@@ -1,8 +1,8 @@
-// A value, or the reason why there is none. Spelled like std::expected, which g++ 12 does not have
-// in C++20.
+// Holds either a value or an error. The interface follows std::expected, which is not available in
+// C++20 with g++ 12.
 //
-// For input from outside: a peer's bytes, a person's text. A mistake of our own is an assert
-// instead, and a failure of the machine an std::error_code in the code that does.
+// Use it for invalid external input, such as bytes from a peer or text from a user. Internal bugs
+// are assertions instead, and code that performs I/O reports system failures as std::error_code.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// What was wrong, in words that a person can act on: what happened and to what.
+// A human-readable message that states what went wrong and what was affected.
 struct Error {
     std::string text;
 };

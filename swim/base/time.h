@@ -1,8 +1,8 @@
-// Time as the deciding code sees it: a value that is handed in, never read.
+// Time types for pure code, which receives the current time as an argument.
 //
-// There is no now() here, so nothing that includes only this can look at a clock. The agent
-// supplies the election clock: unslewed, and counting through a suspend; the simulator supplies a
-// virtual one.
+// ElectionClock has no now(), so code that includes only this header cannot read a clock. The agent
+// supplies a clock that is not slewed and keeps counting during a suspend. The simulator supplies a
+// virtual clock.
 #pragma once
 
 #include <chrono>
@@ -21,7 +21,7 @@ struct ElectionClock {
 
 using TimePoint = std::chrono::time_point<ElectionClock, Duration>;
 
-// A deadline that never comes.
+// A deadline that never expires.
 inline constexpr TimePoint never = TimePoint::max();
 
 }  // namespace muster

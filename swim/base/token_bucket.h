@@ -1,6 +1,6 @@
-// How much of something may be done: so much a second on average, and so much at once. Pure.
+// A token bucket rate limiter. Pure.
 //
-//     tokens = min(burst, tokens + rate * time passed); each use takes one
+//     tokens = min(burst, tokens + rate * elapsed time); each use takes one token
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace muster {
 
 class TokenBucket {
 public:
-    // A second's worth, and what may come at once. A rate of 0: no limit.
+    // `rate` is in tokens per second, and 0 disables the limit. `burst` is the bucket's capacity.
     struct Limits {
         std::uint32_t rate = 200;
         std::uint32_t burst = 250;
@@ -23,11 +23,12 @@ public:
         : limits_(limits),
           per_token_(Duration(std::chrono::seconds(1)) / std::max(1U, limits.rate)) {}
 
-    // Takes one. Else: how long until there is one.
+    // Takes a token and returns nullopt. If the bucket is empty, returns the time until the next
+    // token is available.
     std::optional<Duration> take(TimePoint now) {
         if (limits_.rate == 0)
             return std::nullopt;
-        // Empty at that moment and filling ever since: one number says how many there are.
+        // The token count is implicit. The bucket was empty at empty_at_ and has filled since.
         const Duration most = per_token_ * std::max(1U, limits_.burst);
         empty_at_ = started_ ? std::max(empty_at_, now - most) : now - most;
         started_ = true;
