@@ -1,6 +1,7 @@
-# Options and configuration: one table, from which flags, variables and keys are made.
+# Configuration, signals and systemd support.
 add_library(muster_daemon STATIC
     config/effective.cpp
+    config/environment.cpp
     config/event_handler.cpp
     config/files.cpp
     config/flags.cpp
@@ -8,7 +9,6 @@ add_library(muster_daemon STATIC
     config/import_serf.cpp
     config/keyring_source.cpp
     config/load.cpp
-    config/node_config.cpp
     config/options.cpp
     config/origin.cpp
     config/ring_tables.cpp
@@ -23,7 +23,7 @@ add_library(muster_daemon STATIC
 target_link_libraries(muster_daemon PUBLIC muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
     muster_net muster_cli11 muster_json muster_toml)
 
-# The simulated world as a command.
+# `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)
 target_link_libraries(muster_rehearse PUBLIC muster_daemon muster_sim
     PRIVATE muster_api_messages)

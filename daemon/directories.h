@@ -1,4 +1,4 @@
-// The directories that a daemon needs before it starts.
+// Creates the directories that the daemon needs before it starts.
 #pragma once
 
 #include <optional>
@@ -8,12 +8,12 @@
 
 namespace muster {
 
-// Makes `path`, and what is missing above it, with `mode` (the umask applies). Nothing is done if
-// it is a directory already. The error ends with `hint`.
+// Creates `path` with `mode`, and any missing parents with 0755. The umask applies. Does nothing if
+// `path` is empty or already a directory. The error message ends with `hint`.
 std::optional<Error> make_directory(const std::string& path, unsigned mode,
                                     const std::string& hint);
 
-// "/run/muster" of "/run/muster/muster.sock"; empty if there is none.
+// Returns "/run/muster" for "/run/muster/muster.sock", or an empty string if there is no slash.
 std::string parent_of(const std::string& path);
 
 }  // namespace muster

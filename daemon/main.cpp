@@ -1,8 +1,10 @@
-// musterd: reads its configuration, runs one agent, and ends when it is told to.
+// musterd: loads the configuration and runs one agent until it is told to stop.
 //
-// Exit status: 0 left, handed over, valid, or rehearsed with a good end; 1 an error, or ended by a
-// second signal; 2 the options or the configuration are wrong, and so would be the next start of
-// the same (the unit does not try it); 3 another host has the name.
+// Exit codes:
+//     0  the agent left or stopped for a restart, or a one-shot command succeeded
+//     1  an error occurred, or a second signal forced the exit
+//     2  the flags or the configuration are invalid; the systemd unit does not restart
+//     3  another host has this member's name
 #include <cerrno>
 #include <cstdio>
 #include <exception>
@@ -14,7 +16,6 @@
 #include "daemon/config/files.h"
 #include "daemon/config/import_serf.h"
 #include "daemon/config/load.h"
-#include "daemon/config/node_config.h"
 #include "daemon/directories.h"
 #include "daemon/lifecycle/shutdown_mode.h"
 #include "daemon/lifecycle/signals.h"
@@ -30,76 +31,61 @@ using namespace muster;
 constexpr int cannot_start = 1;
 constexpr int wrong_configuration = 2;
 
-// Where the page is installed: PREFIX/share/muster/page for PREFIX/bin/musterd.
+// Returns the web page's directory: PREFIX/share/muster/page for PREFIX/bin/musterd.
 std::string page_files() {
     std::error_code error;
     const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
     return error ? "" : (self.parent_path().parent_path() / "share/muster/page").string();
 }
 
-// Takes the keys out of the settings: the agent locks its own into memory, and no others are left.
-AgentConfig agent_config(Settings& settings) {
-    AgentConfig config;
-    config.node = node_config(settings);
-    config.bind = settings.bind;
-    config.advertise = settings.advertise;
-    config.seeds = settings.join;
-    config.data_dir = settings.ephemeral ? "" : settings.data_dir;
-    config.label = settings.label;
-    config.keyring = std::move(settings.keyring);
-    config.keyring_file = settings.keyring_file;
-    config.verify = settings.verify;
-    config.api.path = settings.api;
-    config.api.rpc = settings.rpc_addr;
-    if (settings.http_addr) {
-        config.http.emplace();
-        config.http->listen = *settings.http_addr;
-        config.http->names = settings.http_names;
-        config.http->files = settings.http_files.empty() ? page_files() : settings.http_files;
-    }
-    config.api.auth_key = settings.rpc_auth;
-    config.retention = settings.retention;
+// Moves the agent's configuration out of `settings`. Moving leaves no copy of the keys besides the
+// agent's, which it locks into memory.
+AgentConfig take_agent_config(Settings& settings) {
+    AgentConfig config = std::move(settings.agent);
     config.version = MUSTER_VERSION;
-    config.hooks = settings.hooks;
-    config.event_limits = settings.event_limits;
+    if (settings.serves_http) {
+        config.http = std::move(settings.http);
+        if (config.http->files.empty())
+            config.http->files = page_files();
+    }
     return config;
 }
 
 std::optional<Error> make_directories(const Settings& settings) {
     constexpr unsigned for_all = 0755;
     constexpr unsigned for_us = 0700;
-    if (auto error = make_directory(parent_of(settings.api), for_all, "see --api"))
+    if (auto error = make_directory(parent_of(settings.agent.api.path), for_all, "see --api"))
         return error;
-    return make_directory(settings.data_dir, for_us, "see --data-dir and --ephemeral");
+    return make_directory(settings.agent.data_dir, for_us, "see --data-dir and --ephemeral");
 }
 
-// Says what is odd about the configuration, and keeps the first keys.
+// Logs the notes about the keys. On the first start, saves the credential's keys to the keyring
+// file.
 std::optional<Error> take_over(const Settings& settings, Log& log) {
     for (const std::string& note : settings.notes)
         log.warn(note);
     if (!settings.seeds_keyring)
         return std::nullopt;
-    if (const std::optional<Error> error = save_keyring(settings.keyring_file, settings.keyring))
+    if (const std::optional<Error> error =
+            save_keyring(settings.agent.keyring_file, settings.agent.keyring))
         return Error{"cannot keep the credential's keys: " + error->text};
     log.info("the first keys are those of the credential keyring; from now on those in " +
-             settings.keyring_file + " are used");
+             settings.agent.keyring_file + " are used");
     return std::nullopt;
 }
 
-// Under systemd stderr is a pipe to journald, which takes more than text; but lines of JSON stay
-// what they are, since somebody reads them there.
+// If stderr is connected to journald, text logs use its native protocol, which carries fields. JSON
+// logs stay on stderr, because their consumers parse the lines.
 LogConfig log_config(const Settings& settings) {
-    LogConfig config;
-    config.level = settings.log_level;
-    config.format = settings.log_format;
+    LogConfig config = settings.log;
     if (config.format == LogFormat::Text &&
         is_journal_stream(config.fd, real_surroundings().variable("JOURNAL_STREAM")))
         config.journal = "/run/systemd/journal/socket";
     return config;
 }
 
-// Of a configuration that was read again. What the agent does not take over is compared by what it
-// says, and waits for a restart.
+// Loads the configuration again. Changes that a running agent cannot apply are listed as needing a
+// restart.
 Result<Reading> read_again(const std::vector<std::string>& arguments, const Loaded& running) {
     if (is_read_once(running.config_file))
         return Error{
@@ -114,8 +100,8 @@ Result<Reading> read_again(const std::vector<std::string>& arguments, const Load
         return Error{"the configuration is wrong, and nothing of it was taken over: " + all};
     }
     const Settings& settings = loaded.settings;
-    return Reading{settings.hooks, settings.tags, settings.log_level, differences(running, loaded),
-                   loaded.entries};
+    return Reading{settings.agent.hooks, settings.agent.node.tags, settings.log.level,
+                   differences(running, loaded), loaded.entries};
 }
 
 void go_about(Ending ending, Agent& agent, Log& log) {
@@ -142,7 +128,7 @@ int run(Loaded& loaded, const std::vector<std::string>& arguments) {
     std::optional<Error> error = make_directories(settings);
     if (!error)
         error = take_over(settings, log);
-    AgentConfig config = agent_config(settings);
+    AgentConfig config = take_agent_config(settings);
     Service service(settings.service, real_surroundings().variable, log);
     config.entries = loaded.entries;
     config.read_again = [&] {
@@ -179,7 +165,8 @@ int run(Loaded& loaded, const std::vector<std::string>& arguments) {
     return status;
 }
 
-// What was made is looked at as a configuration is: what Serf takes, musterd may not.
+// Runs `musterd import-serf`. The output is validated before it is printed, because musterd rejects
+// some values that Serf accepts.
 int print_import(const std::vector<std::string>& names) {
     std::vector<SerfFile> files;
     std::vector<std::string> errors;
@@ -199,10 +186,10 @@ int print_import(const std::vector<std::string>& names) {
         Surroundings surroundings = real_surroundings();
         surroundings.variable = [](const char*) { return nullptr; };
         surroundings.read_file = [&](const std::string&) { return imported.toml; };
-        // It may be another host's.
+        // The keyring file may be on another host.
         surroundings.read_keyring = [](const std::string&) { return swim::Keyring{}; };
         surroundings.list_folder = nullptr;
-        // The line is one of a file that is not there.
+        // Drop the file name and line from each error, because the file does not exist.
         for (const std::string& error : load({"--validate", "--config=made"}, surroundings).errors)
             errors.push_back("as musterd's " + error.substr(error.find(": ") + 2));
     }
@@ -223,7 +210,7 @@ int answer(Loaded loaded, const std::vector<std::string>& arguments) {
         return loaded.wish == Loaded::Wish::Run && loaded.only_lacks_keyring ? cannot_start
                                                                              : wrong_configuration;
     }
-    // A daemon says them in its log.
+    // A running daemon logs the warnings instead.
     for (const std::string& warning : loaded.warnings) {
         if (loaded.wish != Loaded::Wish::Run)
             std::fprintf(stderr, "musterd: warning: %s\n", warning.c_str());

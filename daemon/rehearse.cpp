@@ -7,14 +7,13 @@
 
 #include "agent/format/encoder.h"
 #include "agent/sim/scenarios.h"
-#include "daemon/config/node_config.h"
 #include "daemon/resident_memory.h"
 
 namespace muster {
 
 namespace {
 
-// Rounded to a thousandth, so that the digits end.
+// Rounds to three decimal places, to keep the output short.
 double thousandths(double value) {
     return std::round(value * 1000) / 1000;
 }
@@ -69,7 +68,7 @@ private:
         json_.end_list();
     }
 
-    // Null where there is nothing to tell.
+    // Writes null unless `known`.
     void duration(std::string_view key, bool known, double value) {
         json_.key(key);
         known ? json_.real(value) : json_.nil();
@@ -184,20 +183,20 @@ std::optional<Error> check_rehearsal(const RehearsalWishes& wishes, std::size_t 
 }
 
 int rehearse(const Settings& settings, const RehearsalWishes& wishes) {
-    const std::size_t voters = settings.election.founders();
+    const std::size_t voters = settings.election().founders();
     if (const auto error = check_rehearsal(wishes, voters)) {
         std::fprintf(stderr, "musterd: %s\n", error->text.c_str());
         return 2;
     }
     sim::Rehearsal wanted;
-    wanted.node = node_config(settings);
+    wanted.node = settings.agent.node;
     wanted.voters = voters;
-    wanted.label = settings.label;
-    wanted.keyring = settings.keyring;
-    wanted.verify = settings.verify;
+    wanted.label = settings.agent.label;
+    wanted.keyring = settings.agent.keyring;
+    wanted.verify = settings.agent.verify;
     wanted.nodes = wishes.nodes;
     wanted.seed = wishes.seed;
-    constexpr std::size_t pair_bytes = 2048;  // what one member keeps of another, about
+    constexpr std::size_t pair_bytes = 2048;  // approximate state per pair of members
     use_huge_pages(pair_bytes * wishes.nodes * wishes.nodes);
     const std::clock_t start = std::clock();
     const sim::Report report = sim::rehearse(

@@ -1,6 +1,5 @@
-// `musterd rehearse`: runs the configured cluster in the simulated world (agent/sim/scenarios.h),
-// and prints what came of it. Only the program's part: options, progress, the two forms of the
-// answer.
+// Implements `musterd rehearse`, which runs the configured cluster in the simulator
+// (agent/sim/scenarios.h). This file only validates the flags and prints progress and the report.
 #pragma once
 
 #include <cstdint>
@@ -12,15 +11,16 @@
 
 namespace muster {
 
-// The answer in JSON, one object: a contract (docs/musterd.8). `events_per_second`: of the
-// simulator, in a second of this machine's processor.
+// Returns the report as one JSON object. The format is a public interface (docs/musterd.8).
+// `events_per_second` is the simulator's speed per second of CPU time.
 std::string to_json(const sim::Report& report, double events_per_second);
 
-// What is wrong with the wishes, for a person: an unknown scenario, too few members (also for the
-// configured voters), too many.
+// Returns an error if the scenario is unknown, or if the number of members is out of range or less
+// than `voters`.
 std::optional<Error> check_rehearsal(const RehearsalWishes& wishes, std::size_t voters = 0);
 
-// Exit status: 0 the members agree in the end; 1 they do not, or an invariant was broken; 2 usage.
+// Runs the rehearsal and returns the exit code: 0 if the members converged, 1 if they did not or an
+// invariant was violated, and 2 for a usage error.
 int rehearse(const Settings& settings, const RehearsalWishes& wishes);
 
 }  // namespace muster

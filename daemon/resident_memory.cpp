@@ -17,15 +17,15 @@ namespace muster {
 
 namespace {
 
-// Segments that were never writable are clean copies of their file: nothing is lost. (Relocated
-// constants are in a writable segment, and stay.)
+// Read-only segments are clean copies of the file, so dropping them loses nothing. Relocated
+// constants are in a writable segment and stay resident.
 int drop_clean_segments(dl_phdr_info* object, std::size_t /*size*/, void* /*unused*/) {
     const auto page = static_cast<std::uintptr_t>(sysconf(_SC_PAGESIZE));
     for (unsigned i = 0; i < object->dlpi_phnum; ++i) {
         const ElfW(Phdr)& segment = object->dlpi_phdr[i];
         if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0)
             continue;
-        // Whole pages that hold nothing else.
+        // Drop only pages that lie entirely within the segment.
         const std::uintptr_t start = object->dlpi_addr + segment.p_vaddr;
         const std::uintptr_t first = (start + page - 1) & ~(page - 1);
         const std::uintptr_t end = (start + segment.p_filesz) & ~(page - 1);
@@ -38,14 +38,15 @@ int drop_clean_segments(dl_phdr_info* object, std::size_t /*size*/, void* /*unus
 }  // namespace
 
 void be_small() {
-    mallopt(M_ARENA_MAX, 1);  // NOLINT(concurrency-mt-unsafe): there is one thread yet
-    // glibc begins with this; unless it is set, glibc raises it to the largest block ever freed and
-    // keeps up to twice as much: one large exchange of state would be paid for from then on.
+    mallopt(M_ARENA_MAX, 1);  // NOLINT(concurrency-mt-unsafe): no other thread exists yet
+    // This is glibc's initial threshold. Unless it is set explicitly, glibc raises it to the
+    // largest block ever freed and retains up to twice that. One large push/pull would then raise
+    // resident memory permanently.
     constexpr int given_back_from = 128 * 1024;
-    mallopt(M_MMAP_THRESHOLD, given_back_from);  // NOLINT(concurrency-mt-unsafe): the same
+    mallopt(M_MMAP_THRESHOLD, given_back_from);  // NOLINT(concurrency-mt-unsafe): as above
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
-    // Room for getaddrinfo with any name service module.
+    // Large enough for getaddrinfo with any NSS module.
     constexpr std::size_t stack = 256UL * 1024;
     pthread_attr_setstacksize(&attributes, stack);
     pthread_setattr_default_np(&attributes);
@@ -54,16 +55,16 @@ void be_small() {
 
 void use_huge_pages(std::size_t bytes) {
     mallopt(M_MMAP_MAX, 0);         // NOLINT(concurrency-mt-unsafe): there is one thread
-    mallopt(M_TRIM_THRESHOLD, -1);  // NOLINT(concurrency-mt-unsafe): the same
+    mallopt(M_TRIM_THRESHOLD, -1);  // NOLINT(concurrency-mt-unsafe): as above
     void* room = nullptr;
     if (posix_memalign(&room, static_cast<std::size_t>(sysconf(_SC_PAGESIZE)), bytes) == 0) {
         madvise(room, bytes, MADV_HUGEPAGE);
-        std::free(room);  // NOLINT(cppcoreguidelines-no-malloc): it is malloc that is to have it
+        std::free(room);  // NOLINT(cppcoreguidelines-no-malloc): hands the block to malloc
     }
 }
 
 void keep_secrets() {
-#ifndef __SANITIZE_ADDRESS__  // whose search for leaks looks into its own process
+#ifndef __SANITIZE_ADDRESS__  // LeakSanitizer needs to ptrace its own process
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 #endif
 }

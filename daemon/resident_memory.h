@@ -1,29 +1,32 @@
-// An agent sits on every host and does little: what it keeps resident is what a host pays for it.
+// Process-wide memory settings. An agent runs on every host and is mostly idle, so resident memory
+// is its main cost.
 #pragma once
 
 #include <cstddef>
 
 namespace muster {
 
-// Once, before the first thread: one arena for all threads, small stacks, and a large block goes
-// back to the kernel when it is freed.
+// Uses one malloc arena for all threads, makes thread stacks small, and returns large blocks to the
+// kernel when they are freed. Call once, before any thread starts.
 void be_small();
 
-// Not for an agent: the next `bytes` of the heap are huge pages, where the kernel has some, and are
-// never given back. A rehearsal goes from one member's tables to another's at each step. REQUIRES:
-// there is one thread.
+// Backs the next `bytes` of the heap with huge pages, if available, and never releases them. This
+// is for rehearsals only, which jump between the tables of different members at every step.
+// REQUIRES: the process has only one thread.
 void use_huge_pages(std::size_t bytes);
 
-// Before a key is read: no core file, and no other process of this user looks into this one.
+// Disables core dumps, and stops other processes of this user from reading this one's memory. Call
+// before any key is read.
 void keep_secrets();
 
-// The code that only some work now over needed (starting, joining, a burst of requests) need not
-// stay resident, nor the memory that it freed. Whatever is used again comes back by itself, from
-// the page cache.
+// Returns freed heap memory to the kernel and drops resident code pages. This releases what was
+// needed only for finished work, such as startup, a join or a burst of requests. Pages that are
+// needed again are reloaded from the page cache.
 void forget_what_is_over();
 
-// Says on a descriptor when that is worth doing: soon after the start, when a join is usually over,
-// and then every few minutes. Throws std::system_error if the kernel refuses.
+// A timer whose descriptor becomes readable when trim_memory() should run: soon after startup, when
+// the join is usually over, and then every ten minutes. The constructor throws std::system_error on
+// failure. Not thread-safe.
 class ForgettingTimer {
 public:
     ForgettingTimer();
@@ -32,7 +35,7 @@ public:
     ForgettingTimer& operator=(const ForgettingTimer&) = delete;
 
     int fd() const { return fd_; }
-    // Without this the descriptor stays readable.
+    // Consumes the expirations. The descriptor stays readable until this is called.
     void take() const;
 
 private:

@@ -36,7 +36,7 @@ Result<hooks::Spec> event_handler(const std::string& text) {
     spec.on = *on;
     spec.shell = true;
     spec.arguments = {"/bin/sh", "-c", command};
-    // Serf waits for ever, and tries once.
+    // Serf has no timeout and does not retry.
     spec.timeout = hooks::max_timeout;
     spec.retries = 0;
     return spec;

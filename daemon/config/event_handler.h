@@ -1,5 +1,5 @@
-// Serf's `--event-handler` (docs/protocol/rpc.md section 13): its specifications work unchanged,
-// each as one hook with all of its filters. Pure.
+// Converts Serf's `--event-handler` specifications (docs/protocol/rpc.md section 13) to hooks. Each
+// specification becomes one hook with all of its filters. Pure.
 #pragma once
 
 #include <string>
@@ -11,15 +11,15 @@
 
 namespace muster {
 
-// What the names of these hooks begin with; a [[hook]] cannot have such a one.
+// The name prefix of these hooks. A [[hook]] must not use it.
 inline constexpr std::string_view event_handler_name = "event-handler-";
 
-// Of each `[FILTER[,FILTER...]=]COMMAND`, in their order. The error names the specification and
-// what is wrong with it.
+// Returns one hook for each `[FILTER[,FILTER...]=]COMMAND`, in order. An error quotes the invalid
+// specification.
 //
-// What waits for a hook is kept under its name, so a name follows from the specification alone,
-// whatever stands before it: `event-handler-` and 8 hex digits of its hash. Equal ones are told
-// apart by a `-2`, `-3` at the end.
+// Pending deliveries are stored under the hook's name, so the name must not depend on the position
+// in the list. It is `event-handler-` plus 8 hex digits of the specification's hash. Duplicates get
+// the suffix `-2`, `-3` and so on.
 Result<std::vector<hooks::Spec>> event_handlers(const std::vector<std::string>& texts);
 
 }  // namespace muster

@@ -15,7 +15,7 @@ namespace muster {
 namespace {
 
 constexpr std::size_t max_file = 1 << 20;
-// More of them are somebody's mistake.
+// A directory with more files than this is assumed to be a mistake.
 constexpr std::size_t max_files = 1000;
 
 Error cannot_read(const std::string& path) {
@@ -69,7 +69,7 @@ Result<std::vector<std::string>> toml_files_in(const std::string& folder) {
     }
     std::vector<std::string> names;
     errno = 0;
-    // Before any thread is started, or on a directory of our own:
+    // Safe because no other thread uses this directory stream.
     // NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* const entry = readdir(open.get())) {
         if (is_configuration(entry->d_name))

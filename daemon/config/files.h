@@ -1,5 +1,4 @@
-// The files of a configuration on the disk: the one that was named, and the folder conf.d beside
-// it.
+// Reads configuration files: the one given with --config, and those in conf.d next to it.
 #pragma once
 
 #include <string>
@@ -9,20 +8,20 @@
 
 namespace muster {
 
-// "-": standard input, which is read once.
+// The path that stands for standard input.
 inline constexpr char standard_input[] = "-";
 
-// Whether there is nothing left at `path` once it was read: standard input, a pipe.
+// Returns true if `path` cannot be read a second time, as with standard input or a pipe.
 bool is_read_once(const std::string& path);
 
-// The folder beside the file at `path` whose files are read after it: "/etc/muster/conf.d".
+// Returns the conf.d directory next to the file at `path`, such as "/etc/muster/conf.d".
 std::string folder_beside(const std::string& path);
 
-// The whole file, at most 1 MiB; `path` may be standard_input. The error is for a person.
+// Returns the file's contents. Fails if it is larger than 1 MiB. `path` may be standard_input.
 Result<std::string> read_whole_file(const std::string& path);
 
-// The names in `folder` that end in ".toml" and do not begin with a dot, in the order of their
-// bytes. None if there is no such folder. The error is for a person.
+// Returns the names in `folder` that end in ".toml" and do not start with a dot, sorted bytewise.
+// Returns an empty list if the directory does not exist.
 Result<std::vector<std::string>> toml_files_in(const std::string& folder);
 
 }  // namespace muster

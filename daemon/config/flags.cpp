@@ -11,7 +11,7 @@ namespace muster {
 
 namespace {
 
-// Why an argument is not understood, and what to write instead.
+// Returns the error for an unrecognized argument, with a suggestion if there is one.
 std::string unknown(const std::string& argument, const std::vector<Option>& options) {
     if (argument.substr(0, 2) != "--")
         return "unexpected argument '" + argument + "' (see --help)";
@@ -19,7 +19,7 @@ std::string unknown(const std::string& argument, const std::vector<Option>& opti
     std::vector<std::string> flags{"--config",   "--validate", "--version", "--help",
                                    "--scenario", "--nodes",    "--seed",    "--format"};
     for (const Option& option : options) {
-        if (option.has_flag) {
+        if (option.has_flag()) {
             flags.push_back(option.flag());
         } else if (option.flag() == flag) {
             return "there is no flag " + flag + " (set " + option.full_key() + " in the file, or " +
@@ -31,13 +31,13 @@ std::string unknown(const std::string& argument, const std::vector<Option>& opti
            (meant.empty() ? " (see --help)" : " (did you mean " + meant + "?)");
 }
 
-// Said of what a script's unset variable leaves behind: taken for "not given" it would start an
-// agent without its configuration, its keys or its label.
+// Returns the error for an empty flag value, which usually comes from an unset shell variable.
+// Ignoring the flag would start an agent without its configuration, keys or label.
 std::string no_value(const std::string& flag) {
     return flag + " has no value (is a variable empty?)";
 }
 
-// The command `rehearse` takes all other flags as well: they are the configuration that it runs.
+// `rehearse` also accepts all other flags. They define the configuration to simulate.
 CLI::App* add_rehearsal(CLI::App& app, RehearsalWishes& wishes, std::string& format) {
     CLI::App* const command = app.add_subcommand(
         "rehearse", "run this configuration as a cluster in a simulator, and say how it does");
@@ -85,16 +85,17 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     std::vector<CLI::Option*> flags(options.size(), nullptr);
     for (std::size_t i = 0; i < options.size(); ++i) {
         const Option& option = options[i];
-        if (!option.has_flag)
+        if (!option.has_flag())
             continue;
         const std::string text(option.help);
-        if (option.kind == ValueKind::Switch) {
+        if (option.value.kind == ValueKind::Switch) {
             flags[i] = app.add_flag(option.flag(), text);
             continue;
         }
-        const bool many = option.kind == ValueKind::List || option.kind == ValueKind::Pairs;
+        const bool many =
+            option.value.kind == ValueKind::List || option.value.kind == ValueKind::Pairs;
         flags[i] = app.add_option(option.flag(), values[i], text)
-                       ->option_text(std::string(option.argument))
+                       ->option_text(option.argument)
                        ->expected(1)
                        ->allow_extra_args(false)
                        ->multi_option_policy(many ? CLI::MultiOptionPolicy::TakeAll
@@ -136,7 +137,7 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     for (std::size_t i = 0; i < options.size(); ++i) {
         if (flags[i] == nullptr || flags[i]->count() == 0)
             continue;
-        if (options[i].kind == ValueKind::Switch)
+        if (options[i].value.kind == ValueKind::Switch)
             values[i] = {"true"};
         std::string error = api::missing_value(arguments, options[i].flag(), values[i]);
         if (error.empty() && std::count(values[i].begin(), values[i].end(), "") > 0)

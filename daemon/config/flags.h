@@ -1,5 +1,5 @@
-// The command line: flags into values. Which flags there are comes from the options' table. CLI11
-// stays in the source.
+// Parses the command line. The flags for options come from the option table. CLI11 is included only
+// by flags.cpp.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// What `musterd rehearse` was asked for.
+// The flags of `musterd rehearse`.
 struct RehearsalWishes {
     std::string scenario;
     std::size_t nodes = 500;
@@ -22,15 +22,15 @@ struct RehearsalWishes {
 struct FlagValues {
     std::vector<Given> values;
     std::vector<std::string> errors;
-    std::string config;  // --config; empty: not given
+    std::string config;  // --config; empty if not given
     bool validate = false;
     bool version = false;
-    std::optional<RehearsalWishes> rehearsal;  // the command `rehearse`
-    std::vector<std::string> serf_files;       // of the command `import-serf`
-    std::string help;                          // not empty: --help, and this is it
+    std::optional<RehearsalWishes> rehearsal;  // set for the `rehearse` command
+    std::vector<std::string> serf_files;       // arguments of the `import-serf` command
+    std::string help;                          // the help text if --help was given, else empty
 };
 
-// `arguments` without the program's name. REQUIRES: options outlive the answer.
+// Parses `arguments`, which excludes the program name. REQUIRES: `options` outlives the result.
 FlagValues read_flags(const std::vector<std::string>& arguments,
                       const std::vector<Option>& options);
 

@@ -59,7 +59,7 @@ bool has_member(Kind kind) {
     return history::is_of_member(kind) || kind == Kind::Conflict;
 }
 
-// One table into one hook.
+// Parses one [[hook]] table.
 class TableReader {
 public:
     explicit TableReader(const ListedTable& table) : table_(table) {
@@ -67,7 +67,7 @@ public:
             spec_.name = name->front();
     }
 
-    // Each of its errors with its line, by which they are sorted; none: it is a hook.
+    // Returns the hook, or nullopt if the table has errors. append_errors() returns them.
     std::optional<Spec> read() {
         take_name();
         take_events();
@@ -112,7 +112,7 @@ public:
     }
 
 private:
-    // Null: not given. Of a text always one value.
+    // Returns the values of `key`, or null if it is not set. A scalar has exactly one value.
     const Values* find(std::string_view key) const {
         for (const Given& given : table_.values) {
             if (given.option->key == key)
@@ -172,8 +172,8 @@ private:
             fail(key, "a command cannot hold a zero byte");
     }
 
-    // Whatever stands before the first '=', and after it. The error does not repeat what may be a
-    // secret.
+    // Splits each value of `key` at its first '='. Errors do not quote an environment entry,
+    // because it may be a secret.
     std::map<std::string, std::string> pairs(std::string_view key, const char* example) {
         std::map<std::string, std::string> out;
         const Values* const values = find(key);
@@ -292,7 +292,7 @@ private:
                                   "' is not a path from the root (write it with a / first)");
     }
 
-    // What only shows when all keys are together.
+    // Rejects combinations of keys that conflict or would have no effect.
     void check() {
         const hooks::Interest& on = spec_.on;
         if (on.wants_any_query()) {
@@ -355,23 +355,23 @@ private:
 const std::vector<Option>& hook_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"hook", "name", Text, false, "", "its name", nullptr},
-        {"hook", "on", Words, false, "", "its events", nullptr},
-        {"hook", "run", List, false, "", "program and arguments", nullptr},
-        {"hook", "shell", Text, false, "", "a command for /bin/sh", nullptr},
-        {"hook", "member", Text, false, "", "an expression for the member's name", nullptr},
-        {"hook", "tags", Pairs, false, "", "expressions for the member's tags", nullptr},
-        {"hook", "whose", Text, false, "", "anybody, self or others", nullptr},
-        {"hook", "only", Text, false, "", "where it is run", nullptr},
-        {"hook", "timeout", Time, false, "", "after which it is ended", nullptr},
-        {"hook", "retries", Number, false, "", "after the first try", nullptr},
-        {"hook", "concurrency", Number, false, "", "how many run at once", nullptr},
-        {"hook", "queue", Number, false, "", "how many may wait", nullptr},
-        {"hook", "batch", Time, false, "", "what comes within it is given in one call", nullptr},
-        {"hook", "debounce", Time, false, "", "a member must be quiet for so long", nullptr},
-        {"hook", "json", Text, false, "", "where JSON goes", nullptr},
-        {"hook", "environment", Pairs, false, "", "more variables", nullptr},
-        {"hook", "directory", Text, false, "", "where it is run", nullptr},
+        {"hook", "name", "its name", {Text}},
+        {"hook", "on", "its events", {Words}},
+        {"hook", "run", "program and arguments", {List}},
+        {"hook", "shell", "a command for /bin/sh", {Text}},
+        {"hook", "member", "an expression for the member's name", {Text}},
+        {"hook", "tags", "expressions for the member's tags", {Pairs}},
+        {"hook", "whose", "anybody, self or others", {Text}},
+        {"hook", "only", "where it is run", {Text}},
+        {"hook", "timeout", "after which it is ended", {Time}},
+        {"hook", "retries", "after the first try", {Number}},
+        {"hook", "concurrency", "how many run at once", {Number}},
+        {"hook", "queue", "how many may wait", {Number}},
+        {"hook", "batch", "what comes within it is given in one call", {Time}},
+        {"hook", "debounce", "a member must be quiet for so long", {Time}},
+        {"hook", "json", "where JSON goes", {Text}},
+        {"hook", "environment", "more variables", {Pairs}},
+        {"hook", "directory", "where it is run", {Text}},
     };
     return options;
 }

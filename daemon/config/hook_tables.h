@@ -1,5 +1,4 @@
-// The [[hook]] tables of the configuration file: which keys they have, and what they mean
-// (docs/hooks.md, "Configuration"). Pure.
+// Parses the [[hook]] tables of the configuration file (docs/hooks.md, "Configuration"). Pure.
 #pragma once
 
 #include <string>
@@ -11,11 +10,12 @@
 
 namespace muster {
 
-// Their keys: no flag, no variable, and no `apply`.
+// Returns the keys of a [[hook]] table. They have no flag, variable or parse function.
 const std::vector<Option>& hook_options();
 
-// The hooks of tables of hook_options(), in the file's order; what is wrong goes to `errors`, each
-// complete with file, line and key. `mode`: how a leader is elected, for those that ask for one.
+// Returns the hooks that `tables` define, in file order. Appends errors, each with its file, line
+// and key, to `errors`. `mode` is used to reject hooks that need a leader or quorum that cannot
+// exist.
 std::vector<hooks::Spec> hooks_of_tables(const std::vector<ListedTable>& tables,
                                          election::Mode mode, std::vector<std::string>& errors);
 

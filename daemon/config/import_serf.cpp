@@ -17,7 +17,8 @@ using SerfJson = nlohmann::json;
 
 enum class SerfKind : std::uint8_t { Text, Number, Switch, List, Tags, Group };
 
-// A key of Serf's agent. What it becomes: `ours`, or `instead`, a sentence for who has set it.
+// A key of Serf's configuration. `muster_key` is its equivalent, and `note` is printed if the key
+// is set. Either may be empty.
 struct SerfKey {
     SerfKind kind = SerfKind::Text;
     std::string_view ours;
@@ -141,12 +142,12 @@ std::string in_small_letters(std::string text) {
     return text;
 }
 
-// A TOML string: a JSON one is, but for control characters, which both escape alike.
+// Returns `text` as a TOML string. A JSON string serves, because both use the same escapes.
 std::string quoted(const std::string& text) {
     return SerfJson(text).dump(-1, ' ', /*ensure_ascii=*/false, SerfJson::error_handler_t::replace);
 }
 
-// What is unset, or as good as that: Serf's agent merges no such value.
+// Returns true for an empty, zero or false value. Serf ignores such values when it merges files.
 bool is_nothing(const SerfJson& value) {
     const auto* const text = value.get_ptr<const std::string*>();
     return (text != nullptr && text->empty()) || value == 0 || value == false || value.empty();
@@ -179,7 +180,7 @@ public:
         if (!parsed.is_object())
             return fail(file.name, "this is no JSON object, as Serf's agent reads them");
         for (const auto& [written, value] : parsed.items()) {
-            const std::string key = in_small_letters(written);  // Serf takes either
+            const std::string key = in_small_letters(written);  // Serf ignores case
             const auto known = serf_keys().find(key);
             if (known == serf_keys().end())
                 fail(file.name, "'" + written + "' is no key of Serf's agent" + nearest_to(key));
@@ -205,9 +206,9 @@ private:
     }
 
     void merge(const std::string& key, const SerfJson& value) {
-        // With Serf false is as good as absent, but for the one that is true unless it is set.
+        // Serf treats false as unset, except for enable_compression, which defaults to true.
         if (is_nothing(value) && key != "enable_compression") {
-            // It is not with musterd, which leaves unless it is told otherwise.
+            // Keep an explicit false here, because musterd leaves by default.
             if (key == "leave_on_terminate")
                 given_.emplace(key, value);
             return;
@@ -245,7 +246,7 @@ private:
         return found == given_.end() ? nullptr : &found->second;
     }
 
-    // KEY = VALUE at the top of the file, if Serf's key was set.
+    // Writes KEY = VALUE at the top level if the Serf key is set.
     void put(const std::string& serf, const std::string& comment = "") {
         if (const SerfJson* const value = find(serf)) {
             if (!comment.empty())
@@ -296,14 +297,15 @@ private:
         }
     }
 
-    // leave_on_shutdown = false says it of both signals.
+    // Returns true if the output sets leave_on_shutdown = false, which covers SIGTERM and SIGINT.
     bool never_leaves() const {
         const SerfJson* const leaves = find("leave_on_terminate");
         return leaves != nullptr && *leaves == false;
     }
 
-    // Not where Serf has it: the service may write to its state alone, and a rotation replaces the
-    // file. It is named, though it is the default, so that a start without it is refused.
+    // Points `keyring` at the state directory instead of Serf's path: key rotation replaces the
+    // file, and the service can write nowhere else. The default path is written explicitly so that
+    // musterd refuses to start without the file.
     void write_keyring() {
         const SerfJson* const file = find("keyring_file");
         if (file == nullptr)
@@ -331,7 +333,7 @@ private:
             "join: the configuration names nobody to join: set it, or run `muster join`");
     }
 
-    // Serf's agent serves it unless it is told otherwise, and musterd only when it is told to.
+    // Serf serves RPC by default, but musterd does so only if rpc_addr is set.
     void write_rpc() {
         constexpr char serfs[] = "127.0.0.1:7373";
         if (find("rpc_addr") == nullptr && find("rpc_auth") == nullptr) {
@@ -375,7 +377,7 @@ private:
             line(quoted(key), value);
     }
 
-    // "swim": of what became `swim.KEY`.
+    // Writes [section] with the settings that map to `section.KEY`, if there are any.
     void write_section(const std::string& section) {
         std::string text;
         std::swap(text, out_.toml);

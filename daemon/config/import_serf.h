@@ -1,5 +1,5 @@
-// `musterd import-serf`: the JSON configuration of Serf's agent as one of ours, and what of it has
-// no equivalent. Pure but for reading the file of tags that such a configuration can name.
+// Implements `musterd import-serf`, which converts a Serf agent's JSON configuration to TOML and
+// reports the settings that have no equivalent. Pure: the tags file is read through a callback.
 #pragma once
 
 #include <functional>
@@ -11,18 +11,18 @@
 namespace muster {
 
 struct SerfFile {
-    std::string name;  // for the errors
+    std::string name;  // used in errors
     std::string text;
 };
 
 struct Imported {
-    std::string toml;                 // comes with comments; holds a key if the configuration did
-    std::vector<std::string> notes;   // what has no equivalent, and what to do instead
-    std::vector<std::string> errors;  // not empty: nothing was made
+    std::string toml;                 // includes the encryption key if the input has one
+    std::vector<std::string> notes;   // settings without an equivalent, and what to do instead
+    std::vector<std::string> errors;  // if not empty, `toml` is empty
 };
 
-// Of several files the later ones win, as Serf's agent merges its own: lists add, tags add one by
-// one, the rest is replaced. `read_file` is asked for what `tags_file` names.
+// Merges `files` as Serf does, and converts the result. Lists are concatenated, tags are merged by
+// key, and for other settings the last file wins. `read_file` is called for `tags_file`.
 Imported import_serf(const std::vector<SerfFile>& files,
                      const std::function<Result<std::string>(const std::string&)>& read_file);
 

@@ -13,14 +13,15 @@ bool is_there(const Surroundings& surroundings, const std::string& path) {
     return !path.empty() && surroundings.exists && surroundings.exists(path);
 }
 
-// Empty: the manager has given none.
+// Returns the path of the keyring credential, or an empty string if there is none.
 std::string credential_path(const Surroundings& surroundings) {
     const char* const folder = surroundings.variable("CREDENTIALS_DIRECTORY");
     const std::string path = folder == nullptr ? "" : std::string(folder) + file_name;
     return is_there(surroundings, path) ? path : "";
 }
 
-// What a person should know of a credential that is not used; empty: nothing.
+// Returns a warning if the unused credential is unreadable or has keys that `used` lacks. Otherwise
+// returns an empty string.
 std::string difference(const swim::Keyring& used, const std::string& file,
                        const Result<swim::Keyring>& credential) {
     if (!credential) {
@@ -44,28 +45,29 @@ std::string difference(const swim::Keyring& used, const std::string& file,
 
 std::optional<Error> find_keys(Settings& settings, const Surroundings& surroundings) {
     const std::string credential = credential_path(surroundings);
-    if (!settings.keyring.empty()) {
-        if (!credential.empty() && settings.keyring_file.empty())
+    if (!settings.agent.keyring.empty()) {
+        if (!credential.empty() && settings.agent.keyring_file.empty())
             settings.notes.emplace_back(
                 "the credential keyring is not used, since encrypt_key is configured (leave one of "
                 "the two out)");
         return std::nullopt;
     }
-    const bool is_named = !settings.keyring_file.empty();
-    const std::string file = is_named                    ? settings.keyring_file
-                             : settings.data_dir.empty() ? ""
-                                                         : settings.data_dir + file_name;
+    const bool is_named = !settings.agent.keyring_file.empty();
+    const std::string file = is_named ? settings.agent.keyring_file
+                             : settings.agent.data_dir.empty()
+                                 ? ""
+                                 : settings.agent.data_dir + file_name;
     const bool has_file = is_there(surroundings, file);
     if (has_file || (is_named && credential.empty())) {
         Result<swim::Keyring> ring = surroundings.read_keyring(file);
         if (!ring)
             return ring.error();
-        settings.keyring = *std::move(ring);
-        settings.keyring_file = file;
+        settings.agent.keyring = *std::move(ring);
+        settings.agent.keyring_file = file;
         if (credential.empty())
             return std::nullopt;
         std::string note =
-            difference(settings.keyring, file, surroundings.read_credential(credential));
+            difference(settings.agent.keyring, file, surroundings.read_credential(credential));
         if (!note.empty())
             settings.notes.push_back(std::move(note));
         return std::nullopt;
@@ -75,8 +77,8 @@ std::optional<Error> find_keys(Settings& settings, const Surroundings& surroundi
     Result<swim::Keyring> ring = surroundings.read_credential(credential);
     if (!ring)
         return ring.error();
-    settings.keyring = *std::move(ring);
-    settings.keyring_file = file;
+    settings.agent.keyring = *std::move(ring);
+    settings.agent.keyring_file = file;
     settings.seeds_keyring = !file.empty();
     return std::nullopt;
 }

@@ -1,22 +1,24 @@
-// Where a cluster's keys come from: the keyring in the state directory is the truth, since keys are
-// rotated there; a credential that the service manager hands over seeds it at the first start, and
-// is only compared with it from then on. Pure but for what the surroundings read.
+// Finds the cluster's encryption keys. The keyring file is authoritative, because key rotation
+// updates it. A systemd credential seeds the file on the first start, and afterwards is only
+// compared with it. Pure: all reads go through Environment.
 //
-//     encrypt_key           the one key; neither file nor credential is read
-//     keyring = FILE        FILE; else DATA_DIR/keyring, if it is there
-//     neither is there      $CREDENTIALS_DIRECTORY/keyring, which goes to that file at the start
+// The first source that applies is used:
+//
+//     encrypt_key           this key; neither the file nor the credential is read
+//     the keyring file      the `keyring` option, or else DATA_DIR/keyring, if it exists
+//     the credential        $CREDENTIALS_DIRECTORY/keyring, saved to the keyring file at startup
 #pragma once
 
 #include <optional>
 
-#include "daemon/config/load.h"
+#include "daemon/config/environment.h"
 #include "daemon/config/settings.h"
 #include "swim/base/result.h"
 
 namespace muster {
 
-// Fills in keyring, keyring_file, seeds_keyring and notes. The error is for a person.
-// REQUIRES: data_dir is what it will be.
+// Sets agent.keyring, agent.keyring_file, seeds_keyring and notes in `settings`.
+// REQUIRES: agent.data_dir has its final value.
 std::optional<Error> find_keys(Settings& settings, const Surroundings& surroundings);
 
 }  // namespace muster

@@ -1,16 +1,10 @@
 #include "daemon/config/load.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdlib>
-#include <cstring>
 #include <iterator>
 
-#include "agent/api/messages/address.h"
 #include "agent/format/escape.h"
 #include "agent/format/suggest.h"
-#include "agent/store/keyring_file.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
@@ -53,14 +47,6 @@ std::size_t hash_of(const std::vector<std::vector<std::string>>& lists) {
     return hash;
 }
 
-// Before any thread is started.
-std::vector<std::string> names_of_variables() {
-    std::vector<std::string> names;
-    for (char** each = environ; each != nullptr && *each != nullptr; ++each)
-        names.emplace_back(*each, std::strcspn(*each, "="));
-    return names;
-}
-
 class Loader {
 public:
     Loader(const std::vector<std::string>& arguments, const Surroundings& surroundings)
@@ -89,7 +75,8 @@ public:
         add_hooks();
         settle_storage();
         if (std::optional<Error> error = find_keys(out_.settings, surroundings_)) {
-            out_.only_lacks_keyring = out_.errors.empty() && !out_.settings.keyring_file.empty();
+            out_.only_lacks_keyring =
+                out_.errors.empty() && !out_.settings.agent.keyring_file.empty();
             out_.errors.push_back(std::move(error->text));
         }
         if (out_.errors.empty())
@@ -101,17 +88,14 @@ public:
 
 private:
     void set_defaults() {
-        Settings& s = out_.settings;
-        s.node = surroundings_.host_name;
-        s.bind = *Endpoint::from_bytes(BytesView("\0\0\0\0", 4), default_port);
-        s.api =
-            api::default_socket({surroundings_.variable("MUSTER_API"),
-                                 surroundings_.variable("XDG_RUNTIME_DIR"), surroundings_.is_root});
-        s.swim = swim::profile_config(s.profile);
+        for (const Option& option : options_) {
+            if (option.value.set_default != nullptr)
+                option.value.set_default(out_.settings, surroundings_);
+        }
     }
 
-    // The file that was named, then those of the folder beside it, of which each says more, or
-    // otherwise.
+    // Reads the configuration file, then the files in the conf.d directory next to it. Later files
+    // extend or override earlier ones.
     void gather_files() {
         std::string path = flags_.config;
         if (const char* const variable = surroundings_.variable("MUSTER_CONFIG");
@@ -130,7 +114,7 @@ private:
             for (const std::string& name : names ? *names : std::vector<std::string>{})
                 gather_file(folder + name);
         }
-        out_.settings.rings = rings_of_tables(ring_tables_, out_.errors);
+        out_.settings.agent.node.rings = rings_of_tables(ring_tables_, out_.errors);
         for (const ListedTable& table : ring_tables_) {
             for (const Given& given : table.values)
                 out_.given["[[ring]]"] =
@@ -156,15 +140,17 @@ private:
     void gather_environment() {
         for (const Option& option : options_) {
             const char* value = surroundings_.variable(option.variable().c_str());
-            if ((value == nullptr || *value == '\0') && !option.also.empty())
-                value = surroundings_.variable(option.also_variable().c_str());
+            if ((value == nullptr || *value == '\0') && !option.alias.empty())
+                value = surroundings_.variable(option.alias_variable().c_str());
             if (value == nullptr || *value == '\0')
                 continue;
             const Place place{Source::Environment, {}, 0};
-            const bool many = (option.kind == ValueKind::List && !option.is_whole) ||
-                              option.kind == ValueKind::Pairs;
+            const bool many =
+                (option.value.kind == ValueKind::List && !option.value.keeps_commas) ||
+                option.value.kind == ValueKind::Pairs;
             std::vector<std::string> values = many ? split(value) : std::vector<std::string>{value};
-            if (option.kind == ValueKind::Switch && values[0] != "true" && values[0] != "false") {
+            if (option.value.kind == ValueKind::Switch && values[0] != "true" &&
+                values[0] != "false") {
                 out_.errors.push_back(place.before(option) + ": '" + values[0] +
                                       "' is neither true nor false");
                 continue;
@@ -173,13 +159,13 @@ private:
         }
     }
 
-    // Others may have variables that begin like ours (Kubernetes has, for a service of our name):
-    // only one that is a slip or two away from an option's is told of.
+    // Warns about MUSTER_* variables within two edits of a known one. Other names may belong to
+    // other software: Kubernetes sets such variables for a service named muster.
     void warn_of_slips() {
         std::vector<std::string> known{"MUSTER_CONFIG"};
         for (const Option& option : options_) {
             known.push_back(option.variable());
-            known.push_back(option.also_variable());
+            known.push_back(option.alias_variable());
         }
         for (const std::string& name :
              surroundings_.variables ? surroundings_.variables() : std::vector<std::string>{}) {
@@ -195,8 +181,8 @@ private:
         }
     }
 
-    // Option after option, and each one's values in the order of precedence: so the profile stands
-    // before the knobs, and a flag over all.
+    // Parses the values option by option, so that the profile is applied before the [swim] options.
+    // Each option's values are parsed in increasing order of precedence, so a flag wins.
     void apply() {
         for (const Option& option : options_) {
             for (Given& given : given_) {
@@ -204,13 +190,13 @@ private:
                     continue;
                 const std::string key = option.full_key();
                 places_[key] = given.place;
-                // Of tags each place adds some, of the rest the last one counts.
-                const bool adds = option.kind == ValueKind::Pairs;
+                // Tags accumulate across sources. For other options the last value wins.
+                const bool adds = option.value.kind == ValueKind::Pairs;
                 const std::string before = adds ? std::to_string(out_.given[key]) : "";
                 out_.given[key] = hash_of({{before}, given.values});
                 for (const std::string& pair : adds ? given.values : Values{})
                     places_[key + "." + pair.substr(0, pair.find('='))] = given.place;
-                if (const auto refusal = option.apply(option, out_.settings, given.values))
+                if (const auto refusal = option.value.parse(option, out_.settings, given.values))
                     out_.errors.push_back(given.place.before(option) + ": " + *refusal);
                 if (option.key == "encrypt_key")
                     std::for_each(given.values.begin(), given.values.end(),
@@ -219,37 +205,39 @@ private:
         }
     }
 
-    // After the options, of which one says how a leader is elected.
+    // Call after apply(): hooks are validated against election.mode.
     void add_hooks() {
         Settings& s = out_.settings;
         std::vector<hooks::Spec> hooks =
-            hooks_of_tables(hook_tables_, s.election.mode, out_.errors);
-        std::move(hooks.begin(), hooks.end(), std::back_inserter(s.hooks));
+            hooks_of_tables(hook_tables_, s.election().mode, out_.errors);
+        std::move(hooks.begin(), hooks.end(), std::back_inserter(s.agent.hooks));
     }
 
-    // Of a place to keep state and the wish to keep none, the one of higher precedence counts; only
-    // when they stand side by side is it a contradiction.
+    // Resolves data_dir against ephemeral, and defaults them. If both are set, the source of higher
+    // precedence wins. If their sources are equal, validation reports the conflict.
     void settle_storage() {
         Settings& s = out_.settings;
         const Source dir = places_["data_dir"].source;
         const Source none = places_["ephemeral"].source;
-        if (s.ephemeral && !s.data_dir.empty() && dir != none) {
+        if (s.ephemeral && !s.agent.data_dir.empty() && dir != none) {
             if (dir > none)
                 s.ephemeral = false;
             else
-                s.data_dir.clear();
+                s.agent.data_dir.clear();
         }
-        if (s.data_dir.empty() && !s.ephemeral) {
-            // systemd names the directory that it has made for a service, whoever that runs as.
+        if (s.agent.data_dir.empty() && !s.ephemeral) {
+            // systemd sets this to the directory that it created for the service's user.
             const char* const given = surroundings_.variable("STATE_DIRECTORY");
             if (given != nullptr && *given != '\0') {
-                s.data_dir = std::string_view(given).substr(0, std::string_view(given).find(':'));
+                s.agent.data_dir =
+                    std::string_view(given).substr(0, std::string_view(given).find(':'));
                 places_["data_dir"] = {Source::Environment, "STATE_DIRECTORY", 0};
             } else if (surroundings_.is_root)
-                s.data_dir = system_data_dir;
-            else  // a rehearsal is the same for everybody
+                s.agent.data_dir = system_data_dir;
+            else  // a rehearsal must not depend on the user who runs it
                 s.ephemeral = out_.wish != Loaded::Wish::Rehearse;
         }
+        s.agent.node.remembers = !s.ephemeral;
     }
 
     const std::vector<Option> options_ = all_options();
@@ -263,25 +251,6 @@ private:
 };
 
 }  // namespace
-
-Surroundings real_surroundings() {
-    char name[256] = {};
-    // A name that does not fit may lack its end.
-    if (gethostname(name, sizeof name - 1) != 0)
-        name[0] = '\0';
-    // Before any thread is started.
-    return {[](const char* variable) -> const char* {
-                return std::getenv(variable);  // NOLINT(concurrency-mt-unsafe)
-            },
-            read_whole_file,
-            name,
-            geteuid() == 0,
-            load_keyring,
-            toml_files_in,
-            load_credential,
-            [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
-            names_of_variables};
-}
 
 std::vector<std::string> differences(const Loaded& before, const Loaded& now) {
     std::map<std::string, std::size_t> all = before.given;
@@ -300,7 +269,7 @@ std::vector<std::string> differences(const Loaded& before, const Loaded& now) {
 
 Loaded load(const std::vector<std::string>& arguments, const Surroundings& surroundings) {
     Loaded loaded = Loader(arguments, surroundings).run();
-    // One line each, whatever the file has in its strings.
+    // Keep each error on one line, even if it quotes control characters from the file.
     for (std::string& error : loaded.errors)
         error = api::printable(error);
     return loaded;

@@ -1,74 +1,82 @@
-// The one description of everything that can be configured. Flags, environment variables, keys of
-// the TOML file, their help and their errors are all made from it, so that they cannot drift apart.
-//
-// Pure.
+// The option table. Flags, environment variables, TOML keys, --help and `muster config` are all
+// derived from it, so they cannot drift apart. Pure.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "daemon/config/environment.h"
 #include "daemon/config/settings.h"
 
 namespace muster {
 
-// How a value is written. In the file each has a type of its own; flags and variables are text.
+// The syntax of a value. Each kind has its own TOML type. Flags and variables are always text.
 enum class ValueKind : std::uint8_t {
     Text,
-    Time,  // "500ms"
+    Time,  // a duration, such as "500ms"
     Number,
-    Switch,  // true or false; as a flag it takes no value
-    List,    // a flag is given once for each; a variable separates by commas
-    Words,   // as List; in the file also one text, which separates by commas
-    Pairs,   // K=V; in the file a table of strings
+    Switch,  // true or false; the flag takes no argument
+    List,    // the flag is repeated; the variable is comma-separated
+    Words,   // like List, but the file may also have one comma-separated string
+    Pairs,   // K=V; a table of strings in the file
+};
+
+struct Option;
+
+// Connects an option to its field in Settings.
+struct OptionValue {
+    // Stores `values` in `settings`, or returns an error. A scalar has exactly one value.
+    using Parse = std::optional<std::string> (*)(const Option& option, Settings& settings,
+                                                 const std::vector<std::string>& values);
+    // Returns the current value as text, or "" if it is unset. Hides secrets.
+    using Show = std::string (*)(const Settings& settings);
+    using SetDefault = void (*)(Settings& settings, const Surroundings& environment);
+
+    ValueKind kind = ValueKind::Text;
+    Parse parse = nullptr;
+    Show show = nullptr;    // null for Pairs, which are listed one by one
+    std::uint64_t min = 0;  // the inclusive range of a Number
+    std::uint64_t max = 0;
+    SetDefault set_default = nullptr;  // if null, the default is the field's initializer
+    bool keeps_commas = false;         // the variable of this List holds a single value
 };
 
 struct Option {
-    // Takes the values as text. The answer: what is wrong with them; none if they were taken.
-    using Apply = std::optional<std::string> (*)(const Option& option, Settings& settings,
-                                                 const std::vector<std::string>& values);
+    // Deliberately not constexpr. A constant table would be full of relocated pointers, and would
+    // therefore stay resident for the life of the process.
+    Option(const char* section_name, const char* key_name, const char* help_text,
+           const OptionValue& binding, const char* argument_name = nullptr,
+           const char* alias_name = "");
 
-    std::string_view section;  // "": the top of the file; else a table in it
-    std::string_view key;      // snake_case
-    ValueKind kind = ValueKind::Text;
-    bool has_flag = false;
-    std::string_view argument;  // of the flag, in the help: "ADDR[:PORT]"
+    std::string_view section;  // the TOML table; empty for the top level
+    std::string_view key;
     std::string_view help;
-    Apply apply = nullptr;
-    std::uint64_t least = 0;  // of a Number
-    std::uint64_t most = UINT32_MAX;
-    std::string_view also = {};  // another key for it in the file
-    // Of a List: a comma is part of a value, so that a variable holds only one.
-    bool is_whole = false;
-    // Its value as text; null: value_text() (daemon/config/effective.h) knows it.
-    std::string (*show)(const Settings& settings) = nullptr;
+    OptionValue value;
+    const char* argument;    // placeholder in --help, such as "NAME"; null if there is no flag
+    std::string_view alias;  // another key for this option; empty if there is none
 
-    std::string flag() const;           // "--rpc-addr"
-    std::string also_variable() const;  // by its other key; empty: it has none
-    std::string variable() const;       // "MUSTER_RPC_ADDR", "MUSTER_SWIM_PROBE_INTERVAL"
-    std::string full_key() const;       // "rpc_addr", "swim.probe_interval"
+    bool has_flag() const { return argument != nullptr; }
+    std::string flag() const;            // "--rpc-addr"
+    std::string variable() const;        // "MUSTER_RPC_ADDR", "MUSTER_SWIM_PROBE_INTERVAL"
+    std::string alias_variable() const;  // "MUSTER_TAGS"; empty if there is no alias
+    std::string full_key() const;        // "rpc_addr", "swim.probe_interval"
 };
 
-// In the order in which they are applied: the profile before the knobs that stand on it.
+// Builds the table. Options are parsed and listed in this order.
 std::vector<Option> all_options();
 
-// Part of all_options(), apart to keep both small: every knob of swim::Config and cluster::Config.
-std::vector<Option> knob_options();
-// And what the leader's election is told.
-std::vector<Option> election_options();
-// And how much of the past is kept.
-std::vector<Option> journal_options();
-// And how a service begins and ends.
-std::vector<Option> service_options();
-
-// A whole number in the option's range, which goes to `number`; else what is wrong with it. `unit`:
-// "", or what is counted, "bytes, ".
-std::optional<std::string> read_number(const Option& option, const std::string& text,
-                                       std::uint64_t& number, const char* unit = "");
-
-// The option, or null.
+// Returns the option with this key or alias, or null if there is none.
 const Option* find_option(const std::vector<Option>& options, std::string_view section,
                           std::string_view key);
+
+// Shown in place of a secret value.
+inline constexpr char secret_text[] = "(secret)";
+
+// Format values as `muster config` shows them: "a" and ["a", "b"].
+std::string quote_value(const std::string& text);
+std::string quote_list(const std::vector<std::string>& values);
 
 }  // namespace muster

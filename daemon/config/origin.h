@@ -1,4 +1,4 @@
-// Where a value was configured, and a value with its place. Plain values.
+// Configured values, and the origin of each: a file and line, a variable or a flag.
 #pragma once
 
 #include <map>
@@ -9,7 +9,7 @@
 
 namespace muster {
 
-// In rising order of precedence.
+// In increasing order of precedence.
 enum class Source : std::uint8_t { Default, File, Environment, Flag };
 
 struct Place {
@@ -17,28 +17,30 @@ struct Place {
     std::string file;
     unsigned line = 0;
 
-    // How an error about `option` begins: "muster.toml:12: swim.probe_timeout", "MUSTER_BIND",
-    // "--bind".
+    // Returns the prefix for an error about `option`: "muster.toml:12: swim.probe_timeout",
+    // "MUSTER_BIND" or "--bind".
     std::string before(const Option& option) const;
-    // Where it is, for a reader of `other`: "line 12" of the same file, else "FILE:12".
+    // Describes this origin in an error about `other`: "line 12" if both are in the same file,
+    // otherwise "FILE:12".
     std::string seen_from(const Place& other) const;
-    // How the option is called there: "swim.probe_timeout", "MUSTER_BIND", "--bind".
+    // Returns the option's name in this source: "swim.probe_timeout", "MUSTER_BIND" or "--bind".
     std::string name_of(const Option& option) const;
 };
 
+// The unparsed value of an option from one source.
 struct Given {
     const Option* option = nullptr;
     std::vector<std::string> values;
     Place place;
 };
 
-// One [[...]] table, as it stands in the file; its keys are options of their own.
+// One [[ring]] or [[hook]] table. Its values refer to ring_options() or hook_options().
 struct ListedTable {
     Place place;
     std::vector<Given> values;
 };
 
-// Of every option that was given, the place that won. By full_key().
+// Maps the full_key() of each option that was set to its origin of highest precedence.
 using Places = std::map<std::string, Place, std::less<>>;
 
 }  // namespace muster

@@ -13,7 +13,7 @@ std::string at(const Place& place) {
     return place.file + ":" + std::to_string(place.line) + ": ";
 }
 
-// The error of a value; of the kinds the file has seen to.
+// Stores one value in `text`, or returns an error. The TOML reader has already checked its type.
 std::optional<std::string> take(const Given& given, ring::RingText& text) {
     const std::string& value = given.values.empty() ? std::string() : given.values.front();
     const std::string_view key = given.option->key;
@@ -45,7 +45,7 @@ std::optional<std::string> take(const Given& given, ring::RingText& text) {
     return std::nullopt;
 }
 
-// Where the value stands that an error is about; it names the key.
+// Returns the origin of the key that `error` names, or that of the table if it names none.
 const Place& place_of(const std::string& error, const ListedTable& table) {
     const auto found =
         std::find_if(table.values.begin(), table.values.end(), [&](const Given& given) {
@@ -59,14 +59,14 @@ const Place& place_of(const std::string& error, const ListedTable& table) {
 const std::vector<Option>& ring_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"ring", "name", Text, false, "", "its name", nullptr},
-        {"ring", "filter", Pairs, false, "", "tags and their exact values", nullptr},
-        {"ring", "algorithm", Text, false, "", "vnodes or rendezvous", nullptr},
-        {"ring", "vnodes", Number, false, "", "virtual nodes of a member", nullptr},
-        {"ring", "replicas", Number, false, "", "owners of a key", nullptr},
-        {"ring", "zone_tag", Text, false, "", "the tag that says a member's zone", nullptr},
-        {"ring", "weight_tag", Text, false, "", "the tag that says a member's weight", nullptr},
-        {"ring", "settle", Time, false, "", "how long it waits for quiet", nullptr},
+        {"ring", "name", "its name", {Text}},
+        {"ring", "filter", "tags and their exact values", {Pairs}},
+        {"ring", "algorithm", "vnodes or rendezvous", {Text}},
+        {"ring", "vnodes", "virtual nodes of a member", {Number}},
+        {"ring", "replicas", "owners of a key", {Number}},
+        {"ring", "zone_tag", "the tag that says a member's zone", {Text}},
+        {"ring", "weight_tag", "the tag that says a member's weight", {Text}},
+        {"ring", "settle", "how long it waits for quiet", {Time}},
     };
     return options;
 }

@@ -1,5 +1,4 @@
-// The [[ring]] tables of the configuration file: which keys they have, and what they mean
-// (docs/ring.md, "Named rings"). Pure.
+// Parses the [[ring]] tables of the configuration file (docs/ring.md, "Named rings"). Pure.
 #pragma once
 
 #include <string>
@@ -10,11 +9,10 @@
 
 namespace muster {
 
-// Their keys: no flag, no variable, and no `apply`.
+// Returns the keys of a [[ring]] table. They have no flag, variable or parse function.
 const std::vector<Option>& ring_options();
 
-// The rings of tables of ring_options(); what is wrong goes to `errors`, each complete with file
-// and line.
+// Returns the rings that `tables` define. Appends errors, each with its file and line, to `errors`.
 std::vector<ring::RingSettings> rings_of_tables(const std::vector<ListedTable>& tables,
                                                 std::vector<std::string>& errors);
 

@@ -1,5 +1,6 @@
-// The configuration file: TOML into values with their lines. Knows which keys and types there are,
-// from the options' table, and nothing of what they mean. toml++ stays in the source.
+// Reads a TOML configuration file into unparsed values with line numbers. Checks keys and types
+// against the option table, but does not interpret values. toml++ is included only by
+// toml_file.cpp.
 #pragma once
 
 #include <string>
@@ -12,12 +13,12 @@ namespace muster {
 
 struct FileValues {
     std::vector<Given> values;
-    std::vector<ListedTable> rings;   // the [[ring]]s
-    std::vector<ListedTable> hooks;   // the [[hook]]s
-    std::vector<std::string> errors;  // each complete, with file and line
+    std::vector<ListedTable> rings;   // the [[ring]] tables
+    std::vector<ListedTable> hooks;   // the [[hook]] tables
+    std::vector<std::string> errors;  // each starts with the file name and line
 };
 
-// `name` is the file's, for the errors. REQUIRES: options outlive the answer.
+// Parses `text`. `name` is the file name for errors. REQUIRES: `options` outlives the result.
 FileValues read_toml(std::string_view text, const std::string& name,
                      const std::vector<Option>& options);
 

@@ -25,7 +25,7 @@ public:
         check_swim();
         check_cluster();
         check_election();
-        positive("journal.keep", settings_.retention.keep);
+        positive("journal.keep", settings_.agent.retention.keep);
         return std::move(errors_);
     }
 
@@ -46,12 +46,12 @@ private:
         return *option;
     }
 
-    // As the person has written it.
+    // Returns the option's name as the operator wrote it: key, variable or flag.
     std::string name(std::string_view full_key) const {
         return place_of(full_key).name_of(option_of(full_key));
     }
 
-    // Of two keys that contradict each other, the one of higher precedence is named first.
+    // Reports a conflict between two options at the origin of higher precedence.
     void fail(std::string_view key, std::string_view other, const std::string& text) {
         const bool second = !other.empty() && place_of(other).source > place_of(key).source;
         const std::string_view blamed = second ? other : key;
@@ -66,32 +66,34 @@ private:
 
     void check_addresses() {
         const Settings& s = settings_;
-        if (s.rpc_addr && !s.rpc_addr->is_loopback() && s.rpc_auth.empty()) {
-            fail("rpc_addr", s.rpc_addr->to_string() +
+        if (s.agent.api.rpc && !s.agent.api.rpc->is_loopback() && s.agent.api.auth_key.empty()) {
+            fail("rpc_addr", s.agent.api.rpc->to_string() +
                                  " can be reached from other hosts, and no token is asked of them "
                                  "(set rpc_auth, or use a loopback address)");
         }
-        if (!s.rpc_auth.empty() && !s.rpc_addr)
+        if (!s.agent.api.auth_key.empty() && !s.agent.api.rpc)
             fail("rpc_auth",
                  "the token protects nothing without rpc_addr (set that, or leave it out)");
-        const bool is_both = s.bind.is_wildcard() && !s.bind.is_ipv4();
-        if (s.advertise && s.advertise->is_ipv4() != s.bind.is_ipv4() && !is_both) {
+        const bool is_both = s.agent.bind.is_wildcard() && !s.agent.bind.is_ipv4();
+        if (s.agent.advertise && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
+            !is_both) {
             fail("advertise", "bind",
-                 "nobody reaches " + s.advertise->to_string() + " at a socket that is bound to " +
-                     s.bind.to_string() + " (one is IPv4, the other IPv6)");
+                 "nobody reaches " + s.agent.advertise->to_string() +
+                     " at a socket that is bound to " + s.agent.bind.to_string() +
+                     " (one is IPv4, the other IPv6)");
         }
     }
 
     void check_tags() {
-        const Bytes mark = election::longest_mark(settings_.election.candidate);
+        const Bytes mark = election::longest_mark(settings_.election().candidate);
         if (const Result<Bytes> encoded =
-                cluster::encode_own(settings_.tags, mark, /*drained=*/false);
+                cluster::encode_own(settings_.agent.node.tags, mark, /*drained=*/false);
             !encoded)
             fail("tag", encoded.error().text);
     }
 
     void check_storage() {
-        if (settings_.ephemeral && !settings_.data_dir.empty()) {
+        if (settings_.ephemeral && !settings_.agent.data_dir.empty()) {
             fail("ephemeral", "data_dir",
                  "nothing is to be kept, and " + name("data_dir") +
                      " says where to keep it (leave one of the two out)");
@@ -99,7 +101,8 @@ private:
     }
 
     void check_keys() {
-        if (!settings_.keyring_file.empty() && place_of("encrypt_key").source != Source::Default) {
+        if (!settings_.agent.keyring_file.empty() &&
+            place_of("encrypt_key").source != Source::Default) {
             fail("encrypt_key", "keyring",
                  "a single key is given, and " + name("keyring") +
                      " has keys too (leave one of the two out)");
@@ -107,7 +110,7 @@ private:
     }
 
     void check_swim() {
-        const swim::Config& c = settings_.swim;
+        const swim::Config& c = settings_.agent.node.swim;
         if (c.probe_interval > Duration::zero() && c.probe_timeout >= c.probe_interval) {
             fail("swim.probe_timeout", "swim.probe_interval",
                  "probe_timeout (" + api::to_string(c.probe_timeout) +
@@ -120,7 +123,7 @@ private:
     }
 
     void check_cluster() {
-        const cluster::Config& c = settings_.cluster;
+        const cluster::Config& c = settings_.agent.node.cluster;
         constexpr Duration least_broadcast_timeout = std::chrono::seconds(1);
         if (c.broadcast_timeout < least_broadcast_timeout) {
             fail("cluster.broadcast_timeout", "broadcast_timeout (" +
@@ -140,8 +143,8 @@ private:
     bool given(std::string_view key) const { return place_of(key).source != Source::Default; }
 
     void check_election() {
-        const election::Config& e = settings_.election;
-        if (e.candidate && (settings_.ephemeral || settings_.data_dir.empty())) {
+        const election::Config& e = settings_.election();
+        if (e.candidate && (settings_.ephemeral || settings_.agent.data_dir.empty())) {
             fail("voter", given("ephemeral") ? "ephemeral" : "",
                  "a voter that keeps nothing would forget its votes and promises, and vote twice "
                  "(give it --data-dir, or leave --voter out)");
@@ -152,11 +155,11 @@ private:
                      std::string(e.mode == election::Mode::View ? "view" : "off") +
                      "\" (leave one of the two out)");
         }
-        if (e.candidate && settings_.node.size() > election::max_name) {
+        if (e.candidate && settings_.agent.node.swim.name.size() > election::max_name) {
             fail("voter", "node",
                  "the name of a voter has at most " + std::to_string(election::max_name) +
-                     " bytes, " + settings_.node + " has " + std::to_string(settings_.node.size()) +
-                     " (see --node)");
+                     " bytes, " + settings_.agent.node.swim.name + " has " +
+                     std::to_string(settings_.agent.node.swim.name.size()) + " (see --node)");
         }
         if (e.expect != 0 && !e.list.empty()) {
             fail("expect", "election.voters",

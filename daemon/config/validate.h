@@ -1,4 +1,4 @@
-// What only shows when all values are together: contradictions. Pure.
+// Validates the settings as a whole, after every option has been parsed. Pure.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace muster {
 
-// Every contradiction, each with the place where it was written and what to do.
+// Returns an error for each conflict or invalid value. Each error starts with the value's origin.
 std::vector<std::string> contradictions(const Settings& settings, const Places& places,
                                         const std::vector<Option>& options);
 

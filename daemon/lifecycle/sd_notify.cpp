@@ -31,7 +31,7 @@ std::optional<Duration> watchdog_of(const Variable& variable, pid_t pid) {
     if (of != nullptr && number_in(of) != static_cast<std::uint64_t>(pid))
         return std::nullopt;
     const std::optional<std::uint64_t> microseconds = number_in(variable("WATCHDOG_USEC"));
-    // What is more than a century is none, and would not fit.
+    // Treat more than about a century as no watchdog. Much larger values would overflow Duration.
     constexpr std::uint64_t most = 3'600'000'000'000'000;
     if (!microseconds || *microseconds == 0 || *microseconds > most)
         return std::nullopt;
@@ -60,7 +60,7 @@ bool NotifySocket::send(std::string_view message) const {
     sockaddr_un to{};
     to.sun_family = AF_UNIX;
     std::memcpy(to.sun_path, name_.data(), name_.size());
-    // An abstract name ends with its length, a path with a zero.
+    // An abstract name is delimited by the address length, and a path by a NUL.
     const std::size_t size =
         offsetof(sockaddr_un, sun_path) + name_.size() + (name_.front() == '\0' ? 0 : 1);
     return ::sendto(fd_, message.data(), message.size(), MSG_NOSIGNAL,

@@ -1,5 +1,5 @@
-// sd_notify of our own: datagrams of NAME=VALUE lines to the socket that a service manager names in
-// the environment (sd_notify(3)). Sending never waits, and nobody who listens is no error.
+// A minimal sd_notify(3): sends datagrams of NAME=VALUE lines to the service manager's socket.
+// Sending never blocks, and running without a service manager is not an error.
 #pragma once
 
 #include <sys/types.h>
@@ -13,28 +13,30 @@
 
 namespace muster {
 
-using Variable = std::function<const char*(const char* name)>;  // null: not set
+using Variable = std::function<const char*(const char* name)>;  // null if unset
 
-// How often the manager must hear of a process, by WATCHDOG_USEC and WATCHDOG_PID; none: it does
-// not wait for this one. `pid`: our own.
+// Returns the watchdog timeout from WATCHDOG_USEC, or nullopt if it is unset or invalid, or if
+// WATCHDOG_PID names a process other than `pid`.
 std::optional<Duration> watchdog_of(const Variable& variable, pid_t pid);
 
+// Thread safety: send() may be called from any thread.
 class NotifySocket {
 public:
-    // NOTIFY_SOCKET: a path, or an abstract name after '@'. Null, empty or of another form: nothing
-    // is sent.
+    // `address` is the value of NOTIFY_SOCKET: a path, or '@' and an abstract name. If it is null
+    // or has any other form, send() does nothing.
     explicit NotifySocket(const char* address);
     ~NotifySocket();
     NotifySocket(const NotifySocket&) = delete;
     NotifySocket& operator=(const NotifySocket&) = delete;
 
     bool is_open() const { return fd_ >= 0; }
-    // One datagram. Empty: none. A manager that is busy misses it (false): say it again later.
+    // Sends `message` as one datagram, unless it is empty. Returns false if sending failed, for
+    // example because the manager is busy. The caller should then retry later.
     bool send(std::string_view message) const;
 
 private:
     int fd_ = -1;
-    std::string name_;  // as sun_path has it
+    std::string name_;  // in sun_path format
 };
 
 }  // namespace muster

@@ -8,7 +8,7 @@ Ending ending_after(Ending before, EndingWish wish, bool leave_on_shutdown) {
         case Ending::None:
             return leaves ? Ending::Leave : Ending::HandOver;
         case Ending::HandOver:
-            // An end after a restart overtakes it; the same once more means at once.
+            // A stop request turns a restart into a leave, or exits at once if leaving is disabled.
             return leaves                    ? Ending::Leave
                    : wish == EndingWish::End ? Ending::Now
                                              : Ending::HandOver;

@@ -1,9 +1,9 @@
-// How a process that was asked to end goes about it. Pure: one rule.
+// Chooses how the daemon shuts down after a signal. Pure.
 //
-//     SIGTERM, SIGINT   leave the cluster; with leave_on_shutdown = false as SIGUSR1
-//     SIGUSR1           hand leadership over, save state, and go without a leave: back at once
+//     SIGTERM, SIGINT   leave the cluster; with leave_on_shutdown = false, act as for SIGUSR1
+//     SIGUSR1           transfer leadership, save state and exit without leaving, for a restart
 //
-// A second request to leave, while one is under way, ends at once.
+// A second SIGTERM or SIGINT during shutdown exits immediately.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +11,15 @@
 namespace muster {
 
 enum class Ending : std::uint8_t {
-    None,      // it runs
-    HandOver,  // without a leave
+    None,      // not shutting down
+    HandOver,  // exit without leaving the cluster
     Leave,
     Now,
 };
 
 enum class EndingWish : std::uint8_t { End, Restart };
 
-// What it does from now on. Never less than before: a restart does not call a leave off.
+// Returns the mode after `request`. The mode only escalates: a restart never cancels a leave.
 Ending ending_after(Ending before, EndingWish wish, bool leave_on_shutdown);
 
 }  // namespace muster

@@ -10,14 +10,14 @@
 namespace muster {
 
 Signals::Signals() {
-    // A log pipe or a client that went away is no reason to end.
+    // A closed log pipe or client connection must not kill the daemon.
     signal(SIGPIPE, SIG_IGN);
-    // Nor is a file that may grow no more: it is a full disk.
+    // Neither must the file size limit. The write fails, as it does on a full disk.
     signal(SIGXFSZ, SIG_IGN);
     sigset_t set;
     sigemptyset(&set);
     sigaddset(&set, SIGTERM);
-    // Ignored behind `&` in a script: it is meant for somebody else then.
+    // A shell script starts background jobs with SIGINT ignored. Keep ignoring it in that case.
     struct sigaction interrupt {};
     sigaction(SIGINT, nullptr, &interrupt);
     if (interrupt.sa_handler != SIG_IGN)

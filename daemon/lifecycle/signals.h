@@ -1,6 +1,8 @@
-// SIGTERM, SIGINT, SIGUSR1 and SIGHUP as bytes on a descriptor, so that the loop meets them like
-// anything else. The signals are blocked in every thread that starts after this object was made;
-// children must unblock them.
+// Delivers SIGTERM, SIGINT, SIGUSR1 and SIGHUP through a signalfd, so that the event loop handles
+// them like any other input. The signals are blocked in every thread that starts after
+// construction. Child processes must unblock them.
+//
+// Thread safety: construct before any thread starts, and use on one thread.
 #pragma once
 
 #include <vector>
@@ -12,18 +14,18 @@ namespace muster {
 
 class Signals {
 public:
-    // Throws std::system_error if the kernel refuses.
+    // Throws std::system_error on failure.
     Signals();
     ~Signals();
     Signals(const Signals&) = delete;
     Signals& operator=(const Signals&) = delete;
 
     int fd() const { return fd_; }
-    // What has come since the last call.
     struct Taken {
-        std::vector<EndingWish> ends;  // SIGTERM and SIGINT; SIGUSR1: to be started again
+        std::vector<EndingWish> ends;  // SIGTERM, SIGINT and SIGUSR1
         bool reload = false;           // SIGHUP
     };
+    // Returns the signals received since the last call.
     Taken take() const;
 
 private:

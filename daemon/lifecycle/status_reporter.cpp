@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration status_pace = std::chrono::seconds(1);
 constexpr Duration start_pace = std::chrono::milliseconds(50);
-// On top of what is promised, before the manager loses patience.
+// Added to the expected duration when extending the manager's timeout.
 constexpr Duration grace = std::chrono::seconds(20);
 
 std::string in_us(Duration duration) {
@@ -78,7 +78,7 @@ std::string ServiceReports::next(TimePoint now, const Pulse& pulse) {
             next_status_ = now + status_pace;
         }
     }
-    // A tick may come a little early: what is due before the next one is due now.
+    // A tick may fire slightly early, so allow half a tick of slack.
     if (rules_.watchdog && now + pace() / 2 >= next_feed_ && pulse.overdue < *rules_.watchdog / 2) {
         append_line("WATCHDOG=1", message);
         next_feed_ = now + *rules_.watchdog / 2;

@@ -1,11 +1,10 @@
-// What a service manager is told, and when: ready, how it stands, that the loop goes round, that it
-// ends. Texts in sd_notify's words out; how the agent is, and the time, in. Pure.
+// Decides which sd_notify messages to send, and when, given the agent's status and the time. Pure.
 //
-// - Ready once another member was met; where there is nobody to be met, at once; or when
-//   `ready_timeout` has passed.
-// - The status when it has changed, at most once a second.
-// - The watchdog twice in its time, unless what was due is not done: a loop that stands still asks
-//   for nothing here, and one that goes round without doing its work is not fed.
+// - READY is sent once the agent has met another member, immediately if there is no member to meet,
+//   or after `ready_timeout`.
+// - STATUS is sent when it changes, at most once a second.
+// - WATCHDOG is sent twice per watchdog timeout, unless the agent's timers are overdue. The
+//   watchdog thus catches both a blocked event loop and one that runs without doing its work.
 #pragma once
 
 #include <cstdint>
@@ -17,33 +16,33 @@
 
 namespace muster {
 
-// "3 members alive, 1 not; leader n1, term 4; 3 voters reachable, 2 needed"
+// Returns, for example, "3 members alive, 1 not; leader n1, term 4; 3 voters reachable, 2 needed".
 std::string status_text(const Pulse& pulse);
 
 class ServiceReports {
 public:
     struct Rules {
         Duration ready_timeout{};
-        std::optional<Duration> watchdog;  // the manager ends us after so long without a word
+        std::optional<Duration> watchdog;  // the manager kills the process after this much silence
     };
     ServiceReports(Rules rules, TimePoint started);
 
-    // What is to be told now, as one message; empty: nothing.
+    // Returns the message to send now, or an empty string if there is none.
     std::string next(TimePoint now, const Pulse& pulse);
-    // The last message was not taken: it is told again.
+    // Call if the last message could not be sent. next() then repeats its contents.
     void not_taken();
-    // When next() is worth calling again, at the latest.
+    // Returns the longest time to wait before calling next() again.
     Duration pace() const;
 
-    // The first message: how long the start may take.
+    // Returns the first message, which extends the manager's startup timeout.
     std::string starting() const;
-    // The configuration is read again from now on; next() tells when that is over.
+    // Returns the message that announces a reload. The following next() reports its completion.
     std::string reloading(std::uint64_t monotonic_us);
-    // Once; then empty.
+    // Returns the message that announces shutdown. Later calls return an empty string.
     std::string stopping(Duration at_most);
 
     bool ready() const { return ready_; }
-    // It is ready though nobody was met: for the log.
+    // Returns true if READY was sent before any other member was met.
     bool ready_alone() const { return ready_alone_; }
 
 private:
@@ -51,7 +50,7 @@ private:
     TimePoint started_;
     TimePoint next_status_;
     TimePoint next_feed_;
-    std::string told_;  // the status
+    std::string told_;
     bool ready_ = false;
     bool ready_alone_ = false;
     bool reloads_ = false;

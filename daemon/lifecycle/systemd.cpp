@@ -14,7 +14,7 @@ namespace muster {
 
 namespace {
 
-// The clock that the manager counts by. It stands still in a suspend, as does the watchdog.
+// Reads the clock that systemd uses. Like the watchdog, it does not advance during a suspend.
 Duration monotonic() {
     timespec now{};
     clock_gettime(CLOCK_MONOTONIC, &now);

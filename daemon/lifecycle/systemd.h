@@ -1,8 +1,8 @@
-// The service that this process is: says to systemd, or whoever else set NOTIFY_SOCKET, how it is.
-// Without one it says nothing, and needs no timer.
+// Reports the daemon's state to systemd, or to any manager that sets NOTIFY_SOCKET. If that
+// variable is unset, sends nothing and creates no timer.
 //
-// Lives on the agent's loop: a loop that stands still says nothing either, and the watchdog is not
-// fed.
+// Thread safety: call all methods on the event loop's thread. Reports are sent from that loop on
+// purpose, so that a blocked loop stops the watchdog keep-alives.
 #pragma once
 
 #include "agent/agent.h"
@@ -15,17 +15,17 @@ namespace muster {
 
 class Service {
 public:
-    // Throws std::system_error if the kernel refuses a timer. REQUIRES: agent and log outlive it.
+    // Throws std::system_error if the timer cannot be created. REQUIRES: `log` outlives this.
     Service(const ServiceSettings& settings, const Variable& variable, Log& log);
     ~Service();
     Service(const Service&) = delete;
     Service& operator=(const Service&) = delete;
 
-    // REQUIRES: agent is started, and outlives this.
+    // Starts periodic reports, which run within Agent::run(). REQUIRES: `agent` has been started.
     void begin(Agent& agent);
-    // The configuration is about to be read again, within this turn of the loop.
+    // Reports a reload. REQUIRES: the reload finishes within this loop iteration.
     void reloading();
-    // The agent ends, within this time and a moment for its hooks.
+    // Reports that the agent will exit within `timeout`, plus a short grace period for hooks.
     void stopping(Duration at_most);
 
 private:

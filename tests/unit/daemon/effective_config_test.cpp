@@ -58,7 +58,7 @@ struct Host {
 TEST_CASE("every option is shown, with its default") {
     const auto entries = Host{{}, {}, {}}.entries();
     for (const Option& option : all_options()) {
-        if (option.kind == ValueKind::Pairs)
+        if (option.value.kind == ValueKind::Pairs)
             continue;
         INFO(option.full_key());
         REQUIRE(entries.contains(option.full_key()));
@@ -144,10 +144,10 @@ TEST_CASE("the files of conf.d are read after the file beside them, in their ord
         std::vector<std::string>{"/e/conf.d/20.toml:2: unknown key 'nod' (did you mean 'node'?)"});
     host.files["/e/conf.d/20.toml"] = "node = \"m\"\n";
     const Settings s = host.load().settings;
-    CHECK(s.join == std::vector<std::string>{"b", "c"});
-    CHECK(s.node == "m");
-    REQUIRE(s.hooks.size() == 2);
-    CHECK(s.hooks[1].name == "two");
+    CHECK(s.agent.seeds == std::vector<std::string>{"b", "c"});
+    CHECK(s.agent.node.swim.name == "m");
+    REQUIRE(s.agent.hooks.size() == 2);
+    CHECK(s.agent.hooks[1].name == "two");
     host.files["/e/conf.d/20.toml"] =
         "[[hook]]\nname = \"one\"\non = \"conflict\"\nshell = \"x\"\n";
     CHECK(host.load().errors ==
@@ -178,6 +178,6 @@ TEST_CASE("standard input has no folder beside it") {
     Host host;
     host.files = {{"-", "node = \"n\"\n"}, {"conf.d/1.toml", "node = \"m\"\n"}};
     host.arguments = {"--config=-"};
-    CHECK(host.load().settings.node == "n");
+    CHECK(host.load().settings.agent.node.swim.name == "n");
     CHECK(host.load().config_file == "-");
 }

@@ -33,7 +33,7 @@ std::vector<Spec> hooks_of(const Loaded& ok) {
     for (const std::string& error : ok.errors)
         UNSCOPED_INFO(error);
     REQUIRE(ok.errors.empty());
-    return ok.settings.hooks;
+    return ok.settings.agent.hooks;
 }
 
 std::string only_error(const Loaded& wrong) {
@@ -89,7 +89,7 @@ TEST_CASE("hooks are read in their order, with all of their keys") {
     log.shell = true;
     log.batch = 2s;
     CHECK(hooks[1] == log);
-    CHECK(loaded("node = \"n\"\n").settings.hooks.empty());
+    CHECK(loaded("node = \"n\"\n").settings.agent.hooks.empty());
 }
 
 TEST_CASE("a key that is wrong is said with file, line and key") {

@@ -60,33 +60,34 @@ TEST_CASE("each key of Serf's that has an equivalent becomes it") {
         "disable_name_resolution": true, "enable_compression": false, "rejoin_after_leave": true,
         "query_size_limit": 2048, "query_response_size_limit": 2049,
         "user_event_size_limit": 600})"}));
-    CHECK(s.node == "a1");
-    CHECK(s.bind.to_string() == "127.0.0.1:9946");
-    CHECK(s.advertise->to_string() == "10.0.0.9:1");
-    CHECK(s.tags == cluster::Tags{{"role", "web"}, {"with.dot", "\"x\"\\\x01"}, {"zone", "1"}});
-    CHECK_FALSE(s.keyring.empty());
-    CHECK(s.hooks.size() == 2);
-    CHECK(s.hooks[0].arguments.back() == "/bin/true \"x\"");
-    CHECK(s.join == std::vector<std::string>{"h1", "h2:7"});
-    CHECK(s.log_level == LogLevel::Err);
-    CHECK(s.rpc_addr->to_string() == "127.0.0.1:7");
-    CHECK(s.rpc_auth == "tok");
+    CHECK(s.agent.node.swim.name == "a1");
+    CHECK(s.agent.bind.to_string() == "127.0.0.1:9946");
+    CHECK(s.agent.advertise->to_string() == "10.0.0.9:1");
+    CHECK(s.agent.node.tags ==
+          cluster::Tags{{"role", "web"}, {"with.dot", "\"x\"\\\x01"}, {"zone", "1"}});
+    CHECK_FALSE(s.agent.keyring.empty());
+    CHECK(s.agent.hooks.size() == 2);
+    CHECK(s.agent.hooks[0].arguments.back() == "/bin/true \"x\"");
+    CHECK(s.agent.seeds == std::vector<std::string>{"h1", "h2:7"});
+    CHECK(s.log.level == LogLevel::Err);
+    CHECK(s.agent.api.rpc->to_string() == "127.0.0.1:7");
+    CHECK(s.agent.api.auth_key == "tok");
     CHECK(s.profile == swim::Profile::Wan);
-    CHECK(s.cluster.seed_retry_max == 10s);
-    CHECK(s.cluster.reconnect_timeout == 90min);
-    CHECK(s.cluster.tombstone_timeout == 2h);
-    CHECK(s.cluster.broadcast_timeout == 7s);
-    CHECK_FALSE(s.cluster.name_conflict_resolution);
-    CHECK(s.cluster.rejoin_after_leave);
-    CHECK_FALSE(s.swim.compression);
-    CHECK(s.cluster.query_size_limit == 2048);
-    CHECK(s.cluster.query_response_size_limit == 2049);
-    CHECK(s.cluster.user_event_size_limit == 600);
+    CHECK(s.agent.node.cluster.seed_retry_max == 10s);
+    CHECK(s.agent.node.cluster.reconnect_timeout == 90min);
+    CHECK(s.agent.node.cluster.tombstone_timeout == 2h);
+    CHECK(s.agent.node.cluster.broadcast_timeout == 7s);
+    CHECK_FALSE(s.agent.node.cluster.name_conflict_resolution);
+    CHECK(s.agent.node.cluster.rejoin_after_leave);
+    CHECK_FALSE(s.agent.node.swim.compression);
+    CHECK(s.agent.node.cluster.query_size_limit == 2048);
+    CHECK(s.agent.node.cluster.query_response_size_limit == 2049);
+    CHECK(s.agent.node.cluster.user_event_size_limit == 600);
 }
 
 TEST_CASE("the keyring becomes one that the service can replace") {
     const Imported made = imported({R"({"keyring_file": "/etc/serf/keys"})"});
-    CHECK(settings_of(made).keyring_file == "/var/lib/muster/keyring");
+    CHECK(settings_of(made).agent.keyring_file == "/var/lib/muster/keyring");
     CHECK(has_note(made,
                    "keyring_file: bring it to where musterd.service can replace it: install -D "
                    "-m 600 -o muster /etc/serf/keys /var/lib/muster/keyring"));
@@ -112,20 +113,21 @@ TEST_CASE("several files are put together as Serf's agent does it") {
     const Settings s = settings_of(imported(
         {R"({"node_name": "a", "tags": {"x": "1", "y": "1"}, "retry_join": ["h1"], "profile": "wan"})",
          R"({"Node_Name": "b", "tags": {"y": "2"}, "retry_join": ["h2"], "profile": ""})"}));
-    CHECK(s.node == "b");
-    CHECK(s.tags == cluster::Tags{{"x", "1"}, {"y", "2"}});
-    CHECK(s.join == std::vector<std::string>{"h1", "h2"});
+    CHECK(s.agent.node.swim.name == "b");
+    CHECK(s.agent.node.tags == cluster::Tags{{"x", "1"}, {"y", "2"}});
+    CHECK(s.agent.seeds == std::vector<std::string>{"h1", "h2"});
     CHECK(s.profile == swim::Profile::Wan);
 }
 
 TEST_CASE("the role stands above the tag of that name") {
-    CHECK(settings_of(imported({R"({"role": "db", "tags": {"role": "web"}})"})).tags ==
+    CHECK(settings_of(imported({R"({"role": "db", "tags": {"role": "web"}})"})).agent.node.tags ==
           cluster::Tags{{"role", "db"}});
 }
 
 TEST_CASE("the file of tags is read, if it can be") {
-    CHECK(settings_of(imported({R"({"tags_file": "/tags"})"}, R"({"zone": "z"})")).tags ==
-          cluster::Tags{{"zone", "z"}});
+    CHECK(
+        settings_of(imported({R"({"tags_file": "/tags"})"}, R"({"zone": "z"})")).agent.node.tags ==
+        cluster::Tags{{"zone", "z"}});
     const Imported made = imported({R"({"tags_file": "/other"})"});
     settings_of(made);
     CHECK(has_note(made, "tags_file: cannot read /other; what it holds is not in [tag]"));
@@ -142,7 +144,7 @@ TEST_CASE("what Serf serves or does unless it is told otherwise is said") {
                    "leave_on_terminate: a Serf agent that is stopped by SIGINT"));
     CHECK(has_note(imported({R"({"event_handlers": ["x"]})"}), "event_handlers: musterd.service"));
     // A token alone is one for the usual address.
-    CHECK(settings_of(imported({R"({"rpc_auth": "t"})"})).rpc_addr->to_string() ==
+    CHECK(settings_of(imported({R"({"rpc_auth": "t"})"})).agent.api.rpc->to_string() ==
           "127.0.0.1:7373");
 }
 

@@ -25,15 +25,15 @@ Loaded load_with(const std::string& file) {
 TEST_CASE("the history is kept for a month, and in 64 MiB") {
     const Loaded loaded = load_with("");
     REQUIRE(loaded.errors.empty());
-    CHECK(loaded.settings.retention.keep == Duration(720h));
-    CHECK(loaded.settings.retention.max_size == 67108864);
+    CHECK(loaded.settings.agent.retention.keep == Duration(720h));
+    CHECK(loaded.settings.agent.retention.max_size == 67108864);
 }
 
 TEST_CASE("how long and in how much is the file's to say") {
     const Loaded loaded = load_with("[journal]\nkeep = \"7d\"\nmax_size = 5000000000\n");
     REQUIRE(loaded.errors.empty());
-    CHECK(loaded.settings.retention.keep == Duration(168h));
-    CHECK(loaded.settings.retention.max_size == 5'000'000'000);
+    CHECK(loaded.settings.agent.retention.keep == Duration(168h));
+    CHECK(loaded.settings.agent.retention.max_size == 5'000'000'000);
 }
 
 TEST_CASE("what cannot be kept is refused with its place") {

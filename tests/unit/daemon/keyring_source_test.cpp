@@ -44,7 +44,7 @@ struct Files {
 
 Settings kept_in(const std::string& data_dir) {
     Settings settings;
-    settings.data_dir = data_dir;
+    settings.agent.data_dir = data_dir;
     return settings;
 }
 
@@ -54,8 +54,8 @@ TEST_CASE("without a file and a credential there are no keys") {
     const Files none{{}, nullptr};
     Settings settings = kept_in("/state");
     CHECK_FALSE(find_keys(settings, none.surroundings()));
-    CHECK(settings.keyring.empty());
-    CHECK(settings.keyring_file.empty());
+    CHECK(settings.agent.keyring.empty());
+    CHECK(settings.agent.keyring_file.empty());
     CHECK_FALSE(settings.seeds_keyring);
 }
 
@@ -64,8 +64,8 @@ TEST_CASE("the keyring in the state directory is used, and a credential like it 
                       GENERATE(static_cast<const char*>(nullptr), "/given", "/empty")};
     Settings settings = kept_in("/state");
     CHECK_FALSE(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring == ring_of("ab"));
-    CHECK(settings.keyring_file == "/state/keyring");
+    CHECK(settings.agent.keyring == ring_of("ab"));
+    CHECK(settings.agent.keyring_file == "/state/keyring");
     CHECK_FALSE(settings.seeds_keyring);
     CHECK(settings.notes.empty());
 }
@@ -74,8 +74,8 @@ TEST_CASE("a credential seeds the keyring at the first start") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("/state");
     CHECK_FALSE(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring == ring_of("a"));
-    CHECK(settings.keyring_file == "/state/keyring");
+    CHECK(settings.agent.keyring == ring_of("a"));
+    CHECK(settings.agent.keyring_file == "/state/keyring");
     CHECK(settings.seeds_keyring);
     CHECK(settings.notes.empty());
 }
@@ -83,9 +83,9 @@ TEST_CASE("a credential seeds the keyring at the first start") {
 TEST_CASE("a named file that is not there is seeded too") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("/state");
-    settings.keyring_file = "/elsewhere/keys";
+    settings.agent.keyring_file = "/elsewhere/keys";
     CHECK_FALSE(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring_file == "/elsewhere/keys");
+    CHECK(settings.agent.keyring_file == "/elsewhere/keys");
     CHECK(settings.seeds_keyring);
 }
 
@@ -93,8 +93,8 @@ TEST_CASE("an agent that keeps nothing uses the credential each time") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("");
     CHECK_FALSE(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring == ring_of("a"));
-    CHECK(settings.keyring_file.empty());
+    CHECK(settings.agent.keyring == ring_of("a"));
+    CHECK(settings.agent.keyring_file.empty());
     CHECK_FALSE(settings.seeds_keyring);
 }
 
@@ -102,7 +102,7 @@ TEST_CASE("a key of the credential that was rotated away is told, and not used")
     const Files files{{{"/state/keyring", "cd"}, {"/given/keyring", "abc"}}, "/given"};
     Settings settings = kept_in("/state");
     CHECK_FALSE(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring == ring_of("cd"));
+    CHECK(settings.agent.keyring == ring_of("cd"));
     CHECK_FALSE(settings.seeds_keyring);
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0],
@@ -117,7 +117,7 @@ TEST_CASE("a credential that cannot be read matters only where it is needed") {
     const Files beside{{{"/state/keyring", "a"}, {"/given/keyring", "!"}}, "/given"};
     settings = kept_in("/state");
     CHECK_FALSE(find_keys(settings, beside.surroundings()));
-    CHECK(settings.keyring == ring_of("a"));
+    CHECK(settings.agent.keyring == ring_of("a"));
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0], Contains("it is not used"));
 }
@@ -127,16 +127,16 @@ TEST_CASE("a keyring that cannot be read is an error, whatever the credential ha
                       GENERATE(static_cast<const char*>(nullptr), "/given")};
     Settings settings = kept_in("/state");
     CHECK(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring.empty());
+    CHECK(settings.agent.keyring.empty());
 }
 
 TEST_CASE("a key of the configuration stands alone") {
     const Files files{{{"/state/keyring", "b"}, {"/given/keyring", "c"}}, "/given"};
     Settings settings = kept_in("/state");
-    settings.keyring = ring_of("a");
+    settings.agent.keyring = ring_of("a");
     CHECK_FALSE(find_keys(settings, files.surroundings()));
-    CHECK(settings.keyring == ring_of("a"));
-    CHECK(settings.keyring_file.empty());
+    CHECK(settings.agent.keyring == ring_of("a"));
+    CHECK(settings.agent.keyring_file.empty());
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0], Contains("encrypt_key"));
 }

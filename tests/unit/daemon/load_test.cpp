@@ -74,31 +74,31 @@ World with_file(std::string file) {
 
 TEST_CASE("without a word the defaults hold") {
     const Settings s = World{}.settings();
-    CHECK(s.node == "host");
-    CHECK(s.bind.to_string() == "0.0.0.0:7946");
-    CHECK_FALSE(s.advertise);
-    CHECK(s.join.empty());
-    CHECK(s.tags.empty());
-    CHECK(s.api == "/run/muster/muster.sock");
-    CHECK_FALSE(s.rpc_addr);
+    CHECK(s.agent.node.swim.name == "host");
+    CHECK(s.agent.bind.to_string() == "0.0.0.0:7946");
+    CHECK_FALSE(s.agent.advertise);
+    CHECK(s.agent.seeds.empty());
+    CHECK(s.agent.node.tags.empty());
+    CHECK(s.agent.api.path == "/run/muster/muster.sock");
+    CHECK_FALSE(s.agent.api.rpc);
     CHECK(s.profile == swim::Profile::Lan);
-    CHECK(s.label.empty());
-    CHECK(s.log_level == LogLevel::Info);
-    CHECK(s.log_format == LogFormat::Text);
-    CHECK(s.swim.probe_interval == 1s);
+    CHECK(s.agent.label.empty());
+    CHECK(s.log.level == LogLevel::Info);
+    CHECK(s.log.format == LogFormat::Text);
+    CHECK(s.agent.node.swim.probe_interval == 1s);
 }
 
 TEST_CASE("state is kept where root says nothing else, and by nobody else unasked") {
     World world;
     world.is_root = GENERATE(true, false);
-    CHECK(world.settings().data_dir == (world.is_root ? "/var/lib/muster" : ""));
-    CHECK(world.settings({"--data-dir", "/d"}).data_dir == "/d");
+    CHECK(world.settings().agent.data_dir == (world.is_root ? "/var/lib/muster" : ""));
+    CHECK(world.settings({"--data-dir", "/d"}).agent.data_dir == "/d");
     // A service has what systemd made for it, whoever it runs as.
     world.variables["STATE_DIRECTORY"] = "/var/lib/service:/var/lib/other";
-    CHECK(world.settings().data_dir == "/var/lib/service");
-    CHECK(world.settings({"--data-dir", "/d"}).data_dir == "/d");
+    CHECK(world.settings().agent.data_dir == "/var/lib/service");
+    CHECK(world.settings({"--data-dir", "/d"}).agent.data_dir == "/d");
     world.variables.erase("STATE_DIRECTORY");
-    CHECK(world.settings({"--ephemeral"}).data_dir.empty());
+    CHECK(world.settings({"--ephemeral"}).agent.data_dir.empty());
     CHECK(world.settings({"--ephemeral"}).ephemeral);
     CHECK(world.settings().ephemeral == !world.is_root);
     // A rehearsal keeps nothing, and its report is the same for everybody.
@@ -109,12 +109,12 @@ TEST_CASE("state is kept where root says nothing else, and by nobody else unaske
 TEST_CASE("the socket's place is that of the user") {
     World world;
     world.variables["XDG_RUNTIME_DIR"] = "/run/user/7";
-    CHECK(world.settings().api == "/run/user/7/muster.sock");
+    CHECK(world.settings().agent.api.path == "/run/user/7/muster.sock");
     world.is_root = true;
-    CHECK(world.settings().api == "/run/muster/muster.sock");
+    CHECK(world.settings().agent.api.path == "/run/muster/muster.sock");
     world.variables["MUSTER_API"] = "/x/a.sock";
-    CHECK(world.settings().api == "/x/a.sock");
-    CHECK(world.settings({"--api", "/y/b.sock"}).api == "/y/b.sock");
+    CHECK(world.settings().agent.api.path == "/x/a.sock");
+    CHECK(world.settings({"--api", "/y/b.sock"}).agent.api.path == "/y/b.sock");
 }
 
 TEST_CASE("the flag wins over the variable, and that over the file") {
@@ -122,42 +122,44 @@ TEST_CASE("the flag wins over the variable, and that over the file") {
     world.variables["MUSTER_NODE"] = "of-variable";
     world.variables["MUSTER_LABEL"] = "of-variable";
     const Settings s = world.settings({"--node", "of-flag"});
-    CHECK(s.node == "of-flag");
-    CHECK(s.label == "of-variable");
-    CHECK(s.log_level == LogLevel::Warn);
+    CHECK(s.agent.node.swim.name == "of-flag");
+    CHECK(s.agent.label == "of-variable");
+    CHECK(s.log.level == LogLevel::Warn);
 }
 
 TEST_CASE("lists are replaced as a whole, tags one by one") {
     World world = with_file(
         "join = [\"a\", \"b\"]\n[tags]\nrole = \"web\"\nzone = \"1\"\n\"with.dot\" = \"x=y\"\n");
-    CHECK(world.settings().join == std::vector<std::string>{"a", "b"});
-    CHECK(world.settings().tags ==
+    CHECK(world.settings().agent.seeds == std::vector<std::string>{"a", "b"});
+    CHECK(world.settings().agent.node.tags ==
           cluster::Tags{{"role", "web"}, {"with.dot", "x=y"}, {"zone", "1"}});
     world.variables["MUSTER_JOIN"] = "c,d";
     world.variables["MUSTER_TAG"] = "zone=2";
-    CHECK(world.settings().join == std::vector<std::string>{"c", "d"});
-    CHECK(world.settings().tags["zone"] == "2");
+    CHECK(world.settings().agent.seeds == std::vector<std::string>{"c", "d"});
+    CHECK(world.settings().agent.node.tags["zone"] == "2");
     const Settings s =
         world.settings({"--join", "e", "--join=f:1", "--tag", "zone=3", "--tag=a=b=c"});
-    CHECK(s.join == std::vector<std::string>{"e", "f:1"});
-    CHECK(s.tags ==
+    CHECK(s.agent.seeds == std::vector<std::string>{"e", "f:1"});
+    CHECK(s.agent.node.tags ==
           cluster::Tags{{"a", "b=c"}, {"role", "web"}, {"with.dot", "x=y"}, {"zone", "3"}});
 }
 
 TEST_CASE("tags may be written as a table, by either name, or as a list") {
     const std::string text = GENERATE(as<std::string>{}, "[tag]\nk = \"v\"", "[tags]\nk = \"v\"",
                                       "tag = { k = \"v\" }", "tag = [\"k=v\"]");
-    CHECK(with_file(text).settings().tags == cluster::Tags{{"k", "v"}});
-    CHECK(with_file("[tag]\nnode = \"a\"\n").settings().tags == cluster::Tags{{"node", "a"}});
-    CHECK(with_file("tag = { voter = \"b\" }\n").settings().tags == cluster::Tags{{"voter", "b"}});
+    CHECK(with_file(text).settings().agent.node.tags == cluster::Tags{{"k", "v"}});
+    CHECK(with_file("[tag]\nnode = \"a\"\n").settings().agent.node.tags ==
+          cluster::Tags{{"node", "a"}});
+    CHECK(with_file("tag = { voter = \"b\" }\n").settings().agent.node.tags ==
+          cluster::Tags{{"voter", "b"}});
 }
 
 TEST_CASE("a profile is the ground on which the knobs stand, wherever either is written") {
     World world = with_file("[swim]\nprobe_timeout = \"700ms\"\n");
     const Settings s = world.settings({"--profile=wan"});
-    CHECK(s.swim.probe_timeout == 700ms);
-    CHECK(s.swim.probe_interval == 5s);
-    CHECK(s.swim.suspicion_mult == 6);
+    CHECK(s.agent.node.swim.probe_timeout == 700ms);
+    CHECK(s.agent.node.swim.probe_interval == 5s);
+    CHECK(s.agent.node.swim.suspicion_mult == 6);
 }
 
 TEST_CASE("every knob has its key and its variable") {
@@ -168,14 +170,14 @@ TEST_CASE("every knob has its key and its variable") {
     world.variables["MUSTER_SWIM_ACCUSE_FIRST"] = "false";
     world.variables["MUSTER_CLUSTER_RETRY_MAX"] = "5m";
     const Settings s = world.settings();
-    CHECK(s.swim.indirect_checks == 7);
-    CHECK_FALSE(s.swim.compression);
-    CHECK(s.swim.push_pull_interval == 90s);
-    CHECK(s.swim.gossip_nodes == 9);
-    CHECK_FALSE(s.swim.accuse_first);
-    CHECK(s.cluster.forget_after == 48h);
-    CHECK(s.cluster.queue_max == 99);
-    CHECK(s.cluster.retry_max == 5min);
+    CHECK(s.agent.node.swim.indirect_checks == 7);
+    CHECK_FALSE(s.agent.node.swim.compression);
+    CHECK(s.agent.node.swim.push_pull_interval == 90s);
+    CHECK(s.agent.node.swim.gossip_nodes == 9);
+    CHECK_FALSE(s.agent.node.swim.accuse_first);
+    CHECK(s.agent.node.cluster.forget_after == 48h);
+    CHECK(s.agent.node.cluster.queue_max == 99);
+    CHECK(s.agent.node.cluster.retry_max == 5min);
 }
 
 TEST_CASE("what is wrong in the file is said with file, line and key") {
@@ -283,7 +285,7 @@ TEST_CASE("contradictions are said with the place of the one that was given") {
 TEST_CASE("what does not fit the wire is refused with its size") {
     CHECK(World{}.errors({"--label", std::string(256, 'x')}) ==
           "--label: the label has 256 bytes, at most 255 are possible");
-    CHECK(World{}.settings({"--label", std::string(255, 'x')}).label.size() == 255);
+    CHECK(World{}.settings({"--label", std::string(255, 'x')}).agent.label.size() == 255);
     CHECK(World{}.errors({"--node", std::string(256, 'x')}) ==
           "--node: the name has 256 bytes, at most 255 are possible");
     CHECK(World{}.errors({"--api", "/" + std::string(107, 'x')}) ==
@@ -313,7 +315,7 @@ TEST_CASE("the file may be named by a variable") {
     World world;
     world.file = "node = \"of-file\"";
     world.variables["MUSTER_CONFIG"] = "m.toml";
-    CHECK(world.settings().node == "of-file");
+    CHECK(world.settings().agent.node.swim.name == "of-file");
 }
 
 TEST_CASE("variables are refused by their names") {
@@ -327,7 +329,7 @@ TEST_CASE("variables are refused by their names") {
                    Catch::Contains("MUSTER_SWIM_GOSSIP_NODES: 'many' is not possible"));
     // A key's other name is one here, too.
     world.variables = {{"MUSTER_TAGS", "a=1,b=2"}};
-    CHECK(world.settings().tags == cluster::Tags{{"a", "1"}, {"b", "2"}});
+    CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "1"}, {"b", "2"}});
     // Set to nothing is not set.
     world.variables = {{"MUSTER_BIND", ""}};
     CHECK(world.errors().empty());
@@ -385,9 +387,9 @@ TEST_CASE("a flag without its value is refused") {
 
 TEST_CASE("of a place to keep state and the wish to keep none, the later word counts") {
     World world = with_file("data_dir = \"/d\"\n");
-    CHECK(world.settings({"--ephemeral"}).data_dir.empty());
+    CHECK(world.settings({"--ephemeral"}).agent.data_dir.empty());
     world.file = "ephemeral = true\n";
-    CHECK(world.settings({"--data-dir=/e"}).data_dir == "/e");
+    CHECK(world.settings({"--data-dir=/e"}).agent.data_dir == "/e");
     CHECK_FALSE(world.settings({"--data-dir=/e"}).ephemeral);
 }
 
@@ -401,7 +403,7 @@ TEST_CASE("what the command line wishes for") {
     const Loaded help = World{}.load({"--help"});
     CHECK(help.wish == Wish::Help);
     for (const Option& option : all_options()) {
-        if (option.has_flag)
+        if (option.has_flag())
             CHECK_THAT(help.help, Catch::Contains(option.flag() + " "));
     }
 }
@@ -409,29 +411,29 @@ TEST_CASE("what the command line wishes for") {
 TEST_CASE("keys come from a keyring or from a single key, by whatever name") {
     World world;
     world.keyrings["/k"] = test::ring_of("ab");
-    CHECK(world.settings().keyring.empty());
+    CHECK(world.settings().agent.keyring.empty());
     for (const char* key : {"keyring", "keyring_file"}) {
         world.file = std::string(key) + " = '/k'";
-        CHECK(test::order(world.settings().keyring) == "ab");
-        CHECK(world.settings().keyring_file == "/k");
+        CHECK(test::order(world.settings().agent.keyring) == "ab");
+        CHECK(world.settings().agent.keyring_file == "/k");
     }
     world.file.clear();
-    CHECK(test::order(world.settings({"--keyring", "/k"}).keyring) == "ab");
+    CHECK(test::order(world.settings({"--keyring", "/k"}).agent.keyring) == "ab");
     world.variables["MUSTER_KEYRING"] = "/k";
-    CHECK(test::order(world.settings().keyring) == "ab");
+    CHECK(test::order(world.settings().agent.keyring) == "ab");
 
     const World single = with_file("encrypt_key = 'YmJiYmJiYmJiYmJiYmJiYg=='");
-    CHECK(test::order(single.settings().keyring) == "b");
-    CHECK(single.settings().keyring_file.empty());
+    CHECK(test::order(single.settings().agent.keyring) == "b");
+    CHECK(single.settings().agent.keyring_file.empty());
 }
 
 TEST_CASE("how strict an agent with keys is") {
-    CHECK(World{}.settings().verify.incoming);
-    CHECK(World{}.settings().verify.outgoing);
+    CHECK(World{}.settings().agent.verify.incoming);
+    CHECK(World{}.settings().agent.verify.outgoing);
     const Settings s =
         with_file("[swim]\nverify_incoming = false\nverify_outgoing = false").settings();
-    CHECK_FALSE(s.verify.incoming);
-    CHECK_FALSE(s.verify.outgoing);
+    CHECK_FALSE(s.agent.verify.incoming);
+    CHECK_FALSE(s.agent.verify.outgoing);
 }
 
 TEST_CASE("keys that cannot be used are refused, and never repeated") {

@@ -6,7 +6,6 @@
 #include <set>
 #include <sstream>
 
-#include "daemon/config/effective.h"
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/load.h"
 #include "daemon/config/ring_tables.h"
@@ -48,7 +47,7 @@ Manual read_manual() {
 std::set<std::string> names_of(const std::vector<Option>& options, std::string_view section) {
     std::set<std::string> names;
     for (const Option& option : options) {
-        if (option.section == section && option.kind != ValueKind::Pairs)
+        if (option.section == section && option.value.kind != ValueKind::Pairs)
             names.emplace(option.key);
     }
     return names;
@@ -97,12 +96,12 @@ TEST_CASE("muster.toml(5) has the default and the range of each key") {
     const Manual manual = read_manual();
     const Settings settings = defaults();
     for (const Option& option : all_options()) {
-        if (option.kind == ValueKind::Pairs || option.key == "node")
+        if (option.value.kind == ValueKind::Pairs || option.key == "node")
             continue;
         INFO(option.full_key());
         const std::string& text =
             manual.at(std::string(option.section)).at(std::string(option.key));
-        const std::string value = value_text(option, settings);
+        const std::string value = option.value.show(settings);
         const bool is_none = value.empty() || value == "[]";
         const std::size_t at = text.find("Default:\n");
         if (is_none) {
@@ -115,9 +114,9 @@ TEST_CASE("muster.toml(5) has the default and the range of each key") {
             rest >> macro >> said;
             CHECK(said == value);
         }
-        if (option.kind == ValueKind::Number)
-            CHECK(text.find("From " + std::to_string(option.least) + " to " +
-                            std::to_string(option.most) + ".\n") != std::string::npos);
+        if (option.value.kind == ValueKind::Number)
+            CHECK(text.find("From " + std::to_string(option.value.min) + " to " +
+                            std::to_string(option.value.max) + ".\n") != std::string::npos);
         else
             CHECK(text.find("\nFrom ") == std::string::npos);
     }

@@ -74,9 +74,9 @@ TEST_CASE("no two options share a flag, a variable or a key") {
         CAPTURE(option.full_key());
         CHECK(words.insert(option.full_key()).second);
         CHECK(words.insert(option.variable()).second);
-        if (option.has_flag)
+        if (option.has_flag())
             CHECK(words.insert(option.flag()).second);
         CHECK_FALSE(option.help.empty());
-        CHECK(option.apply != nullptr);
+        CHECK(option.value.parse != nullptr);
     }
 }

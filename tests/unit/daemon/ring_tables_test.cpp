@@ -32,8 +32,8 @@ TEST_CASE("rings are read in their order, with all of their keys") {
     for (const std::string& error : ok.errors)
         UNSCOPED_INFO(error);
     REQUIRE(ok.errors.empty());
-    REQUIRE(ok.settings.rings.size() == 2);
-    const ring::RingSettings& cache = ok.settings.rings[0];
+    REQUIRE(ok.settings.agent.node.rings.size() == 2);
+    const ring::RingSettings& cache = ok.settings.agent.node.rings[0];
     CHECK(cache.name == "cache");
     CHECK(cache.filter == cluster::Tags{{"a", "b=c"}, {"role", "cache"}});
     CHECK(cache.function == ring::Function{ring::Algorithm::Vnodes, 100});
@@ -41,11 +41,11 @@ TEST_CASE("rings are read in their order, with all of their keys") {
     CHECK(cache.tags.zone == "rack");
     CHECK(cache.tags.weight == "size");
     CHECK(cache.settle == 1500ms);
-    const ring::RingSettings& all = ok.settings.rings[1];
+    const ring::RingSettings& all = ok.settings.agent.node.rings[1];
     CHECK(all.function == ring::Function{ring::Algorithm::Rendezvous, 0});
     CHECK(all.filter.empty());
     CHECK(all.settle == 3s);
-    CHECK(loaded("node = \"n\"\n").settings.rings.empty());
+    CHECK(loaded("node = \"n\"\n").settings.agent.node.rings.empty());
 }
 
 TEST_CASE("what is wrong with a ring is said with file, line and key") {

@@ -1,0 +1,46 @@
+#include "daemon/config/environment.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <cstring>
+
+#include "agent/store/keyring_file.h"
+#include "daemon/config/files.h"
+
+namespace muster {
+
+namespace {
+
+const char* get_variable(const char* name) {
+    return std::getenv(name);  // NOLINT(concurrency-mt-unsafe): the daemon never sets a variable
+}
+
+std::vector<std::string> variable_names() {
+    std::vector<std::string> names;
+    for (char** each = environ; each != nullptr && *each != nullptr; ++each)
+        names.emplace_back(*each, std::strcspn(*each, "="));
+    return names;
+}
+
+std::string get_host_name() {
+    char name[256] = {};
+    // A truncated name may lack the terminating NUL, so keep the last byte for it.
+    return gethostname(name, sizeof name - 1) == 0 ? name : "";
+}
+
+}  // namespace
+
+Surroundings real_surroundings() {
+    return {.variable = get_variable,
+            .read_file = read_whole_file,
+            .host_name = get_host_name(),
+            .is_root = geteuid() == 0,
+            .read_keyring = load_keyring,
+            .list_folder = toml_files_in,
+            .read_credential = load_credential,
+            .exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
+            .variables = variable_names};
+}
+
+}  // namespace muster

@@ -1,0 +1,34 @@
+// Everything that loading a configuration reads from the host. Tests substitute their own.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "swim/base/result.h"
+#include "swim/wire/keyring.h"
+
+namespace muster {
+
+struct Surroundings {
+    // Returns the value of an environment variable, or null if it is unset.
+    std::function<const char*(const char*)> variable;
+    std::function<Result<std::string>(const std::string&)> read_file;
+    std::string host_name;
+    bool is_root = false;
+    std::function<Result<swim::Keyring>(const std::string&)> read_keyring;
+    // Returns the sorted names of the configuration files in a directory. If null, conf.d is
+    // skipped.
+    std::function<Result<std::vector<std::string>>(const std::string&)> list_folder = {};
+    // Reads a keyring from a systemd credential. Called only for a path that `exists`.
+    std::function<Result<swim::Keyring>(const std::string&)> read_credential = {};
+    // Returns true if a file exists. If null, no file does.
+    std::function<bool(const std::string&)> exists = {};
+    // Returns the names of all environment variables. May be null.
+    std::function<std::vector<std::string>()> variables = {};
+};
+
+// Returns the environment of this process.
+Surroundings real_surroundings();
+
+}  // namespace muster
