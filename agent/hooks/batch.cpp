@@ -20,7 +20,7 @@ Together& append(std::vector<Together>& calls, const Gathered& item, std::size_t
 
 std::vector<Together> calls_in_order(const std::vector<Gathered>& gathered) {
     std::vector<Together> calls;
-    std::map<Bytes, std::size_t> next;  // the first call that may have the subject's next change
+    std::map<Bytes, std::size_t> next;  // per name: the first call that may take its next change
     for (const Gathered& item : gathered) {
         const Together& call = append(calls, item, next[item.name], most_together);
         next[item.name] = static_cast<std::size_t>(&call - calls.data());
@@ -34,7 +34,7 @@ std::vector<Together> calls_as_serf(const std::vector<Gathered>& gathered,
     struct Course {
         std::uint64_t last = 0;
         history::Kind first{};
-        bool turned = false;  // there are several kinds
+        bool turned = false;  // the member has events of several kinds
     };
     std::map<Bytes, Course> courses;
     for (const Gathered& item : gathered) {

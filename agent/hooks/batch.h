@@ -1,5 +1,4 @@
-// Deliveries that are gathered for a while and then given together: which of them make one call.
-// Pure.
+// Groups the deliveries of one batching window into hook calls. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,28 +13,32 @@ namespace muster::hooks {
 struct Gathered {
     std::uint64_t seq = 0;
     history::Kind kind{};
-    Bytes name;  // of the member, or of the user event
+    Bytes name;  // the member's or user event's name
 };
 
-// One call: changes of one kind.
+// One hook call. All its changes have the same kind.
 struct Together {
     history::Kind kind{};
     std::vector<Gathered> items;
 };
 
-// In one call at most: what is set aside together has room among the dead letters, and a hook that
-// keeps failing is stopped before they are full.
+// The most changes in one call. A failed call must fit among the dead letters, and the circuit
+// breaker must stop a failing hook before they fill up.
 inline constexpr std::size_t most_together = 200;
 
-// All of them, in as few calls as keep the order of each name: each goes into the first call of its
-// kind that has room and that no call with its name comes after.
+// Groups all items into as few calls as possible while keeping the order for each name. An item
+// joins the first call of its kind that has room and does not precede a call with the same name.
 std::vector<Together> calls_in_order(const std::vector<Gathered>& gathered);
 
-// As Serf's coalescer does it: of each member the last, unless it went and came back to the kind
-// that was last told of it (updates are always told), one call a kind, in the order of the first.
-// `told` is what was last told of each; what is left out goes to `left_out`. Without another kind
-// in between the last is news: a hook that is for failures alone is not given the returns.
-// (docs/protocol/serf.md section 7.4; its repeated updates are not copied.)
+// Coalesces member events as Serf does (docs/protocol/serf.md section 7.4), except that Serf's
+// repeated updates are not reproduced. Returns one call per kind, in order of first appearance.
+//
+// Only each member's last event is kept. It is also dropped if the member changed state and then
+// returned to the kind last delivered, unless it is an update. A repeat with no other kind in
+// between is delivered, because a hook that only handles failures never sees the recoveries.
+//
+// Updates `last_delivered`, the kind last delivered per member. Appends the sequence numbers of
+// dropped items to `skipped`.
 std::vector<Together> calls_as_serf(const std::vector<Gathered>& gathered,
                                     std::map<Bytes, history::Kind>& told,
                                     std::vector<std::uint64_t>& left_out);

@@ -24,7 +24,7 @@ void Breaker::failed(TimePoint now, std::uint64_t delivery) {
     const bool enough =
         failed_.size() == failures_to_open &&
         std::set<std::uint64_t>(failed_.begin(), failed_.end()).size() >= deliveries_to_open;
-    // Who was running already when it opened says nothing new.
+    // A failure while the breaker is open comes from a run that started earlier, so it is ignored.
     if (closed_ ? !enough : now < until_)
         return;
     closed_ = false;

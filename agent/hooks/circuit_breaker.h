@@ -1,11 +1,10 @@
-// Stops a hook that keeps failing, and lets one try through now and then to see whether it works
-// again. Pure.
+// CircuitBreaker pauses a hook that keeps failing, and periodically allows one trial run. Pure.
 //
-//     closed     tries go through; the last 5 tries all failed, of at least 3 deliveries -> open
-//     open       nothing goes through for 30 s, doubling up to 10 min             -> half-open
-//     half-open  one try at a time; it succeeds -> closed; it fails -> open again
+//     closed     runs are allowed; opens if the last 5 all failed and cover 3 or more deliveries
+//     open       no runs for 30 s, doubling each time up to 10 min; then half-open
+//     half-open  one run at a time; a success closes the breaker and a failure reopens it
 //
-// One delivery that always fails is no reason: its own tries run out.
+// A single delivery that always fails does not open the breaker. It runs out of retries instead.
 #pragma once
 
 #include <cstdint>
@@ -24,18 +23,17 @@ public:
 
     enum class State : std::uint8_t { Closed, Open, HalfOpen };
     State state(TimePoint now) const;
-    // When a try may go through again. Only of a breaker that is open.
+    // Returns when the next trial is allowed. Meaningful only while the breaker is open.
     TimePoint opens_until() const { return until_; }
 
     void succeeded();
-    // A try of `delivery` has failed.
     void failed(TimePoint now, std::uint64_t delivery);
 
 private:
     bool closed_ = true;
     TimePoint until_{};
     Duration pause_{};
-    std::vector<std::uint64_t> failed_;  // of the last tries, none of which succeeded
+    std::vector<std::uint64_t> failed_;  // delivery of each recent consecutive failure
 };
 
 const char* to_string(Breaker::State state);  // "closed", "open", "half-open"

@@ -8,10 +8,11 @@ namespace muster::hooks {
 
 namespace {
 
-// Names whose last event is known, in Serf's form: more than a cluster has members.
+// The limit on `last_delivered_`. It is larger than any cluster.
 constexpr std::size_t most_told = 16384;
 
-// Names of members, of user events and of rings are not each other's.
+// Returns the subject by which deliveries are ordered. A prefix keeps members, user events and
+// rings with the same name apart.
 Bytes subject_of(history::Kind kind, BytesView name) {
     const char group = history::is_of_member(kind)        ? 'm'
                        : kind == history::Kind::UserEvent ? 'u'
@@ -19,8 +20,8 @@ Bytes subject_of(history::Kind kind, BytesView name) {
                        : kind == history::Kind::Conflict  ? 'c'
                        : kind == history::Kind::Gap       ? 'g'
                                                           : 'l';
-    // Who leads and whether there is a quorum is one story, whoever it is about; a start ends what
-    // was before it.
+    // Leader, quorum, reachability and start events share one subject, whichever member they name.
+    // A start is included because it invalidates the earlier ones.
     return Bytes(1, group) + (group == 'l' ? Bytes() : Bytes(name));
 }
 
@@ -55,11 +56,11 @@ void Lane::add(TimePoint now, const journal::Delivery& delivery, Duration delay,
         if (line != lines_.end() && !line->second.empty()) {
             const GroupId id = line->second.back();
             const Group& before = groups_.at(id);
-            // One that was batched, before a reload, is of others too.
-            if (!before.running && id > delivery.seq) {  // one of before, that is run again
+            if (!before.running && id > delivery.seq) {  // a replay, superseded by a newer event
                 replaced.push_back(delivery.seq);
                 return;
             }
+            // A group batched before a reload may cover other members, so it is not replaced.
             if (!before.running && before.subjects.size() == 1) {
                 replaced.insert(replaced.end(), before.seqs.begin(), before.seqs.end());
                 finish(id);
@@ -86,8 +87,8 @@ void Lane::gather(TimePoint now, std::vector<std::uint64_t>& left_out) {
         return;
     const std::vector<Gathered> gathered = std::exchange(gathered_, {});
     deliveries_ -= gathered.size();
-    // A hook that is not given reaps never hears that a name is over. Forgetting costs a
-    // repetition.
+    // A hook that does not receive reaps never removes entries, so the map needs a limit. Clearing
+    // it can only cause a repeated event.
     if (told_.size() > most_told)
         told_.clear();
     const std::vector<Together> calls =
@@ -111,7 +112,7 @@ void Lane::enqueue(Group group) {
     for (const Bytes& subject : group.subjects) {
         std::vector<GroupId>& line = lines_[subject];
         auto place = line.end();
-        // One of before, that is run again: behind what runs, before what is newer.
+        // A replayed delivery goes after the running group but before newer ones.
         if (group.asked_for)
             place = std::find_if(line.begin(), line.end(), [&](GroupId other) {
                 return !groups_.at(other).running && groups_.at(other).seqs.back() > id;
@@ -148,7 +149,7 @@ bool Lane::is_first(const Group& group, GroupId id) const {
                        [&](const Bytes& subject) { return lines_.at(subject).front() == id; });
 }
 
-// Those that are due stand first, in the order of their numbers.
+// Re-keying with TimePoint::min() sorts due groups first, by sequence number.
 void Lane::call_due(TimePoint now) {
     for (auto it = startable_.lower_bound({TimePoint::min() + Duration(1), 0});
          it != startable_.end() && it->first <= now;) {
@@ -230,8 +231,9 @@ bool Lane::drop(std::uint64_t seq) {
         if (group.seqs.size() == 1 && !group.running) {
             finish(id);
         } else {
-            // Its subject stays with the group: an order too strict for a moment, and no other
-            // harm. What runs is a group until its end, if only of nothing.
+            // The group keeps the dropped delivery's subject, which only makes the ordering
+            // stricter than needed for a while. A running group stays until it exits, even if it is
+            // now empty.
             group.seqs.erase(found);
             --deliveries_;
         }

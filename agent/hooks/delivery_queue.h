@@ -1,8 +1,8 @@
-// What waits for one hook, and in which order it may run: part of the desk
-// (agent/hooks/scheduler.h). Pure.
+// DeliveryQueue holds one hook's pending deliveries and decides the order in which they may run. It
+// is part of the Scheduler. Pure.
 //
-// A group is what one run is given: one delivery, or several that are batched. It may run once it
-// is the first that waits for each of its subjects.
+// A group is the input of one run: a single delivery or a batch. A group may run once it is first
+// in the queue of each of its subjects.
 #pragma once
 
 #include <cstdint>
@@ -24,53 +24,55 @@ namespace muster::hooks {
 
 class Lane {
 public:
-    using GroupId = std::uint64_t;  // the number of its first delivery
+    using GroupId = std::uint64_t;  // sequence number of the group's first delivery
     struct Group {
-        std::vector<std::uint64_t> seqs = {};  // empty: it runs, and all were dropped
+        std::vector<std::uint64_t> seqs = {};  // empty if all were dropped while it runs
         history::Kind kind{};
         std::vector<Bytes> subjects = {};
-        unsigned attempts = 0;  // that have failed
+        unsigned attempts = 0;  // failed attempts
         TimePoint added{};
         TimePoint due{};
         bool running = false;
-        bool asked_for = false;  // by a person: journal::Delivery
+        bool asked_for = false;  // the operator replayed it from the dead letters
     };
 
     explicit Lane(const Spec& spec) : spec_(std::make_shared<Spec>(spec)) {}
 
     const Spec& spec() const { return *spec_; }
     std::shared_ptr<const Spec> shared_spec() const { return spec_; }
-    // What has failed need not wait for its next try any more, nor what is debounced for longer
-    // than this spec says.
+    // Replaces the spec. Pending retries become due at once, and debounce delays are capped at the
+    // new setting.
     void set_spec(const Spec& spec);
 
-    // `delay`: until its next try. What it replaces (Spec::debounce) goes to `replaced`.
+    // Adds a delivery that may run after `delay`. Appends the sequence numbers of deliveries
+    // superseded by Spec::debounce to `replaced`.
     void add(TimePoint now, const journal::Delivery& delivery, Duration delay,
              std::vector<std::uint64_t>& replaced);
-    // From now on everything has been gathered long enough.
+    // Makes the current batch and all later ones close without waiting.
     void hurry() { hurried_ = true; }
-    // Gathered long enough: they become groups. What is left out goes to `left_out`.
+    // Turns the current batch into groups if its window has ended. Appends the sequence numbers of
+    // deliveries that were coalesced away to `skipped`.
     void gather(TimePoint now, std::vector<std::uint64_t>& left_out);
 
-    // Those whose time has come may run from now on.
+    // Makes the groups that are due available to next().
     void call_due(TimePoint now);
-    // The group with the lowest number that may run, `after` the given one if there is such a one.
-    // It is not taken: begin() does that.
+    // Returns the lowest runnable group above `after`, or else the lowest runnable group, or
+    // nullopt. The group stays runnable until mark_running() is called.
     std::optional<GroupId> next(GroupId after = 0) const;
     const Group& group(GroupId id) const { return groups_.at(id); }
     void begin(GroupId id);
-    // It is not to be run (again): whoever waits for its subjects is next.
+    // Removes a group and unblocks the groups that wait behind it.
     void finish(GroupId id);
-    // It ran, and failed: again at `due`.
+    // Schedules a retry at `due` for a running group that has failed.
     void postpone(GroupId id, TimePoint due, unsigned attempts);
-    // The delivery is not wanted any more: its run, if it is running, goes on, and is the last.
-    // Whether it was there.
+    // Removes a delivery. If it is running, the run continues but is not retried for it. Returns
+    // false if the delivery was not found.
     bool drop(std::uint64_t seq);
 
-    // When a group becomes due, or a batch is full; nothing of those that were called and wait for
-    // something else.
+    // Returns when the next group becomes due or the batch window ends. Ignores groups that are
+    // already runnable.
     TimePoint next_deadline() const;
-    std::size_t waiting() const { return deliveries_; }  // with those that run
+    std::size_t waiting() const { return deliveries_; }  // includes running deliveries
     std::size_t running() const { return running_; }
     std::optional<TimePoint> oldest() const;
 
@@ -83,18 +85,21 @@ private:
 
     std::shared_ptr<const Spec> spec_;
     std::map<GroupId, Group> groups_;
-    std::map<Bytes, std::vector<GroupId>> lines_;        // by subject, in their order; first: runs
-    std::set<std::pair<TimePoint, GroupId>> startable_;  // first for all their subjects
+    // The groups of each subject, in order. Only the first may run.
+    std::map<Bytes, std::vector<GroupId>> lines_;
+    // Idle groups that are first for all their subjects, by due time. TimePoint::min() marks those
+    // that promote_due() has made runnable.
+    std::set<std::pair<TimePoint, GroupId>> startable_;
     std::vector<Gathered> gathered_;
     TimePoint gathered_first_{};
     TimePoint gathered_last_{};
     bool hurried_ = false;
-    std::map<Bytes, history::Kind> told_;  // in Serf's form: of each member
+    std::map<Bytes, history::Kind> told_;  // per member; only for Serf handlers
     std::size_t deliveries_ = 0;
     std::size_t running_ = 0;
 };
 
-// Serf's agent: docs/protocol/serf.md section 7.4.
+// Serf's coalescing periods (docs/protocol/serf.md section 7.4).
 inline constexpr Duration serf_coalesce_period = std::chrono::seconds(3);
 inline constexpr Duration serf_quiescent_period = std::chrono::seconds(1);
 

@@ -20,7 +20,7 @@ constexpr std::uint32_t bit(Kind kind) {
     return 1U << static_cast<unsigned>(kind);
 }
 
-// What Serf's `*` is, beside user events and queries.
+// The kinds that Serf's `*` covers, apart from user events and queries.
 constexpr std::uint32_t kinds_of_serf = bit(Kind::MemberJoin) | bit(Kind::MemberLeave) |
                                         bit(Kind::MemberFailed) | bit(Kind::MemberUpdate) |
                                         bit(Kind::MemberReap);
@@ -39,7 +39,7 @@ std::string_view trimmed(std::string_view text) {
     return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
 }
 
-// Every word that is a filter by itself, the ones for many first.
+// Returns every filter that takes no name, wildcards first.
 std::vector<std::string> known_words() {
     std::vector<std::string> words{"*", "all"};
     for (unsigned kind = first_kind; kind <= last_kind; ++kind)
@@ -154,10 +154,6 @@ bool Interest::wants_query(BytesView name) const {
 
 bool Interest::wants_any_query() const {
     return queries_.all || !queries_.some.empty();
-}
-
-bool Interest::wants_any_user_event() const {
-    return user_events_.all || !user_events_.some.empty();
 }
 
 }  // namespace muster::hooks

@@ -1,12 +1,13 @@
-// Which events something is for: `on` of a hook, Serf's filters, `muster watch --on`. Pure.
+// EventSet is a set of event types, parsed from a hook's `on`, a Serf event filter or `muster watch
+// --on`. The filters are:
 //
 //     *  start  gap  member-join  member-leave  member-failed  member-update  member-reap
 //     member-suspect  member-cleared  conflict  user  user:NAME  query  query:NAME
 //     leader-acquired  leader-lost  new-leader  quorum-lost  quorum-regained  ring-changed
 //     members-missing  members-back
 //
-// `*` is what Serf's is: member-join to member-reap, user and query. `all` is every one. `user:` is
-// `user`, as in Serf.
+// As in Serf, `*` means member-join to member-reap, user and query, and `user:` means `user`. `all`
+// means every event.
 #pragma once
 
 #include <cstdint>
@@ -24,37 +25,36 @@ class Interest {
 public:
     static constexpr std::size_t max_filters = 64;
 
-    // What stands between commas, without the spaces around it.
+    // Splits `text` at commas and trims the spaces around each part.
     static std::vector<std::string> split(std::string_view text);
-    // The error names the filter and what it may be; of one that is near a known one, that one. In
-    // a text they are split(); of a list each is one filter, commas and all.
+    // Parses comma-separated text, or a list in which each element is one filter and may contain
+    // commas. For an unknown filter, the error lists the valid ones and suggests the closest.
     static Result<Interest> parse(std::string_view text);
     static Result<Interest> parse(const std::vector<std::string>& filters);
 
     bool wants(history::Kind kind, BytesView subject) const;
     bool wants_query(BytesView name) const;
     bool wants_any_query() const;
-    // One that it is for, but user events; none if it is for none.
+    // Returns a kind in the set other than UserEvent, or nullopt if there is none.
     std::optional<history::Kind> a_kind() const;
-    // One that it is for: of the named ones the first, `any` if it is all; none if it is for none.
+    // These return the first listed name, `fallback` if all names match, or nullopt if none does.
     std::optional<Bytes> a_user_event(BytesView any) const { return user_events_.one(any); }
     std::optional<Bytes> a_query(BytesView any) const { return queries_.one(any); }
-    bool wants_any_user_event() const;
     bool operator==(const Interest&) const = default;
 
 private:
     struct Names {
         bool all = false;
-        std::vector<Bytes> some;  // sorted; empty if it is all
+        std::vector<Bytes> some;  // sorted; empty if `all` is set
 
-        void add(std::string_view name);  // "": all
+        void add(std::string_view name);  // an empty name adds all names
         bool match(BytesView name) const;
         std::optional<Bytes> one(BytesView any) const;
         bool operator==(const Names&) const = default;
     };
-    bool add(std::string_view filter);  // false: it is none
+    bool add(std::string_view filter);  // returns false for an unknown filter
 
-    std::uint32_t kinds_ = 0;  // one bit each, but user events
+    std::uint32_t kinds_ = 0;  // one bit per kind, except UserEvent
     Names user_events_;
     Names queries_;
 };

@@ -24,7 +24,7 @@ struct Filter::Expressions {
     Interest on;
     Spec::Whose whose = Spec::Whose::Anybody;
     Bytes self;
-    std::optional<TextExpression> member;  // none: any
+    std::optional<TextExpression> member;  // nullopt matches any name
     std::vector<std::pair<Bytes, TextExpression>> tags;
 
     bool want_name(BytesView name) const {

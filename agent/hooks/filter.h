@@ -1,8 +1,10 @@
-// Whether a change is for a hook: its events, whose they are, names and tags. Expressions run on
-// RE2, with limits. Safe to ask from any thread. Pure.
+// Filter decides whether a change matches a hook's `on`, `whose`, `member` and `tags` settings.
+// Regexes run on RE2, with size limits.
 //
-// `member` and `whose` look at changes of a member and at conflicts over its name; `tags` at
-// changes of a member only, since a claim to a name comes without any.
+// `member` and `whose` apply to member events and name conflicts. `tags` applies only to member
+// events, because a conflict carries no tags.
+//
+// Thread safety: immutable, and safe to use from any thread.
 #pragma once
 
 #include <memory>
@@ -15,10 +17,10 @@ namespace muster::hooks {
 
 class Filter {
 public:
-    // The error begins with the key, "member: ...", and says what is wrong with it.
+    // Compiles the filters of `spec`. An error starts with the offending key, as in "member: ...".
     static Result<Filter> compile(const Spec& spec, Bytes self);
 
-    // Filters for members let every change pass that is of no member.
+    // The member filters pass every change that is not about a member.
     bool wants(const history::Change& change) const;
     bool wants_query(BytesView name) const;
 

@@ -20,7 +20,7 @@ using history::Change;
 using history::Kind;
 using history::Standing;
 
-// Its users never set one name twice: what that means differs from shell to shell.
+// Builds "NAME=VALUE" entries. Callers must not set a name twice, as shells differ on which wins.
 class Environment {
 public:
     void set(std::string_view name, BytesView value) {
@@ -46,7 +46,8 @@ BytesView tag(const cluster::Tags& tags, std::string_view key) {
     return found != tags.end() ? BytesView(found->second) : BytesView();
 }
 
-// As Serf does it: in capitals, and each character that a name cannot have is one underscore.
+// Returns the variable name for a tag, as Serf does: upper case, with one underscore for each
+// character that is not allowed.
 std::string tag_variable(BytesView key) {
     std::string name = "SERF_TAG_";
     for (std::size_t at = 0; at < key.size();) {
@@ -62,13 +63,13 @@ std::string tag_variable(BytesView key) {
     return name;
 }
 
-// What each call has.
+// Sets the variables that every call has.
 void set_caller(Environment& environment, std::string_view event, const Spec& spec,
                 const Caller& caller) {
     environment.set("SERF_EVENT", event);
     environment.set("SERF_SELF_NAME", caller.name);
     environment.set("SERF_SELF_ROLE", tag(caller.tags, "role"));
-    std::map<std::string, BytesView> tags;  // two may have one name: the later one wins
+    std::map<std::string, BytesView> tags;  // if two tags map to one name, the later wins
     for (const auto& [key, value] : caller.tags)
         tags[tag_variable(key)] = value;
     for (const auto& [name, value] : tags)
@@ -80,7 +81,6 @@ void set_caller(Environment& environment, std::string_view event, const Spec& sp
     environment.set("MUSTER_QUORUM", !caller.quorum ? "none" : *caller.quorum ? "yes" : "no");
 }
 
-// Who leads, as far as is known.
 void set_leader(Environment& environment, BytesView leader, std::optional<std::uint64_t> term) {
     environment.set("MUSTER_LEADER", leader);
     if (term)
@@ -89,7 +89,7 @@ void set_leader(Environment& environment, BytesView leader, std::optional<std::u
 
 void set_of_spec(Environment& environment, const Spec& spec) {
     for (const auto& [name, value] : spec.environment) {
-        // The configuration refuses them, with words.
+        // Configuration validation already rejects reserved names with an error.
         if (!is_reserved(name))
             environment.set(name, value);
     }
@@ -100,7 +100,7 @@ bool is_of_leader(Kind kind) {
            kind == Kind::QuorumLost || kind == Kind::QuorumRegained;
 }
 
-// What is of the one event that a call is for.
+// Sets the variables that describe a single change.
 void set_change(Environment& environment, const Change& change) {
     if (history::is_of_member(change.kind)) {
         environment.set("MUSTER_MEMBER", change.subject);
@@ -130,7 +130,7 @@ void set_change(Environment& environment, const Change& change) {
     }
 }
 
-// Serf's `eventClean`: one line stays one, and one column too.
+// Escapes tabs and newlines so that `text` stays in one column. This is Serf's `eventClean`.
 void append_clean(BytesView text, Bytes& out) {
     for (const char c : text) {
         if (c == '\t')
@@ -221,8 +221,8 @@ Given given_for(const Call& call, const Spec& spec, const Caller& caller) {
     environment.set("MUSTER_KEY", idempotency_key(call, spec.name));
     environment.set("MUSTER_ATTEMPT", call.attempt);
     environment.set("MUSTER_COUNT", call.changes.size());
-    // A token to fence with is the event's: another's, which is known by now, is not this one's to
-    // use.
+    // The term is a fencing token, so a leader event reports its own. The hook must not use the
+    // term of a leader that was elected since.
     if (is_of_leader(last.kind))
         set_leader(environment, last.subject, last.number);
     else
@@ -257,7 +257,7 @@ Given given_for(const QueryCall& call, const Spec& spec, const Caller& caller) {
     return given;
 }
 
-// The lines of JSON of agent/hooks/invocation.h.
+// ---- JSON lines ----
 
 namespace {
 

@@ -1,10 +1,10 @@
-// What a hook is given: Serf's variables and lines (docs/protocol/rpc.md section 13.2), and ours
-// beside them; docs/hooks.md has the list for people. Pure.
+// Builds a hook's environment and input: Serf's variables and lines (docs/protocol/rpc.md section
+// 13.2), plus muster's own. docs/hooks.md lists them. Pure.
 //
-// Nothing that came from the network becomes a word, a flag or the name of a variable: it is in
-// values and on inputs only. Names of variables are ours, or made of tags of this member. A zero
-// byte cannot stand in an environment: in a value it is the four characters `\x00`, on inputs it is
-// itself.
+// Data from the network never becomes an argument, a flag or a variable name. It appears only in
+// variable values and in the input. Variable names are fixed, or derived from this member's tags.
+// An environment cannot contain a zero byte, so values spell it as the four characters `\x00`. The
+// input carries it unchanged.
 #pragma once
 
 #include <cstdint>
@@ -20,58 +20,59 @@
 
 namespace muster::hooks {
 
-// A call of a hook: changes of one kind, in their order; more than one only if it batches.
+// One call of a hook, with changes of a single kind in order. Only batching yields more than one.
 struct Call {
     std::vector<history::Change> changes;
-    // The full list, for a `start` or a `gap`, which is then called `resync`.
+    // The full member list, for `start` and `gap`. A gap with this list is reported as `resync`.
     std::optional<history::View> members;
     unsigned attempt = 1;
-    std::string journal;  // the journal's own id: with hook and seq it makes the idempotency key
+    std::string journal;  // part of the idempotency key
 };
 
-// A query that is to be answered.
+// A query for the hook to answer.
 struct QueryCall {
     Bytes name;
     Bytes payload;
     Bytes source;
     std::uint64_t ltime = 0;
-    Duration left{};  // until its deadline
+    Duration left{};  // until the query's deadline
 };
 
-// The agent that calls.
+// The state of the agent that runs the hook.
 struct Caller {
     Bytes name;
     cluster::Tags tags;
-    std::optional<std::uint64_t> term;  // of the leader that is known
-    Bytes leader;                       // empty: none is
-    std::optional<bool> quorum;         // none: no election is configured
-    std::string api;                    // the socket's path
+    std::optional<std::uint64_t> term;  // the known leader's term
+    Bytes leader;                       // empty if no leader is known
+    std::optional<bool> quorum;         // nullopt if no election is configured
+    std::string api;                    // path of the API socket
 };
 
+// The environment and input of one hook process.
 struct Given {
-    // "NAME=VALUE", each name once. It goes on top of what the agent itself has, of which no
-    // variable goes to a hook that is_reserved(): the agent's may hold a key of the cluster.
+    // "NAME=VALUE" entries with unique names, added to the agent's own environment. The agent's
+    // reserved variables are not inherited, because they may contain a cluster key.
     std::vector<std::string> environment;
     Bytes input;
-    std::optional<Bytes> second_input;  // on descriptor 3
+    std::optional<Bytes> second_input;  // for file descriptor 3
 };
 
-// Whether a variable is for us alone to set: SERF_* and MUSTER_*.
+// Returns true for SERF_* and MUSTER_*, which only muster may set.
 bool is_reserved(std::string_view variable);
 
-// "JOURNAL:HOOK:SEQ"; the same for each try, also after a restart. Of several changes the last one
-// counts: a call that holds more of them at its end is another call, and never taken for done.
-// REQUIRES: there is a change.
+// Returns "JOURNAL:HOOK:SEQ", which is stable across retries and restarts. SEQ is that of the last
+// change, so a batch that has gained later changes gets a new key and is not mistaken for done.
+// REQUIRES: `call` has at least one change.
 std::string idempotency_key(const Call& call, const std::string& hook);
 
-// REQUIRES: there is a change, and all are of one kind.
+// REQUIRES: `call` has at least one change, and all have the same kind.
 Given given_for(const Call& call, const Spec& spec, const Caller& caller);
-// As Serf gives it: spec.json is not looked at.
+// Uses Serf's input format and ignores spec.json.
 Given given_for(const QueryCall& call, const Spec& spec, const Caller& caller);
 
-// One line, without its end: what `muster history --format json` prints.
+// Returns the line that `muster history --format json` prints for `change`, without the newline.
 std::string change_json(const history::Change& change);
-// A member of a full list, with the keys of `muster members --format json` that the history knows.
+// Returns a member as JSON, with those keys of `muster members --format json` that the history has.
 std::string member_json(BytesView name, const history::Entry& entry);
 
 }  // namespace muster::hooks

@@ -30,7 +30,8 @@ Verdict judge(Spec::Only only, const Conditions& conditions, bool waited_long) {
     return conditions.hears_nobody ? Verdict::Wait : Verdict::Run;
 }
 
-// After nothing could be tried: shorter than any retry, so that what waits has its turn before it.
+// The pause after a run could not be started. It is shorter than any retry delay, so other pending
+// deliveries are tried before that one.
 constexpr Duration rest = std::chrono::milliseconds(500);
 
 std::string seconds_text(Duration duration) {
@@ -59,9 +60,9 @@ struct Desk::Desked {
     Breaker breaker;
     HookStatus counts;
     Lane::GroupId last_trial = 0;
-    Lane::GroupId on_trial = 0;                // runs now; 0: none
-    TimePoint waits_until = never;             // for a leader
-    TimePoint rests_until = TimePoint::min();  // nothing could be tried
+    Lane::GroupId on_trial = 0;                // the running trial, or 0
+    TimePoint waits_until = never;             // end of the wait for a leader or a majority
+    TimePoint rests_until = TimePoint::min();  // set after a failure to start
     bool resyncing = false;
 };
 
@@ -90,7 +91,7 @@ void Desk::configure(const std::vector<Spec>& specs) {
             continue;
         }
         hooks.push_back(std::move(*found));
-        // A hook that was mended is not made to wait.
+        // A changed hook may have been fixed, so try it at once.
         if (!(hooks.back()->lane.spec() == spec)) {
             hooks.back()->breaker = Breaker();
             hooks.back()->on_trial = 0;
@@ -105,7 +106,7 @@ void Desk::add(Moment moment, const journal::Delivery& delivery, Turn& out) {
     Desked* const hook = find(delivery.hook);
     if (hook == nullptr)
         return;
-    // The wall clock may have been set since: no wait is longer than the longest.
+    // The wall clock may have been stepped, so cap the wait at the longest possible retry delay.
     constexpr Duration longest = std::chrono::seconds(375);
     const Duration delay =
         delivery.next_ns == 0
@@ -169,10 +170,12 @@ void Desk::turn_one(Moment moment, const Conditions& conditions, Desked& hook, T
     hook.rests_until = TimePoint::min();
     const Breaker::State state = hook.breaker.state(moment.now);
     const bool trial = state == Breaker::State::HalfOpen;
-    // Beside a trial nothing begins. What ran before may go on for long, and proves nothing.
+    // Nothing else starts during a trial. Runs from before the breaker opened may take long and
+    // prove nothing, so the trial does not wait for them.
     while (state != Breaker::State::Open && !(trial && hook.on_trial != 0) &&
            hook.lane.running() < hook.lane.spec().concurrency) {
-        // Each trial is of another delivery: one that always fails keeps no hook stopped.
+        // Each trial takes a different delivery, so one that always fails cannot keep the breaker
+        // open.
         const auto id = hook.lane.next(trial ? hook.last_trial : 0);
         if (!id)
             break;
@@ -253,14 +256,14 @@ void Desk::failed(Moment moment, Desked& hook, std::uint64_t id, const RunEnd& e
                 seconds_text(std::max(delay, until_trial));
         hook.lane.postpone(id, moment.now + delay, attempts);
     }
-    if (is_news)  // one stands for all that the machine had no room for at once
+    if (is_news)  // log only the first of several failures to start
         out.notes.push_back(std::move(note));
     if (stopped && counts) {
         out.notes.push_back("hook " + spec.name + " keeps failing: it is stopped for " +
                             seconds_text(hook.breaker.opens_until() - moment.now) +
                             ", and what waits for it is kept");
     }
-    // Only what is new is written down.
+    // The journal needs an update only if the attempt count changed.
     if (!counts)
         return;
     for (const std::uint64_t seq : seqs) {
@@ -280,7 +283,7 @@ Desk::Turn Desk::ended(Moment moment, RunId run, const RunEnd& end) {
     MUSTER_ASSERT(hook != nullptr);
     if (what.group == hook->on_trial)
         hook->on_trial = 0;
-    // As with Serf, what a handler's status is has no effect: many end with 1 for events of others.
+    // As in Serf, a handler's exit status has no effect. Many exit with 1 for events they ignore.
     const bool is_over = end.ok || (end.ran && hook->lane.spec().serf);
     if (!is_over) {
         failed(moment, *hook, what.group, end, out);

@@ -1,14 +1,15 @@
-// Which hook is to be run for what, now: order, concurrency, batches, retries, and when to give up.
-// Pure: it knows deliveries by their numbers, and is told how each run ended.
+// Scheduler decides which hook runs when. It handles ordering, concurrency, batching, retries and
+// dead letters. Pure: it knows deliveries by sequence number, and the caller reports each run's
+// result.
 //
-// Invariants, of each hook:
-//   - two deliveries with one subject never run at the same time, unless one call has both, and run
-//     in the order of their numbers, also within a call; while one waits for another try, only
-//     those with its subject wait
-//   - at most Spec::concurrency run
-//   - every delivery that was added ends in exactly one outcome that is final
-//     (Done, or Dead), or still waits here
-//   - what is decided here is only taken back by a crash: then it is run again
+// Invariants, per hook:
+// - Deliveries with the same subject run in sequence order, also within a call. They never overlap
+//   unless they are in the same call.
+// - A delivery that waits for a retry blocks only deliveries with the same subject.
+// - At most Spec::concurrency calls run at once.
+// - Every added delivery is still pending, was dropped, or got exactly one final outcome (Done or
+//   Dead).
+// - Only a crash undoes an outcome. The delivery then runs again.
 #pragma once
 
 #include <cstdint>
@@ -25,57 +26,58 @@
 
 namespace muster::hooks {
 
-// How a hook that was run for a test ended.
+// The result of `muster hooks test`.
 struct HookTest {
     int status = 0;
-    std::string why;  // empty: it succeeded
-    Bytes output;     // the end of it
+    std::string why;  // empty on success
+    Bytes output;     // the tail of the output
 };
 
-// What Spec::only asks for.
+// The cluster state that Spec::only is checked against.
 struct Conditions {
-    bool leads = false;         // this agent does
-    bool leader_known = false;  // somebody does
+    bool leads = false;
+    bool leader_known = false;
     bool quorum = false;
     bool majority = false;  // at least half of the known members are alive
-    // Or are they? Nobody has answered of late: before long it will be clear.
+    // No member has responded recently, so `majority` may be stale. It will soon be clear.
     bool hears_nobody = false;
 
     bool operator==(const Conditions&) const = default;
 };
 
-// Whether what cannot wait for a leader, as a query, is to be run here.
+// Returns whether `only` allows a run right now. Used for queries, which cannot wait for a leader.
 bool may_run(Spec::Only only, const Conditions& conditions);
 
-// How a run ended.
+// The result of one run.
 struct RunEnd {
     bool ok = false;
-    // False: it could not even be tried, which is not the hook's fault; or, if ok, there was
-    // nothing left to run it for.
+    // False if no process was started. With `ok`, no deliveries were left to run. Without it,
+    // starting failed, which does not count against the hook.
     bool ran = true;
     int status = 0;
-    std::string why = {};  // for a person; empty if ok
+    std::string why = {};  // human-readable; empty if ok
     Bytes output = {};
 };
 
 struct HookStatus {
     std::string name;
     std::string on;
-    std::size_t dead = 0;  // deliveries that are set aside now: the journal's count, not the desk's
-    std::size_t waiting = 0;  // with those that run
+    std::size_t dead = 0;     // current dead letters; filled in from the journal, not by Scheduler
+    std::size_t waiting = 0;  // includes running deliveries
     std::size_t running = 0;
-    std::uint64_t done = 0;      // since the start: runs that succeeded
-    std::uint64_t failed = 0;    // runs that failed
-    std::uint64_t given_up = 0;  // deliveries set aside
-    // Spec::only said no, a later event of the member replaced it, or it is for others by now.
+    std::uint64_t done = 0;      // successful runs since the agent started
+    std::uint64_t failed = 0;    // failed runs
+    std::uint64_t given_up = 0;  // deliveries moved to the dead letters
+    // Deliveries rejected by Spec::only, superseded by a later event, or not matching after a
+    // reload.
     std::uint64_t skipped = 0;
-    std::uint64_t lost = 0;    // that its full queue did not take
-    std::uint64_t untold = 0;  // of these, until it is told
+    std::uint64_t lost = 0;    // events dropped because the queue was full
+    std::uint64_t untold = 0;  // lost events not yet reported to the hook
     Breaker::State breaker = Breaker::State::Closed;
-    Duration opens_in{};   // until the next try, of an open breaker
-    Duration oldest{};     // how long the oldest delivery has been waiting here
-    int last_status = 0;   // of the last run that failed
-    std::string last_why;  // empty: none has failed
+    Duration opens_in{};   // time until an open breaker allows a trial
+    Duration oldest{};     // age of the oldest pending delivery
+    int last_status = 0;   // exit status of the last failed run
+    std::string last_why;  // empty if no run has failed
 };
 
 class Desk {
@@ -83,9 +85,9 @@ public:
     using RunId = std::uint64_t;
     struct Moment {
         TimePoint now;
-        std::int64_t wall_ns = 0;  // since 1970
+        std::int64_t wall_ns = 0;  // Unix time
     };
-    // Run this: with the changes of these numbers, all of one kind.
+    // A request to run a hook for the changes in `seqs`, which all have the same kind.
     struct Start {
         RunId run = 0;
         std::shared_ptr<const Spec> spec;
@@ -95,43 +97,44 @@ public:
     };
     struct Turn {
         std::vector<Start> starts;
-        std::vector<journal::Outcome> outcomes;  // for the journal
-        std::vector<std::string> resync;         // hooks that are to be told what they lost
-        std::vector<std::string> notes;          // for the log
+        std::vector<journal::Outcome> outcomes;  // to be written to the journal
+        std::vector<std::string> resync;         // hooks to notify of lost events
+        std::vector<std::string> notes;          // to be logged
     };
 
-    // `seed`: of chance, for the jitter of retries.
+    // `seed` seeds the retry jitter.
     explicit Desk(std::uint64_t seed);
     ~Desk();
 
-    // The hooks from now on. One that had the same name keeps what waits for it; what waits for
-    // others is gone. Runs go on.
+    // Replaces the set of hooks. A hook whose name is unchanged keeps its pending deliveries. Those
+    // of removed hooks are discarded. Runs in progress continue.
     void configure(const std::vector<Spec>& specs);
 
-    // In the order of their numbers; of a hook that nobody knows, nothing. What it replaces goes to
-    // `out`, as an outcome.
+    // Adds a delivery, or ignores it if the hook is unknown. Deliveries must be added in sequence
+    // order. Appends an outcome to `out` for each delivery that this one supersedes.
     void add(Moment moment, const journal::Delivery& delivery, Turn& out);
-    // What a hook's full queue has lost since it was last told: 0 when it is being told.
+    // Sets how many events the hook has lost to a full queue since its last resync. The count is 0
+    // once the resync has been queued.
     void overflowed(const std::string& name, std::uint64_t lost);
-    // A person wants it gone.
+    // Removes a delivery at the operator's request.
     void drop(const std::string& name, std::uint64_t seq);
 
-    // Of a run that was begun: it is not to be run for these after all, which are done with.
+    // Removes `seqs` from a started run and marks them as done.
     [[nodiscard]] Turn leave_out(Moment moment, RunId run, const std::vector<std::uint64_t>& seqs);
 
     [[nodiscard]] Turn turn(Moment moment, const Conditions& conditions);
     [[nodiscard]] Turn ended(Moment moment, RunId run, const RunEnd& end);
     TimePoint next_deadline(TimePoint now) const;
-    // The agent is about to end: what is gathered to be given together is given now.
+    // Stops waiting for batches to fill. Call when the agent is shutting down.
     void hurry();
-    bool is_busy() const;   // something runs, or could run now
-    bool has_work() const;  // anything waits, or a hook is to be told what it lost
+    bool is_busy() const;   // a hook is running or could start now
+    bool has_work() const;  // a delivery or a resync is pending
 
     std::vector<HookStatus> status(TimePoint now) const;
     bool knows(const std::string& hook) const;
 
 private:
-    struct Desked;  // one hook
+    struct Desked;
     Desked* find(const std::string& hook) const;
     static void skip(Desked& hook, const std::vector<std::uint64_t>& seqs, Moment moment,
                      Turn& out);
@@ -148,8 +151,8 @@ private:
     Random random_;
 };
 
-// How long a delivery waits after its `attempts`-th failed try: 1 s, 4 s, 16 s, 64 s, 256 s, then
-// 300 s, each give or take a quarter.
+// Returns the delay after `attempts` failed attempts: 1 s, 4 s, 16 s, 64 s, 256 s, then 300 s, each
+// with 25% jitter.
 Duration retry_delay(unsigned attempts, Random& random);
 
 }  // namespace muster::hooks

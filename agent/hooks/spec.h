@@ -1,5 +1,5 @@
-// One hook as it is configured: a [[hook]] table, or Serf's `--event-handler`. Values; pure.
-// docs/hooks.md has what each key means.
+// The configuration of one hook, from a [[hook]] table or Serf's `--event-handler`. docs/hooks.md
+// describes each key.
 #pragma once
 
 #include <cstdint>
@@ -13,36 +13,37 @@
 
 namespace muster::hooks {
 
-// Where the JSON of the events goes, one a line.
+// Where the hook receives its events as JSON lines.
 enum class Json : std::uint8_t { None, Input, Descriptor };
 
 struct Spec {
-    std::string name;     // unique; [A-Za-z0-9._-], not - or . first, at most 64
-    std::string on_text;  // as it was written
+    std::string name;     // unique; [A-Za-z0-9._-], not starting with - or .; at most 64 bytes
+    std::string on_text;  // `on` as the operator wrote it
     Interest on;
-    std::vector<std::string> arguments;  // of `shell`: /bin/sh -c TEXT
+    std::vector<std::string> arguments;  // with `shell`: /bin/sh -c TEXT
     bool shell = false;
 
-    // Filters. Expressions are RE2's and match as a whole; none: any.
-    std::string member;                       // of the member's name
-    std::map<std::string, std::string> tags;  // of the member's tags; an absent tag is ""
+    // Filters. Each is an RE2 regex that must match the entire value. An empty filter matches all.
+    std::string member;                       // regex for the member's name
+    std::map<std::string, std::string> tags;  // regex per tag; a missing tag counts as ""
     enum class Whose : std::uint8_t { Anybody, Self, Others } whose = Whose::Anybody;
-    // Looked at when the hook is about to run. Leader: waits while nobody is known to lead, for
-    // max_wait_for_leader after the event; then, or if another leads, the delivery is done with.
+    // Checked just before the hook runs. With Leader, a delivery waits up to max_wait_for_leader
+    // while no leader is known. It is skipped after that, or if another member leads.
     enum class Only : std::uint8_t { Always, Leader, Quorum, Majority } only = Only::Always;
 
     Duration timeout = std::chrono::seconds(60);
     unsigned retries = 5;
     unsigned concurrency = 1;
     std::size_t queue = 10'000;
-    // Events that come within so long of the first are given in one call; zero: one call each.
+    // Events within this time of the first are passed in one call. Zero means one call per event.
     Duration batch{};
-    // A member's events wait until it has been quiet for so long; of them only the last is given.
+    // Delays a member's events until it has been quiet for this long, then delivers only the last.
     Duration debounce{};
     Json json = Json::None;
     std::map<std::string, std::string> environment;
     std::string directory;
-    // Serf's form: one call after the other, member events batched as Serf's coalescer does.
+    // Set for a Serf event handler. Calls run one at a time, and member events are coalesced as in
+    // Serf.
     bool serf = false;
 
     bool operator==(const Spec&) const = default;
@@ -50,11 +51,11 @@ struct Spec {
 
 inline constexpr Duration max_wait_for_leader = std::chrono::seconds(60);
 
-// Limits of what can be configured.
+// Upper limits for the configuration.
 inline constexpr std::size_t max_hooks = 64;
 inline constexpr std::size_t max_name_size = 64;
 inline constexpr Duration max_timeout = std::chrono::hours(24);
-inline constexpr Duration max_pause = std::chrono::hours(1);  // of batch, of debounce
+inline constexpr Duration max_pause = std::chrono::hours(1);  // for `batch` and `debounce`
 inline constexpr unsigned max_retries = 100;
 inline constexpr unsigned max_concurrency = 64;
 inline constexpr std::size_t max_queue = 1'000'000;

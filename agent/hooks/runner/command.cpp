@@ -13,7 +13,7 @@ namespace muster::hooks {
 
 namespace {
 
-// What this process was given by others is given on, but for what is for it alone.
+// Returns this process's environment without the variables that are meant only for it.
 std::map<std::string, std::string, std::less<>> own_environment() {
     static constexpr std::string_view ours[] = {
         "NOTIFY_SOCKET", "WATCHDOG_USEC",  "WATCHDOG_PID",         "LISTEN_FDS",

@@ -1,5 +1,5 @@
-// A hook's run as a command: its program, its directory, and an environment made of this process's
-// own, of what the call gives and of what the hook is configured with.
+// Builds the command for one run of a hook. Its environment is the agent's own, without reserved
+// and systemd variables, overlaid with the invocation's.
 #pragma once
 
 #include "agent/hooks/invocation.h"

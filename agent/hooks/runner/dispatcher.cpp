@@ -18,9 +18,10 @@ using hooks::Spec;
 
 namespace {
 
-// Beside those of an event, which wait in the journal.
+// A hook may answer this many queries at once even if its concurrency is lower. Unlike events,
+// queries cannot wait in the journal.
 constexpr std::size_t queries_beside = 16;
-// Events that are read from the journal; it has places for a few more.
+// Must stay below the journal's limit on pending reads.
 constexpr std::size_t reads_at_once = 16;
 constexpr Duration test_patience = std::chrono::seconds(60);
 
@@ -34,7 +35,7 @@ std::string why_of(const Runs::Ended& ended, Duration timeout) {
     return process::failure_of(ended.end);
 }
 
-// Serf says this of every answer that it refuses, whatever the query is about.
+// Serf puts this prefix on every rejected response, even if the query is not a key query.
 std::string plainly(const std::string& refusal) {
     constexpr std::string_view serfs_words = "failed to respond to key query: ";
     return refusal.starts_with(serfs_words) ? refusal.substr(serfs_words.size()) : refusal;
@@ -62,7 +63,7 @@ Desk::Moment Hooking::moment() const {
     return {now, clock_.wall(now)};
 }
 
-// ---- which hooks there are ----
+// ---- configuration and loading ----
 
 std::optional<Error> Hooking::open(const std::vector<Spec>& specs) {
     if (std::optional<Error> error = runs_.open())
@@ -115,7 +116,7 @@ std::vector<std::string> Hooking::changes(const std::vector<Spec>& specs) const 
     return phrases;
 }
 
-// What waits since before the start. Until it is known nothing runs, or the order would be lost.
+// Loads the pending deliveries from the journal. No hook runs until then, to keep the order.
 void Hooking::load() {
     loading_ = Loading::Asked;
     journal_id_ = journaling_.journal_id();
@@ -127,7 +128,7 @@ void Hooking::load() {
     });
     journaling_.waiting([this](const Result<std::vector<journal::Delivery>>& waiting) {
         if (!waiting) {
-            loading_ = Loading::Wanted;  // with the next that is written
+            loading_ = Loading::Wanted;  // retry after the next write
             return;
         }
         loaded(*waiting);
@@ -142,7 +143,7 @@ void Hooking::loaded(const std::vector<journal::Delivery>& waiting) {
         known.emplace(delivery.hook, delivery.seq);
         desk_.add(moment(), delivery, out);
     }
-    // What was being written when it was asked for is in both.
+    // Deliveries written during the load may be in both lists.
     for (const journal::Delivery& delivery : std::exchange(early_, {})) {
         if (known.emplace(delivery.hook, delivery.seq).second)
             desk_.add(moment(), delivery, out);
@@ -158,7 +159,7 @@ void Hooking::put(const journal::Put& what) {
         early_.insert(early_.end(), what.deliveries.begin(), what.deliveries.end());
         return;
     }
-    // Another journal: what waited went with the old one.
+    // The journal was replaced, and its pending deliveries were lost with it.
     if (journaling_.journal_id() != journal_id_) {
         desk_.configure({});
         desk_.configure(specs_);
@@ -173,13 +174,13 @@ void Hooking::put(const journal::Put& what) {
     turn(clock_.now());
 }
 
-// ---- the desk's wishes ----
+// ---- running deliveries ----
 
 void Hooking::turn(TimePoint now) {
     if (finished_)
         return;
     runs_.turn(now);
-    // While nothing can be written, what a run has come to could not be either.
+    // Start nothing while the journal is failing, because the outcome could not be recorded.
     if (loading_ == Loading::Done && desk_.has_work() && journaling_.trouble().empty())
         take(desk_.turn(moment(), surroundings_.conditions()));
 }
@@ -212,9 +213,10 @@ void Hooking::take(Desk::Turn turn) {
     surroundings_.changed();
 }
 
-// The journal refuses who asks too much at once: who finds no place waits for an answer.
+// Reads the changes of queued runs and starts them. The journal rejects too many concurrent reads,
+// so further runs wait until a read completes.
 void Hooking::begin_next() {
-    // An answer that comes at once would begin the next one within this one.
+    // A read can complete synchronously. Guard against recursion.
     if (std::exchange(beginning_, true))
         return;
     while (reading_ < reads_at_once && !starts_.empty() && !finished_) {
@@ -236,7 +238,8 @@ void Hooking::begin_next() {
     beginning_ = false;
 }
 
-// Who narrows what a hook is for means also the events that wait for it.
+// Returns the changes that still match the hook, and skips the rest. A reload that narrows a filter
+// also applies to pending deliveries.
 std::vector<history::Change> Hooking::still_wanted(const Desk::Start& start,
                                                    std::vector<history::Change> changes) {
     const std::string& name = start.spec->name;
@@ -245,7 +248,7 @@ std::vector<history::Change> Hooking::still_wanted(const Desk::Start& start,
         return {};
     std::vector<std::uint64_t> unwanted;
     std::erase_if(changes, [&](const history::Change& change) {
-        // What it lost is told to a hook whatever it is for.
+        // A hook always receives its own resync, whatever its filter.
         const bool is_lost = change.kind == history::Kind::Gap && change.subject == name;
         if (is_lost || hook->second.filter.wants(change))
             return false;
@@ -266,7 +269,7 @@ std::vector<history::Change> Hooking::still_wanted(const Desk::Start& start,
 }
 
 void Hooking::call(const Desk::Start& start, std::vector<history::Change> changes) {
-    if (changes.empty())  // or a person has dropped it meanwhile
+    if (changes.empty())  // all were filtered out or dropped
         return ended(start.run, {.ok = true, .ran = false});
     hooks::Call call;
     call.changes = std::move(changes);
@@ -368,7 +371,7 @@ void Hooking::hear(const cluster::HeardQuery& query) {
     surroundings_.changed();
 }
 
-// ---- for people ----
+// ---- operator commands ----
 
 std::vector<hooks::HookStatus> Hooking::status() const {
     std::vector<hooks::HookStatus> all = desk_.status(clock_.now());
@@ -377,7 +380,7 @@ std::vector<hooks::HookStatus> Hooking::status() const {
     return all;
 }
 
-// What a hook is given for a test: an event that it is for, about this agent.
+// Builds the input for a test run: an event that the hook subscribes to, about this agent.
 hooks::Given Hooking::made_up(const Spec& spec, const hooks::Caller& caller) const {
     constexpr BytesView any = "test";
     hooks::Call call;

@@ -1,9 +1,10 @@
-// Runs hooks: the agent's hand in agent/hooks/. The journal says what is to be delivered, the desk
-// decides what is run now, children are started here, and what became of them goes back into the
-// journal. Queries are answered on the way, without it.
+// Dispatcher runs hooks. It takes deliveries from the journal, lets the Scheduler choose which to
+// run, starts the processes and writes the outcomes back. Queries bypass the journal and the
+// Scheduler.
 //
-// Nothing here waits: a hook that hangs, floods or forks holds a place of its own and nothing else.
-// Lives on the agent's thread.
+// It never blocks. A hook that hangs, floods its output or forks occupies only its own slot.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -32,49 +33,50 @@ class Journaling;
 
 class Hooking {
 public:
-    // What it asks of the agent, and tells it.
+    // Callbacks into the agent.
     struct Surroundings {
         std::function<hooks::Caller()> caller;
         std::function<hooks::Conditions()> conditions;
         std::function<history::View()> members;
         std::function<std::optional<Error>(cluster::QueryHandle, const Bytes&)> respond;
         std::function<void(Notice::Level level, const std::string& text)> say;
-        std::function<void()> changed;  // next_deadline() may have
+        std::function<void()> changed;  // next_deadline() may have changed
     };
     Hooking(net::Clock& clock, Journaling& journaling, Surroundings surroundings,
             std::uint64_t seed);
     ~Hooking();
 
-    // The error is for a person: the agent cannot start. Once, with the journal open.
+    // Configures the hooks and loads their pending deliveries. An error is fatal to startup. Call
+    // once, after the journal is open.
     std::optional<Error> open(const std::vector<hooks::Spec>& specs);
-    // Other hooks from now on. Nothing is run again for it; what waits for a name that is gone is
-    // gone. The error is of an expression, and changes nothing.
+    // Replaces the set of hooks. Nothing is run again, and the pending deliveries of removed hooks
+    // are discarded. If a regex is invalid, returns an error and changes nothing.
     std::optional<Error> configure(const std::vector<hooks::Spec>& specs);
-    // What configure() would change, a phrase each for a person.
+    // Returns a human-readable description of each change that configure() would make.
     std::vector<std::string> changes(const std::vector<hooks::Spec>& specs) const;
-    // For the loop: when it is readable, serve().
+    // Call on_readable() when this descriptor is readable.
     int descriptor() const { return runs_.descriptor(); }
     void serve();
     void turn(TimePoint now);
     TimePoint next_deadline() const;
-    // Something runs, or is about to.
+    // Returns true if a hook is running or about to run.
     bool is_busy() const;
-    // The agent is about to end: nothing is held back any longer to be given with what comes.
+    // Stops waiting for batches to fill. Call when the agent is shutting down.
     void hurry();
-    // At the end. What runs is ended, and runs again at the next start.
+    // Stops starting hooks. The destructor kills those still running, and they run again after the
+    // next start.
     void finish();
 
-    // A query that hooks may answer.
+    // Runs the hooks that match `query` and sends their output as the response.
     void hear(const cluster::HeardQuery& query);
 
-    // ---- for people ----
+    // ---- operator commands ----
     std::vector<hooks::HookStatus> status() const;
     const std::vector<hooks::Spec>& specs() const { return specs_; }
-    // Runs it once, now, with an event that is made up, whatever its filters and limits say.
+    // Runs a hook once with a synthetic event, ignoring its filters and limits.
     void test(const std::string& name,
               const std::function<void(const Result<hooks::HookTest>&)>& done);
-    // Of a delivery that is set aside: it is tried again, or forgotten. Of one that waits: it is
-    // forgotten.
+    // replay() queues a dead letter again. drop() discards a dead letter or a pending delivery.
     void replay(const std::string& hook, std::uint64_t seq);
     void drop(const std::string& hook, std::uint64_t seq);
 
@@ -82,7 +84,7 @@ private:
     struct Hook {
         std::shared_ptr<const hooks::Spec> spec;
         hooks::Filter filter;
-        std::size_t answering = 0;  // queries that run
+        std::size_t answering = 0;
         bool has_said_unwanted = false;
     };
     void load();
@@ -104,13 +106,13 @@ private:
     const Surroundings surroundings_;
     hooks::Desk desk_;
     hooks::Runs runs_;
-    std::deque<hooks::Desk::Start> starts_;  // whose events are still to be read
+    std::deque<hooks::Desk::Start> starts_;  // runs whose changes are not yet read
     std::size_t reading_ = 0;
     bool beginning_ = false;
     std::vector<hooks::Spec> specs_;
     std::map<std::string, Hook> hooks_;
     enum class Loading : std::uint8_t { Wanted, Asked, Done } loading_ = Loading::Wanted;
-    std::vector<journal::Delivery> early_;  // put while what waits was being asked for
+    std::vector<journal::Delivery> early_;
     std::string journal_id_;
     bool finished_ = false;
 };

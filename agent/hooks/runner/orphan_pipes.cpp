@@ -36,7 +36,7 @@ void Leftovers::watch(const Output& output, bool watched) const {
 
 void Leftovers::add(process::Descriptor output) {
     if (outputs_.size() == most)
-        outputs_.pop_front();  // closed, it is watched no more
+        outputs_.pop_front();  // closing also removes it from the epoll set
     outputs_.push_back({std::move(output)});
     watch(outputs_.back(), true);
 }

@@ -1,8 +1,8 @@
-// What processes write that a hook has left behind: read and thrown away, since a write to a pipe
-// that nobody reads would end them. Ten times a second at most, so that it costs little however
-// much it is.
+// OrphanPipes reads and discards the output of processes that outlive their hook. Without a reader,
+// their next write would kill them. Each pipe is read about ten times a second at most, which
+// bounds the cost however much is written.
 //
-// Lives on the agent's thread: when descriptor() is readable, serve(). Thin.
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -17,15 +17,16 @@ namespace muster::hooks {
 
 class Leftovers {
 public:
-    // The error is for a person. Once, before the rest.
+    // Call once, before any other method.
     std::optional<Error> open();
+    // Call on_readable() when this descriptor is readable.
     int descriptor() const { return epoll_.get(); }
 
-    // The reading end of a pipe, which does not block. Of too many the first is closed.
+    // Takes the non-blocking read end of a pipe. At max_pipes, the oldest pipe is closed.
     void add(process::Descriptor output);
     void serve(TimePoint now);
     void turn(TimePoint now);
-    // When those that were read are read again.
+    // Returns when paused pipes are watched again.
     TimePoint next_deadline() const { return rests_until_; }
 
     static constexpr std::size_t most = 64;

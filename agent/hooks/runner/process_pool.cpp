@@ -16,12 +16,12 @@ namespace muster::hooks {
 
 namespace {
 
-constexpr std::uint64_t of_leftovers = 0;  // no run has this number
+constexpr std::uint64_t of_leftovers = 0;  // run ids start at 1
 
 }  // namespace
 
 Runs::~Runs() {
-    // Whose leader has ended is its Child's to kill no more.
+    // Child does not kill a group whose leader has already exited, so do it here.
     for (const auto& [id, run] : running_) {
         if (run.end)
             run.child.signal(SIGKILL);
@@ -77,7 +77,7 @@ void Runs::serve(TimePoint now) {
     const int count = epoll_wait(epoll_, events, 16, 0);
     std::set<std::uint64_t> ready;
     for (int i = 0; i < count; ++i) {
-        const std::uint64_t id = events[i].data.u64;  // it is not aligned there
+        const std::uint64_t id = events[i].data.u64;  // copied because the field is unaligned
         ready.insert(id);
     }
     if (ready.count(of_leftovers) != 0)
@@ -99,7 +99,7 @@ void Runs::serve(TimePoint now) {
 void Runs::finish(std::map<std::uint64_t, Run>::iterator run) {
     Run ended = std::move(run->second);
     running_.erase(run);
-    // Of a run that was ended for its time, nobody of the group stays.
+    // After a timeout, no process of the group may survive.
     if (ended.timed_out)
         ended.child.signal(SIGKILL);
     else if (process::Descriptor output = ended.child.take_output())
@@ -115,7 +115,7 @@ void Runs::turn(TimePoint now) {
             due.push_back(id);
     }
     for (const std::uint64_t id : due) {
-        // Who is told of an end may take a turn of its own, and end others in it.
+        // A `done` callback may call tick() again and finish other runs, so check each one afresh.
         const auto current = running_.find(id);
         if (current == running_.end() || now < current->second.deadline)
             continue;
@@ -126,7 +126,7 @@ void Runs::turn(TimePoint now) {
         }
         run.killed = run.timed_out;
         run.child.signal(run.killed ? SIGKILL : SIGTERM);
-        // A stopped process takes no SIGTERM.
+        // A stopped process does not handle SIGTERM until it is continued.
         if (!run.timed_out)
             run.child.signal(SIGCONT);
         run.timed_out = true;

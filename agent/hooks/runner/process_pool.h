@@ -1,7 +1,8 @@
-// The child processes of hooks: those that run now, each with a time limit. What they are run for
-// is the business of agent/hooks/runner/dispatcher.h. Lives on the agent's thread. Thin.
+// ProcessPool runs hook processes and enforces their timeouts. The Dispatcher decides what to run.
 //
-// All of them are behind one descriptor: when it is readable, serve().
+// One descriptor covers all processes. Call on_readable() when it is readable.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -26,21 +27,22 @@ public:
     using Done = std::function<void(const Ended&)>;
 
     Runs() = default;
-    // Kills those that run; `done` is not called for them.
+    // Kills the running processes without calling their `done` callbacks.
     ~Runs();
     Runs(const Runs&) = delete;
     Runs& operator=(const Runs&) = delete;
 
-    // The error is for a person. Once, before start().
+    // Call once, before start().
     std::optional<Error> open();
     int descriptor() const { return epoll_; }
 
-    // `done` is called once, from serve() or turn(), unless this is an error.
+    // Starts a process. Unless this returns an error, `done` is called once, from on_readable() or
+    // tick().
     std::optional<Error> start(const process::Command& command, TimePoint now, Duration timeout,
                                Done done);
     void serve(TimePoint now);
-    // Ends those whose time is up: SIGTERM to the group, and SIGKILL after a grace, which all of
-    // the group have, also when its leader ends at once.
+    // Sends SIGTERM to each process group that has timed out, and SIGKILL after the grace period.
+    // The whole group gets the grace period, even if its leader exits at once.
     void turn(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t count() const { return running_.size(); }
@@ -54,7 +56,8 @@ private:
         TimePoint deadline;
         bool timed_out = false;
         bool killed = false;
-        std::optional<process::End> end = {};  // others of its group have not ended yet
+        // Set when the leader has exited but the rest of its group has not.
+        std::optional<process::End> end = {};
     };
     void finish(std::map<std::uint64_t, Run>::iterator run);
     void watch(std::uint64_t id, const Run& run) const;

@@ -61,12 +61,10 @@ TEST_CASE("user events and queries by name") {
     CHECK(some.wants(Kind::UserEvent, "a:b"));
     CHECK_FALSE(some.wants(Kind::UserEvent, "deploy2"));
     CHECK_FALSE(some.wants(Kind::UserEvent, ""));
-    CHECK(some.wants_any_user_event());
     CHECK(some.wants_query("load"));
     CHECK_FALSE(some.wants_query("deploy"));
     CHECK(some.wants_any_query());
     CHECK_FALSE(parsed("user:x").wants_any_query());
-    CHECK_FALSE(parsed("query:x").wants_any_user_event());
     // As in Serf.
     CHECK(parsed("user:") == parsed("user"));
     CHECK(parsed("query:x,query") == parsed("query"));
