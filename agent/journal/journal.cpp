@@ -10,7 +10,7 @@ namespace muster {
 
 namespace {
 
-constexpr std::size_t most_questions = 32;  // of each asker
+constexpr std::size_t most_questions = 32;  // per Reader
 constexpr Duration write_patience_at_end = std::chrono::seconds(1);
 constexpr Duration first_retry = std::chrono::seconds(1);
 constexpr Duration last_retry = std::chrono::seconds(60);
@@ -21,13 +21,12 @@ Error too_many_questions() {
 
 }  // namespace
 
-// A batch on its way. What came of it is the worker's until the ticket is told, or the worker
-// rests.
+// A batch and its result. The worker owns the result fields until it reports the ticket or is idle.
 struct Journaling::Write {
     journal::Batch batch;
-    std::optional<Result<journal::Put>> outcome;  // of the last try
-    std::string id;                               // of the journal that it was written to
-    std::uint64_t bytes = 0;                      // of that, afterwards
+    std::optional<Result<journal::Put>> outcome;  // of the last attempt
+    std::string id;                               // id of the journal written to
+    std::uint64_t bytes = 0;                      // file size after the write
     std::map<std::string, std::size_t> dead_letters;
 };
 
@@ -109,7 +108,7 @@ cluster::LamportTime Journaling::unwritten_event() const {
 void Journaling::record(history::Change change) {
     if (!worker_)
         return;
-    // What follows a gap is told by the view after it.
+    // Once one change is lost, drop the rest too. The reconciliation after the gap covers them.
     if (lost_ > 0 || waiting_.size() >= most_waiting) {
         if (lost_++ == 0)
             say_(Notice::Level::Error,
@@ -163,7 +162,7 @@ bool Journaling::submit(std::uint64_t ticket, const std::shared_ptr<Write>& writ
         write->id = db->id();
         write->bytes = db->bytes();
         write->dead_letters = db->dead_letters();
-        return std::nullopt;  // it is in the outcome
+        return std::nullopt;  // any error is in write->outcome
     });
 }
 
@@ -177,7 +176,7 @@ void Journaling::flush(TimePoint now) {
         next_write_ = now + gathering;
     }
     write_ticket_ = ++last_ticket_;
-    // Questions that were given up while the disk hung have their places still.
+    // The worker's queue may still be full of reads that were cancelled during a stall.
     if (!submit(write_ticket_, write_)) {
         retry_at_ = now + first_retry;
         return;
@@ -203,7 +202,8 @@ void Journaling::turn(TimePoint now) {
     flush(now);
 }
 
-// The thread is not asked: it waits for the disk, and so would whoever asks it about the history.
+// Reports the stall and fails the pending reads, except those of hooks. The worker is blocked on
+// the disk, so they would otherwise hang too.
 void Journaling::notice_hang() {
     overdue_at_ = never;
     hangs_ = true;
@@ -252,7 +252,7 @@ void Journaling::written() {
         }
     } else {
         const std::shared_ptr<Write> write = std::exchange(write_, nullptr);
-        // Another journal knows nobody yet. The hooks do.
+        // A replacement journal has no members yet. Record them, but do not notify hooks again.
         if (!id_.empty() && id_ != write->id)
             compare_ = {history::cause_resync, /*is_for_hooks=*/false};
         id_ = write->id;
@@ -275,13 +275,13 @@ void Journaling::finish() {
     if (!worker_)
         return;
     bool done = worker_->flush(write_patience_at_end);
-    // What a write came to is looked at here: nobody runs what was posted about it.
+    // The event loop has stopped running posted completions, so check the results here.
     write_ticket_ = 0;
     const bool was_writing = std::exchange(writing_, false);
     std::vector<std::shared_ptr<Write>> rest;
     if (write_ && done && !(was_writing && *write_->outcome))
         rest.push_back(write_);
-    compare_.reset();  // nobody would look at what is found by it
+    compare_.reset();  // nothing would act on the differences
     if (has_work()) {
         rest.push_back(next_write(clock_.now()));
         rest.back()->batch.whole.reset();
@@ -304,13 +304,12 @@ void Journaling::finish() {
 // ---- the outbox ----
 
 void Journaling::set_routes(std::shared_ptr<const journal::Routes> routes) {
-    // One that is there again by the next batch was gone all the same.
+    // A hook that is removed and added again before the next batch still loses its outbox rows.
     for (const journal::Route& before : routes_ ? *routes_ : journal::Routes()) {
         if (!routes || !journal::has(*routes, before.hook))
             gone_.insert(before.hook);
     }
-    // Changes of before may wait still, for a disk that is full. They are not for a hook that is
-    // new.
+    // Older changes may still be queued, for example on a full disk. A new hook must not get them.
     std::erase_if(since_,
                   [&](const auto& each) { return !routes || !journal::has(*routes, each.first); });
     if (routes_ && routes) {
@@ -345,7 +344,7 @@ std::size_t Journaling::dead_letters(const std::string& hook) const {
     return found == dead_letters_.end() ? 0 : found->second;
 }
 
-// ---- questions ----
+// ---- reads ----
 
 template <class Answer>
 void Journaling::answer(Asker asker, Answered<Answer> done,
@@ -359,7 +358,7 @@ void Journaling::answer(Asker asker, Answered<Answer> done,
         return done(too_many_questions());
     if (hangs_ && asker != Asker::Hooks)
         return done(Error{trouble_});
-    if (asker == Asker::Anybody) {  // who is told all that has happened
+    if (asker == Asker::Anybody) {  // flush first, so the read sees all recorded changes
         next_write_ = {};
         flush(clock_.now());
     }

@@ -1,14 +1,14 @@
-// Writes down what happens: the agent's hand in agent/journal/. What is recorded goes to a thread
-// of its own in batches; questions are answered there too, between two of them.
+// Journal records changes in journal.db. A worker thread writes them in batches and serves reads
+// between batches.
 //
-// With each change go the deliveries of the hooks that want it, and with the next batch what became
-// of earlier ones (agent/history/outbox.h); a hook is called for what was written, and for nothing
-// else.
+// Each change is written together with a delivery for every matching hook. Outcomes of earlier
+// deliveries go into the next batch (agent/history/outbox.h). Hooks run only for written changes.
 //
-// The agent never waits for it. A journal that cannot be written is a state to be reported: what
-// happens meanwhile is kept in a bounded queue, and what does not fit becomes a `gap` with the
-// number of changes lost, followed by what this agent's whole view then differs in. So is a write
-// that does not end: a disk that hangs. Lives on the agent's thread.
+// The event loop never waits for a write. If writes fail or stall, last_error() reports it and
+// changes collect in a bounded queue. Changes that do not fit are replaced by a `gap` with their
+// count, followed by the differences between the journal's member list and the current one.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -41,95 +41,98 @@ class Worker;
 
 class Journaling {
 public:
-    // Runs a function on the agent's thread, soon; callable from any thread, for as long as this
-    // lives.
+    // Schedules a function on the event loop. Must be callable from any thread while the Journal
+    // exists.
     using Post = std::function<void(std::function<void()>)>;
-    // Says something to a person.
     using Say = std::function<void(Notice::Level level, const std::string& text)>;
-    // The members as this agent reports them now.
+    // Returns the members as this agent currently reports them.
     using Look = std::function<history::View()>;
-    // An answer, or why there is none.
+    // Receives the result of a read.
     template <class Answer>
     using Answered = std::function<void(const Result<Answer>&)>;
 
-    // `ended` is called on the agent's thread after each write: next_deadline() may have changed.
+    // `on_done` is called on the event loop after each write, since next_deadline() may have
+    // changed.
     Journaling(net::Clock& clock, Post post, Say say, Look look, std::function<void()> ended);
     ~Journaling();
 
-    // Opens the journal in `directory`, which is locked; empty: in memory, and 1 MiB at most. The
-    // error is for a person: the agent cannot start. Once.
+    // Opens the journal in `directory`, which the caller has locked. If `directory` is empty, the
+    // journal is in memory and limited to 1 MiB. An error is fatal to startup. Call once.
     std::optional<Error> open(const std::string& directory,
                               const history::Retention& configured = {});
 
-    // The directory is a copy of another agent's, or this one has another name now: from here on no
-    // delivery has a name that one of the other's has. For the start, before hooks are known: it
-    // waits for the disk.
+    // Gives the journal a new id, so that its idempotency keys differ from the original's. Use it
+    // when the agent was renamed or its directory is a copy of another agent's. Blocks on the disk,
+    // so call it only at startup, before the hooks are configured.
     void part_from_another();
 
-    // The user events among the newest changes. For the start: it waits for the disk.
+    // Returns the user events among the latest changes. Blocks on the disk, so call it only at
+    // startup.
     std::vector<cluster::HeardEvent> newest_events() const;
-    // The earliest Lamport time of the user events that are not written yet; lamport_end: all are.
+    // Returns the earliest Lamport time of any unwritten user event, or lamport_end if there is
+    // none.
     cluster::LamportTime unwritten_event() const;
 
-    // Takes it down, with this moment's time. Nothing waits.
+    // Timestamps `change` and queues it. Does not block.
     void record(history::Change change);
-    // Hands on what was recorded, if nothing is being written. At once after a quiet time; of a
-    // burst no more often than each `gathering`.
+    // Starts writing the queued work unless a write is in progress. The first write after a quiet
+    // period starts at once. During a burst, writes start at most once per `batch_interval`.
     void flush(TimePoint now);
-    // After a restart the members are looked at as a whole: who has not come back by then has gone.
+    // Schedules a comparison of the journal's member list with the current one. After a restart,
+    // this records the members that have not returned by `when` as gone.
     void look_again_at(TimePoint moment) { look_at_ = moment; }
     TimePoint next_deadline() const;
     void turn(TimePoint now);
-    // Everything that was recorded is written, or cannot be.
+    // Returns true if everything recorded is written, or is waiting for a retry.
     bool is_idle() const { return !writing_ && (!has_work() || retry_at_ != never); }
-    // At the end: writes what is not written yet, and waits for it a bounded time.
+    // Writes the remaining work at shutdown, and waits for it with a timeout.
     void finish();
 
-    // Questions, answered later; or at once if there are too many, or there is no journal.
+    // Reads history on the worker thread. `done` is called at once with an error if too many reads
+    // are pending, a write has stalled or the journal is closed.
     void ask(const journal::Question& question, Answered<journal::Page> done);
     void ask(const journal::Moment& moment, Answered<journal::PastView> done);
 
     // ---- the outbox ----
 
-    // All the hooks that there are, from the next batch on; what the outbox has of others goes with
-    // it. Without a change, too.
+    // Replaces the set of hooks, starting with the next batch. That batch also deletes the outbox
+    // rows of all other hooks, and is written even if it has no changes.
     void set_routes(std::shared_ptr<const journal::Routes> routes);
-    // Called on the agent's thread after each write, with what it has put into the outbox. While
-    // nothing can be written it is not called, and trouble() says so. A journal_id() that is not
-    // the one of before is new: the old one was damaged, and its deliveries went with it.
+    // Sets the callback that receives what each successful write added to the outbox. It runs on
+    // the event loop. If journal_id() has changed, the old journal was damaged and its deliveries
+    // are lost.
     void on_put(std::function<void(const journal::Put&)> put) { put_ = std::move(put); }
-    // These go with the next batch: see flush(). They need no limit of their own: an outcome is of
-    // a try, and while nothing is written no deliveries come that could be tried; a hook is told
-    // what it lost once for each batch. Outcomes that people ask for have no such bound: who takes
-    // them refuses them while there is trouble().
+    // These queue work for the next batch; see flush(). The queues need no limit: no new deliveries
+    // arrive while writes fail, and a hook gets at most one resync per batch. Outcomes requested by
+    // the operator have no such bound, so the caller must reject them while last_error() is set.
     void conclude(journal::Outcome outcome);
     void resync(const std::string& hook);
 
-    // Of the journal's thread, as ask(). The hooks' own questions have places of their own, as
-    // those of watches have, so that who asks about the history keeps them from nothing. What was
-    // put before the answer came is among what waits: tell them by hook and number.
+    // These read on the worker thread, like read(). Hooks and watches each have their own limit on
+    // pending reads, so history requests cannot starve them. The result of waiting() may include
+    // deliveries already passed to on_put(). Deduplicate them by hook and sequence number.
     void waiting(Answered<std::vector<journal::Delivery>> done);
     void overflows(Answered<std::vector<journal::Overflow>> done);
     void changes(std::vector<std::uint64_t> seqs, Answered<std::vector<history::Change>> done);
     void dead(const std::string& hook, Answered<std::vector<journal::DeadLetter>> done);
-    // How many of a hook there are, as of the last write.
+    // Returns the hook's number of dead letters as of the last write.
     std::size_t dead_letters(const std::string& hook) const;
-    // The journal's id, which is half of a delivery's name; empty: it is not open.
+    // Returns the id used in idempotency keys, or an empty string if the journal is not open.
     const std::string& journal_id() const { return id_; }
-    // The last change that was written down, since this was opened; 0: none yet.
+    // Returns the latest written sequence number, or 0 before the first write since open().
     std::uint64_t newest() const { return newest_; }
 
-    const std::string& path() const { return path_; }        // empty: in memory
-    const std::string& trouble() const { return trouble_; }  // empty: it can be written
+    const std::string& path() const { return path_; }  // empty if in memory
+    // Returns why writes are failing, or an empty string if they succeed.
+    const std::string& trouble() const { return trouble_; }
     std::uint64_t recorded() const { return recorded_; }
     std::uint64_t lost() const { return lost_in_all_; }
     std::uint64_t failures() const { return failures_; }
-    // Of the file, as of the last write.
+    // Returns the file's size as of the last write.
     std::uint64_t bytes() const { return bytes_; }
 
-    // Changes that wait to be written, at most.
     static constexpr std::size_t most_waiting = 16384;
-    // A write that takes longer is trouble.
+    // A write that takes longer than this is reported as stalled.
     static constexpr Duration write_patience = std::chrono::seconds(10);
     static constexpr Duration gathering = std::chrono::milliseconds(50);
 
@@ -165,34 +168,36 @@ private:
     std::map<std::string, std::size_t> dead_letters_;  // by hook
     std::function<void(const journal::Put&)> put_;
     std::shared_ptr<const journal::Routes> routes_;
-    std::map<std::string, std::int64_t> since_;  // hooks that came while this ran; of its clock
+    // For hooks added by a reload: when each was added, on the node's clock.
+    std::map<std::string, std::int64_t> since_;
     bool has_new_routes_ = false;
-    std::set<std::string> gone_;  // hooks, since the last batch
+    std::set<std::string> gone_;  // since the last batch
     std::vector<journal::Outcome> outcomes_;
     std::vector<std::string> resync_;
     std::vector<history::Change> waiting_;
-    std::shared_ptr<Write> write_;  // on its way, or to be tried again
+    std::shared_ptr<Write> write_;  // in progress, or waiting for a retry
     bool writing_ = false;
     struct Compare {
-        std::string_view cause;  // of the differences
+        std::string_view cause;  // cause to record for the differences
         bool is_for_hooks = true;
     };
-    std::optional<Compare> compare_;  // the whole view is to be, with what was written
+    std::optional<Compare> compare_;  // set if the next batch compares the member lists
     TimePoint look_at_ = never;
     TimePoint retry_at_ = never;
-    TimePoint next_write_{};        // not before: more may come to go with it
-    TimePoint overdue_at_ = never;  // when the write under way has taken too long
-    bool hangs_ = false;            // it has
+    TimePoint next_write_{};        // earliest start of the next batch
+    TimePoint overdue_at_ = never;  // when the current write counts as stalled
+    bool hangs_ = false;
     Duration backoff_{};
-    std::uint64_t lost_ = 0;  // since the last gap was written down
+    std::uint64_t lost_ = 0;  // since the last gap was recorded
     std::uint64_t lost_in_all_ = 0;
     std::uint64_t recorded_ = 0;
     std::uint64_t failures_ = 0;
     std::uint64_t last_ticket_ = 0;
     std::uint64_t write_ticket_ = 0;
     std::map<std::uint64_t, Asking> asking_;  // by ticket
-    std::shared_ptr<journal::JournalDb> db_;  // a job that hangs keeps it
-    std::unique_ptr<store::Worker> worker_;   // the first to go: its thread calls in here
+    std::shared_ptr<journal::JournalDb> db_;  // shared, so a stalled job keeps it alive
+    // Declared last so that it is destroyed first. Its thread calls into this object.
+    std::unique_ptr<store::Worker> worker_;
 };
 
 }  // namespace muster

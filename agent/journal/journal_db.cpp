@@ -21,8 +21,8 @@ struct JournalDb::Connection {
     Database db;
     Counters counters;
     bool syncs = false;
-    std::uint64_t since_look = look_every;  // changes since the last look at what is too old
-    std::int64_t looked_ns = 0;             // when that was
+    std::uint64_t since_look = look_every;  // counts changes
+    std::int64_t looked_ns = 0;
 
     static constexpr std::uint64_t look_every = 512;
     static constexpr std::int64_t day = 86'400'000'000'000;
@@ -42,7 +42,7 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, bool
     if (auto fault = db.open(path.empty() ? ":memory:" : path, Database::Mode::Write))
         return fault;
     sqlite3_db_config(db.get(), SQLITE_DBCONFIG_LOOKASIDE, nullptr, 0, 0);
-    // A lock on such a file fails in words that say nothing.
+    // Locking a read-only file would fail with an unhelpful message.
     if (sqlite3_db_readonly(db.get(), "main") == 1)
         return DbFault{DbFault::Kind::Disk, sqlite3_errstr(SQLITE_READONLY)};
     std::int64_t version = 0;
@@ -50,7 +50,7 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, bool
         return fault;
     if (!db.run(settings))
         return db.fault();
-    // A damaged file may take what is appended, and never give it back.
+    // A damaged file may accept writes that can never be read back.
     if (auto fault = is_checked ? std::nullopt : store::check_pages(db))
         return fault;
     return migrate(db, version);
@@ -71,14 +71,14 @@ Error not_open() {
     return Error{"the journal cannot be opened now (see the warnings of `muster info`)"};
 }
 
-// Then the commit is synced: nobody was ever told of a number that, after the power has failed, is
-// another change's. A hook's idempotency key would be the same, and whoever follows the history
-// would leave the other one out.
+// Returns true if `batch` may assign sequence numbers. Its commit is then synced, so that a power
+// failure cannot reassign a published number. That would repeat an idempotency key, and watchers
+// would skip the second change.
 bool has_news(const Batch& batch) {
     return !batch.changes.empty() || batch.whole || !batch.resync.empty();
 }
 
-// Of what was written last; 0: not known.
+// Returns the wall time of the last item in `batch`, or 0 if it is unknown.
 std::int64_t moment_of(const Batch& batch) {
     if (batch.whole)
         return batch.whole->wall_ns;
@@ -122,7 +122,7 @@ std::optional<DbFault> JournalDb::connect() {
     Counters& counters = connection->counters;
     if (auto fault = open_database(connection->db, path_, is_checked_))
         return fault;
-    is_checked_ = true;  // not again after each write that fails: it is long work
+    is_checked_ = true;  // the check is slow, so do not repeat it after a failed write
     if (auto fault = read_counters(connection->db, counters))
         return fault;
     if (counters.next == 1 && next_ > 1) {
@@ -149,7 +149,7 @@ std::optional<DbFault> JournalDb::write(const Batch& batch, Put& put) {
     const std::uint64_t written = counters.next - c.counters.next;
     counters.since_checkpoint += written;
     c.since_look += written;
-    // Counting the members reads them all.
+    // count_members() scans the table, so test the cheap condition first.
     if (written > 0 && counters.since_checkpoint >= history::checkpoint_every &&
         history::is_checkpoint_due(counters.since_checkpoint, count_members(c.db))) {
         if (!write_checkpoint(c.db, counters.next - 1))
@@ -175,12 +175,12 @@ std::optional<DbFault> JournalDb::write(const Batch& batch, Put& put) {
 Result<Put> JournalDb::append(const Batch& batch) {
     Put put;
     if (std::exchange(has_failed_, false))
-        connection_.reset();  // the next one may have more luck
+        connection_.reset();  // retry on a fresh connection
     std::optional<DbFault> fault = connect();
     if (!fault)
         fault = write(batch, put);
     if (!fault) {
-        // What a burst has taken is given back.
+        // Release the memory that a large batch used.
         if (batch.changes.size() > 64 || batch.whole)
             sqlite3_db_release_memory(connection_->db.get());
         return put;
@@ -192,7 +192,7 @@ Result<Put> JournalDb::append(const Batch& batch) {
         return Error{path_ + " is damaged (" + fault->text + "): set aside as " +
                      store::set_aside(path_) + "; a new one follows"};
     }
-    has_failed_ = true;  // until then what is written can be read: that needs no room
+    has_failed_ = true;  // keep the connection until the next append: reads work on a full disk
     return cannot("write", path_, *fault);
 }
 
@@ -244,7 +244,8 @@ Result<PastView> JournalDb::view_at(const Moment& moment) {
     }
     if (!read_view(connection_->db, past.seq, kept->newest, past.members))
         return cannot("read", path_, connection_->db.fault());
-    // No change that is kept is older. How it was is known as far back as the oldest view was true.
+    // The time precedes every retained change. The oldest checkpoint is valid only back to its own
+    // latest state change, or from the first change if it is empty.
     if (!moment.seq && past.seq < kept->oldest && kept->newest > 0) {
         std::vector<history::Change> first;
         if (past.members.empty() &&

@@ -1,18 +1,20 @@
-// journal.db: every change as this agent saw it (agent/history/change.h), in SQLite. One
-// connection, one thread at a time; readers and the writer take turns on it.
+// JournalDb stores every change that this agent saw (agent/history/change.h) in the SQLite file
+// journal.db.
 //
-//     changes      one row each, numbered from 1 on; a number is never used twice
-//     members      the view after the last of them
-//     checkpoints  earlier views, encoded: is_checkpoint_due() says when
-//     journal      one row: the number that comes next, and the journal's id
+//     changes      one row per change, numbered from 1; a number is never reused
+//     members      the member list after the last change
+//     checkpoints  earlier member lists, encoded; is_checkpoint_due() decides when
+//     journal      one row: the next sequence number and the journal's id
 //     deliveries, dead, overflows  the outbox (agent/history/outbox.h)
-//     held         changes that are too old for the history, and that the outbox still needs
+//     held         changes past retention that the outbox still needs
 //
-// Appending is one transaction: a change, its deliveries, and what became of earlier ones. The
-// schema's version is PRAGMA user_version: an older one is brought up to it, a newer one is
-// refused, a damaged file is set aside under another name. A killed process loses nothing. Changes
-// are synced before anybody hears of them; of what became of deliveries a host without power loses
-// the last. SQLite stays in the source.
+// Each append is one transaction. The schema version is PRAGMA user_version. An older schema is
+// migrated, a newer one is rejected, and a damaged file is renamed and replaced.
+//
+// Killing the process loses no committed data. Changes are synced before they are published, but a
+// power failure may lose the latest delivery outcomes.
+//
+// Thread safety: one connection, to be used by one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +22,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@
 #include "agent/history/outbox.h"
 #include "agent/history/query.h"
 #include "agent/history/retention.h"
+#include "agent/journal/batch.h"
 #include "swim/base/result.h"
 
 namespace muster::store {
@@ -37,72 +39,42 @@ struct DbFault;
 
 namespace muster::journal {
 
-inline constexpr int journal_version = 2;
-
-// What is to be written: outcomes; changes; after them, if there is one, this agent's whole view,
-// of which the differences become changes with this cause; then what hooks are told that they lost.
-struct Batch {
-    std::vector<history::Change> changes;
-    struct Whole {
-        history::View view;
-        Bytes cause;
-        std::int64_t wall_ns = 0;
-        std::int64_t clock_ns = 0;
-        bool is_for_hooks = true;  // else they have heard of it already
-    };
-    std::optional<Whole> whole = std::nullopt;
-
-    // Each change that is written becomes a delivery of every hook that wants it; null: of none.
-    std::shared_ptr<const Routes> routes = nullptr;
-    // The routes are all the hooks that there are: what waits, is dead or was lost of others goes.
-    // After a start and a reload.
-    bool forgets_others = false;
-    // Then also what there is of these, whether they are routes again or not. Changes of this batch
-    // are for the routes.
-    std::set<std::string> gone = {};
-    std::vector<Outcome> outcomes = {};
-    // Hooks that are to be told what their full queues cost them: each gets a change of Kind::Gap,
-    // its name the subject, as one more delivery, and the count begins anew. None lost: nothing.
-    std::vector<std::string> resync = {};
-    std::int64_t wall_ns = 0;  // when that is
-    std::int64_t clock_ns = 0;
-};
-
 class JournalDb {
 public:
     struct Opened;
 
-    // Opens `path` and checks all of it, or makes it; empty: in memory, gone with this. The error
-    // is of a file that a newer musterd has written.
+    // Opens or creates `path` and checks its integrity. An empty path gives an in-memory journal.
+    // Returns an error only if a newer musterd wrote the file.
     static Result<Opened> open(const std::string& path, const history::Retention& retention);
     ~JournalDb();
     JournalDb(const JournalDb&) = delete;
     JournalDb& operator=(const JournalDb&) = delete;
 
-    // All of it or nothing; what is no news is left out. The error is for a person. After one of a
-    // damaged file, which is set aside, a new journal with another id follows; its numbers go on
-    // from the old one's, so that an outcome of then means nothing in it.
+    // Writes `batch` atomically, omitting changes that the journal already reflects. If the file is
+    // damaged, it is set aside and the next append creates a journal with a new id. Sequence
+    // numbers continue from the old journal, so a late outcome cannot match a new delivery.
     Result<Put> append(const Batch& batch);
     Result<Page> read(const Question& question);
     Result<history::Extent> extent();
-    // The members as they stood after change `seq`, or at the last moment that is not after
-    // `wall_ns`. An error if that is before what is kept.
+    // Returns the members after change `seq`, or as of `wall_ns`. If that is outside the retained
+    // history, the result has no members and gives the reason.
     Result<PastView> view_at(const Moment& moment);
 
-    // The outbox, in order of the changes' numbers. A delivery that is to be tried later is there.
+    // Returns the pending deliveries in sequence order, including those that wait for a retry.
     Result<std::vector<Delivery>> waiting();
-    Result<std::vector<DeadLetter>> dead(const std::string& hook);  // empty: of all
+    Result<std::vector<DeadLetter>> dead(const std::string& hook);  // empty `hook`: all hooks
     Result<std::vector<Overflow>> overflows();
-    // How many dead letters each hook has that has any. Asks the disk for nothing.
+    // Returns the dead letter count of each hook that has any. Does not read the disk.
     std::map<std::string, std::size_t> dead_letters() const;
-    // Kept or held, in their order; those that are neither are left out.
+    // Returns the given changes in sequence order, omitting those that are neither retained nor
+    // held.
     Result<std::vector<history::Change>> changes(const std::vector<std::uint64_t>& seqs);
-    // 32 hex digits, chosen when the file was made or renamed; empty: it is not open.
+    // Returns the journal's id (32 random hex digits), or an empty string if it is not open.
     std::string id() const;
-    // Another id from now on: what is written so far is not of it (Page::begins). The error is for
-    // a person, and changes nothing.
+    // Gives the journal a new id that covers only later changes (see Page::begins). On error,
+    // nothing changes.
     std::optional<Error> rename();
-    // Of the file, without its log; 0: it is not open.
+    // Returns the file's size without the write-ahead log, or 0 if it is not open.
     std::uint64_t bytes() const;
 
 private:
@@ -115,16 +87,16 @@ private:
 
     const std::string path_;
     const history::Retention retention_;
-    std::unique_ptr<Connection> connection_;  // null: not open, append() tries again
-    bool has_failed_ = false;                 // to write
-    bool is_checked_ = false;                 // its pages were found sound
-    std::uint64_t next_ = 1;                  // the number that came next when it was open last
+    std::unique_ptr<Connection> connection_;  // null if not open; append() reopens it
+    bool has_failed_ = false;                 // the last write failed
+    bool is_checked_ = false;                 // the integrity check has passed
+    std::uint64_t next_ = 1;                  // next sequence number; survives reconnects
 };
 
 struct JournalDb::Opened {
     std::unique_ptr<JournalDb> db;
-    std::vector<std::string> notes;  // for a person: what was set aside, and why
-    std::optional<Error> failure;    // it cannot be written now
+    std::vector<std::string> notes;  // which files were set aside, and why
+    std::optional<Error> failure;    // set if the file is not writable now
 };
 
 }  // namespace muster::journal

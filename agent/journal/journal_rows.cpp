@@ -32,7 +32,7 @@ history::Standing standing_from(std::int64_t column) {
     return known ? static_cast<history::Standing>(column) : history::Standing::None;
 }
 
-// None: of a kind that nobody here knows.
+// Returns nullopt if the row's kind is unknown.
 std::optional<Change> change_from(const Statement& row) {
     const std::int64_t kind = row.number(3);
     if (kind < 1 || kind > static_cast<std::int64_t>(history::last_kind))
@@ -118,7 +118,7 @@ public:
                (!is_for_hooks || offers_.offer(change));
     }
 
-    // What this hook lost, told to it alone.
+    // Writes a gap with the number of events that `hook` lost, and delivers it to that hook only.
     bool tell_lost(const std::string& hook, const Batch& batch) {
         Change gap;
         gap.kind = history::Kind::Gap;
@@ -131,8 +131,8 @@ public:
     }
 
 private:
-    // Each life of an agent begins without a ring. Against the one before it only that is a change
-    // which is not as it was written last.
+    // Takes the previous fingerprint from the ring's last recorded change. The agent starts without
+    // rings, so an unchanged ring would otherwise look new after every restart.
     bool follow_ring(Change& change) {
         for (const char* const sql : {"SELECT number FROM changes WHERE subject = ?1 AND kind = ?2"
                                       " ORDER BY seq DESC LIMIT 1",
@@ -158,7 +158,7 @@ private:
         return put_.bind(7, entry.incarnation).bind(8, entry.since_ns).run();
     }
 
-    // Numbers it.
+    // Assigns the next sequence number to `change` and inserts it.
     bool insert(Change& change) {
         change.seq = next_;
         const std::array<char, 6> versions = change.versions.to_bytes();
@@ -211,11 +211,11 @@ std::int64_t pragma(Database& db, const char* sql) {
     return row.step() ? row.number(0) : 0;
 }
 
-// The last change that is too old at `now`; 0: none is.
+// Sets `expired` to the last change that is too old at `now`. Leaves it alone if there is none.
 //
-// A clock that is wrong makes nothing old. Ahead: age counts back from the newest change that has
-// stood for a day itself, by which time somebody has set the clock right. Of long ago: what stands
-// before the first change that is young enough goes, and nothing else.
+// A wrong clock must not expire anything. In case the clock is ahead, age is measured from the
+// newest change that is itself a day old (or keep / 2), which gives the operator time to fix it. In
+// case it was behind, only changes before the first sufficiently recent one expire.
 bool find_expired(Database& db, const history::Extent& kept, std::int64_t now, Duration keep,
                   std::uint64_t& expired) {
     const Duration settled = std::min<Duration>(std::chrono::hours(24), keep / 2);
@@ -244,7 +244,8 @@ std::optional<DbFault> read_counters(Database& db, Counters& counters) {
     counters.next = from_column(row.number(0));
     counters.since_checkpoint = counters.next - 1 - from_column(row.number(1));
     counters.id = row.bytes(2);
-    // Only a journal that was named anew has that table, so that older versions read all of them.
+    // The table exists only after the id was changed. It is outside the versioned schema so that
+    // older releases can still read the journal.
     Statement has_names(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'named'");
     if (has_names.step()) {
         Statement named(db.get(), "SELECT next FROM named WHERE id = 1");
@@ -277,7 +278,7 @@ bool write_batch(Database& db, const Batch& batch, Counters& counters, Put& put)
                 return false;
         }
     }
-    // After the changes: what these cost a hook is told to it at once.
+    // Resyncs come last, so that they include the events lost in this batch.
     for (const std::string& hook : batch.resync) {
         if (!writer.tell_lost(hook, batch))
             return false;
@@ -394,7 +395,7 @@ bool read_these(Database& db, const std::vector<std::uint64_t>& seqs, std::vecto
 
 std::uint64_t last_until(Database& db, const history::Extent& kept, std::int64_t wall_ns) {
     Statement row(db.get(), "SELECT wall FROM changes WHERE seq >= ?1 ORDER BY seq LIMIT 1");
-    std::uint64_t low = kept.oldest - 1;  // not after it
+    std::uint64_t low = kept.oldest - 1;  // at or before wall_ns
     std::uint64_t high = kept.newest + 1;
     while (low + 1 < high) {
         const std::uint64_t middle = low + (high - low) / 2;

@@ -1,42 +1,43 @@
-// The rows of journal.db: changes, views and checkpoints to and from it, and a batch as a whole.
-// Each answers false after a failure, which the database's fault() tells. For
-// agent/journal/journal_db.cpp.
+// Reads and writes the changes, members and checkpoints in journal.db. Functions that return bool
+// return false on failure, and Database::fault() gives the reason. Internal to JournalDb.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
-#include "agent/journal/journal_db.h"
+#include "agent/history/retention.h"
+#include "agent/journal/batch.h"
 #include "agent/journal/outbox_rows.h"
 #include "agent/store/sqlite.h"
 
 namespace muster::journal {
 
-// What is known of an open journal without asking it. A transaction works on a copy.
+// Cached state of an open journal. A transaction works on a copy.
 struct Counters {
-    std::uint64_t next = 1;              // the next change's number
-    std::uint64_t since_checkpoint = 0;  // changes
+    std::uint64_t next = 1;              // the next sequence number
+    std::uint64_t since_checkpoint = 0;  // changes since the last checkpoint
     std::string id;
-    std::uint64_t named_at = 1;  // the first change under that id
+    std::uint64_t named_at = 1;  // the first change under this id
     Loads loads;
 };
 std::optional<store::DbFault> read_counters(store::Database& db, Counters& counters);
 
-// Numbers what is news from counters.next on, which is raised. Outcomes come first, so that the
-// room that they make is there for the changes.
+// Writes `batch`, numbering new changes from counters.next and advancing it. Outcomes are applied
+// first, so that the queue space they free is available to the changes.
 bool write_batch(store::Database& db, const Batch& batch, Counters& counters, Put& put);
-// Numbers from `next` on. REQUIRES: nothing was written to it yet.
+// Makes sequence numbers start at `next`. REQUIRES: the journal is empty.
 bool begin_at(store::Database& db, std::uint64_t next);
-// Gives it another id, for what is written from `next` on.
+// Sets the journal's id for the changes from `next` on.
 std::optional<store::DbFault> name_journal(store::Database& db, const std::string& id,
                                            std::uint64_t next);
 std::uint64_t count_members(store::Database& db);
-std::uint64_t file_size(store::Database& db);  // bytes, with its free pages
-// The view as it is now, which is that after change `seq`.
+std::uint64_t file_size(store::Database& db);  // in bytes, including free pages
+// Saves the current member list as the checkpoint after change `seq`.
 bool write_checkpoint(store::Database& db, std::uint64_t seq);
-// Takes away what is too old or too much at `now`, since 1970 (0: not known). What the outbox needs
-// is held.
+// Deletes the changes that exceed the age or size limit. `now` is Unix time in ns, or 0 if unknown.
+// Changes that the outbox needs move to `held`.
 bool forget_the_old(store::Database& db, std::uint64_t next, std::int64_t now,
                     const history::Retention& retention);
 
@@ -44,23 +45,24 @@ bool read_extent(store::Database& db, std::uint64_t next, history::Extent& exten
 struct Wanted {
     std::uint64_t from = 1;
     std::uint64_t limit = 1;
-    BytesView member;     // empty: all
-    bool newest = false;  // the last of them, if there are more than `limit`
+    BytesView member;     // empty for all members
+    bool newest = false;  // if more than `limit` match, return the last ones
 };
-// What was there: also rows of a kind that nobody here knows, which a later musterd has written.
+// Covers all rows read, including skipped ones whose kind only a newer musterd knows.
 struct Rows {
     std::uint64_t count = 0;
-    std::uint64_t last = 0;  // the highest number
+    std::uint64_t last = 0;  // the highest sequence number
 };
-// None after a failure.
+// Appends the matching changes to `out`. Returns nullopt on failure.
 std::optional<Rows> read_changes(store::Database& db, const Wanted& wanted,
                                  std::vector<history::Change>& out);
-// Also those that are held. REQUIRES: `seqs` are in order.
+// Appends the given changes to `out`, including held ones. REQUIRES: `seqs` is sorted.
 bool read_these(store::Database& db, const std::vector<std::uint64_t>& seqs,
                 std::vector<history::Change>& out);
-// The last change that is not after `wall_ns`, as if their times only rose; oldest - 1: none.
+// Returns the last change at or before `wall_ns`, or oldest - 1 if there is none. The binary search
+// assumes that wall times never decrease.
 std::uint64_t last_until(store::Database& db, const history::Extent& kept, std::int64_t wall_ns);
-// REQUIRES: `seq` is kept, or the one before those that are.
+// Reads the member list as of change `seq`. REQUIRES: `seq` is retained or is oldest - 1.
 bool read_view(store::Database& db, std::uint64_t seq, std::uint64_t newest, history::View& view);
 
 }  // namespace muster::journal

@@ -5,7 +5,6 @@
 #include <array>
 
 #include "agent/history/member_snapshot.h"
-#include "agent/journal/journal_db.h"
 #include "swim/base/assert.h"
 
 namespace muster::journal {
@@ -16,7 +15,7 @@ using store::Statement;
 
 namespace {
 
-// Of `changes` and of `held`, whose rows come from there.
+// The columns of both `changes` and `held`. Rows are copied from the first to the second.
 #define CHANGE_TABLE                                                                              \
     " seq INTEGER PRIMARY KEY, wall INTEGER NOT NULL, clock INTEGER NOT NULL,"                    \
     " kind INTEGER NOT NULL, subject BLOB NOT NULL, before INTEGER NOT NULL,"                     \
@@ -25,7 +24,7 @@ namespace {
     " cause BLOB NOT NULL, said_by BLOB NOT NULL, others BLOB NOT NULL, health INTEGER NOT NULL," \
     " number INTEGER NOT NULL, number_before INTEGER NOT NULL, payload BLOB NOT NULL"
 
-// Names and tags are bytes, so they are BLOBs: read them with CAST(subject AS TEXT).
+// Names and tags are arbitrary bytes, stored as BLOBs. Read them with CAST(subject AS TEXT).
 constexpr char schema_1[] =
     "CREATE TABLE changes (" CHANGE_TABLE
     ");"
@@ -39,8 +38,8 @@ constexpr char schema_1[] =
     "INSERT INTO journal (id, next) VALUES (1, 1);"
     "PRAGMA user_version = 1;";
 
-// The outbox. By number first: all are read in that order, and whether a held change is still
-// needed is asked by it.
+// The outbox. Keys start with seq because rows are read in that order, and because the check
+// whether a held change is still needed looks them up by seq.
 constexpr char schema_2[] =
     "CREATE TABLE deliveries ("
     " seq INTEGER NOT NULL, hook BLOB NOT NULL, kind INTEGER NOT NULL, subject BLOB NOT NULL,"
@@ -86,8 +85,8 @@ std::optional<DbFault> migrate(Database& db, std::int64_t version) {
 
 std::string new_journal_id() {
     std::array<unsigned char, 16> bits{};
-    // Never fails nor falls short for so few bytes once the kernel is seeded, and waits until it
-    // is.
+    // For so few bytes, getrandom() blocks until the kernel is seeded and then always returns them
+    // all.
     const ssize_t size = getrandom(bits.data(), bits.size(), 0);
     MUSTER_ASSERT(size == static_cast<ssize_t>(bits.size()));
     constexpr char digits[] = "0123456789abcdef";

@@ -1,5 +1,5 @@
-// The schema of journal.db: how an older file becomes one of now. docs/state.md has the tables. For
-// agent/journal's sources; a step, once released, is never edited.
+// The schema of journal.db and its migrations. docs/state.md describes the tables. Never edit a
+// migration step that has been released. Internal to agent/journal.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,12 @@
 
 namespace muster::journal {
 
-// Brings a schema of `version` (0: an empty file) to journal_version, in one transaction: after a
-// crash it is the one or the other.
+inline constexpr int journal_version = 2;
+
+// Migrates the schema from `version` (0 for an empty file) to journal_version in one transaction.
 std::optional<store::DbFault> migrate(store::Database& db, std::int64_t version);
 
-// SQLite's integers are signed: the same 64 bits.
+// SQLite's integers are signed. These conversions preserve all 64 bits.
 constexpr std::int64_t to_column(std::uint64_t number) {
     return static_cast<std::int64_t>(number);
 }
@@ -22,7 +23,7 @@ constexpr std::uint64_t from_column(std::int64_t column) {
     return static_cast<std::uint64_t>(column);
 }
 
-// 128 bits of the operating system's chance, in hex: no two journals have the same.
+// Returns 128 random bits from the operating system, in hex.
 std::string new_journal_id();
 
 }  // namespace muster::journal

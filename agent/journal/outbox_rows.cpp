@@ -18,11 +18,12 @@ constexpr char insert_delivery[] =
     "INSERT OR REPLACE INTO deliveries (seq, hook, kind, subject, event, attempts, next)"
     " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
 #define DELIVERY_COLUMNS "seq, hook, kind, subject, event, attempts"
-// The last change of each ring in a table: the next one is compared with it, however old it is.
+// Selects each ring's last change in a table. The next change is compared with it, however old it
+// is.
 static_assert(static_cast<int>(history::Kind::Ring) == 16);
 #define LAST_OF_RINGS(table, condition) \
     "SELECT max(seq) FROM " table " WHERE kind = 16" condition " GROUP BY subject"
-// Whether a delivery or a dead letter is of this change of `held`, or it is the last of a ring.
+// True if a delivery or dead letter refers to this row of `held`, or it is a ring's last change.
 #define IS_NEEDED(seq)                                          \
     "(EXISTS (SELECT 1 FROM deliveries AS d WHERE d.seq = " seq \
     ") OR EXISTS (SELECT 1 FROM dead AS l WHERE l.seq = " seq   \
@@ -36,7 +37,7 @@ bool insert(Statement& row, const Delivery& delivery) {
     return row.run();
 }
 
-// None: of a kind that nobody here knows. Of DELIVERY_COLUMNS.
+// Decodes DELIVERY_COLUMNS. Returns nullopt if the kind is unknown.
 std::optional<Delivery> delivery_from(const Statement& row) {
     const std::int64_t kind = row.number(2);
     if (kind < 1 || kind > static_cast<std::int64_t>(history::last_kind))
@@ -51,7 +52,7 @@ std::optional<Delivery> delivery_from(const Statement& row) {
     return delivery;
 }
 
-// What becomes of deliveries; prepared once for a batch that has outcomes.
+// Applies the outcomes of one batch, preparing each statement once.
 class Conclusions {
 public:
     Conclusions(Database& db, Loads& loads, Put& put)
@@ -69,7 +70,7 @@ public:
           find_dead_(db.get(),
                      "SELECT " DELIVERY_COLUMNS " FROM dead WHERE seq = ?1 AND hook = ?2"),
           remove_dead_(db.get(), "DELETE FROM dead WHERE seq = ?1 AND hook = ?2"),
-          // Of a time that is yet to come is what was buried before the clock was set back.
+          // A future timestamp predates a backward clock step, so such rows count as oldest.
           oldest_dead_(db.get(),
                        "SELECT seq FROM dead WHERE hook = ?1 ORDER BY at <= ?2, at, seq LIMIT 1"),
           silence_(db.get(),
@@ -122,7 +123,7 @@ private:
         if (!bury_.run())
             return false;
         load.dead += changed();
-        // One letter more: one more is beyond those whose output stays.
+        // Only the latest dead letters keep their output.
         if (!silence_.bind(1, outcome.hook).bind(2, most_outputs).bind(3, outcome.at_ns).run())
             return false;
         return remove(outcome, load) && forget_oldest(outcome, load);
@@ -292,7 +293,7 @@ bool Offers::count_lost() {
     return true;
 }
 
-// Twice is harmless: a change that is held is as it was.
+// Copying a change twice is harmless, because changes are immutable.
 bool hold(Database& db, std::uint64_t last) {
     Statement row(db.get(),
                   "INSERT OR REPLACE INTO held SELECT * FROM changes WHERE seq IN"
