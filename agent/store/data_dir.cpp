@@ -18,7 +18,7 @@ namespace {
 
 constexpr char hint[] = " (see --data-dir and --ephemeral)";
 
-// Who wrote it, or "unknown": it is a text of ours, but anybody may have edited it.
+// Returns the process id in the lock file, or "unknown". The file may have been edited by hand.
 std::string holder(int fd) {
     char text[16];
     const ssize_t size = pread(fd, text, sizeof text, 0);
@@ -57,7 +57,7 @@ bool DataDir::is_there() const {
 Result<DataDir> DataDir::lock(const std::string& path) {
     const std::string file = path + "/lock";
     int fd = open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    // A disk that went read-only still has the file, and a lock needs no more.
+    // On a read-only file system the existing file can still be locked.
     if (fd < 0 && errno == EROFS)
         fd = open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno == EACCES)
@@ -74,7 +74,7 @@ Result<DataDir> DataDir::lock(const std::string& path) {
                      " is in use (is another musterd using it? pid " + holder(fd) +
                      "; give this one its own with --data-dir, or --ephemeral)"};
     }
-    // A full disk has no room for the number: the lock holds without it.
+    // Writing the pid fails on a full disk. The lock holds regardless.
     const std::string pid = std::to_string(getpid()) + "\n";
     if (ftruncate(fd, 0) == 0)
         (void)!pwrite(fd, pid.data(), pid.size(), 0);

@@ -1,9 +1,9 @@
-// The directory in which one agent keeps what outlives its process, and the lock on it: two agents
-// that share one would both believe to be its member.
+// DataDir holds the lock on an agent's data directory. Two agents that shared a directory would
+// both assume the same member's identity.
 //
-// The lock is a flock on the file `lock` in it, which ends with the process however that ends; the
-// file's text, the process id, is only for the error of who comes second. Not for network file
-// systems without flock.
+// The lock is an flock on the file `lock`, so it is released however the process exits. The file
+// contains the process id, which is used only in the error that a second agent reports. Network
+// file systems without flock are not supported.
 #pragma once
 
 #include <string>
@@ -14,13 +14,14 @@ namespace muster::store {
 
 class DataDir {
 public:
-    // Locks `path`, an existing directory. The error is for a person: who holds it, or why not.
+    // Locks `path`, an existing directory. The error names the lock's holder or the cause of
+    // failure.
     static Result<DataDir> lock(const std::string& path);
     DataDir(DataDir&& other) noexcept;
     DataDir& operator=(DataDir&& other) noexcept;
     ~DataDir();
 
-    // Not after somebody has deleted it, or moved it away: what is written then is lost.
+    // Returns false if the directory was deleted or moved, in which case further writes are lost.
     bool is_there() const;
     const std::string& path() const { return path_; }
     std::string file(const char* name) const { return path_ + "/" + name; }

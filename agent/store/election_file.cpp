@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t slots = 2;
 constexpr std::size_t file_size = slots * election::slot_size;
 
-// As many bytes as there are: fewer than asked for at the end of the file. What cannot be read is
-// damaged, and not blank: a slot that was never written has nothing to lose.
+// Reads up to `size` bytes, fewer at the end of the file. On a read error, returns invalid contents
+// so that the slot counts as damaged. A blank slot would claim that no state was ever written.
 Bytes read_at(int fd, std::size_t offset, std::size_t size) {
     Bytes bytes(size, '\0');
     std::size_t taken = 0;
@@ -36,7 +36,7 @@ Bytes read_at(int fd, std::size_t offset, std::size_t size) {
     return bytes;
 }
 
-// 0, or the errno of what went wrong.
+// Returns 0 on success, or an errno value.
 int write_at(int fd, std::size_t offset, BytesView bytes) {
     while (!bytes.empty()) {
         const ssize_t put = pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
@@ -50,7 +50,7 @@ int write_at(int fd, std::size_t offset, BytesView bytes) {
     return 0;
 }
 
-// The file's room, as far as it is missing, and its name in the directory: both on the disk.
+// Extends the file to its full size, then syncs it and its directory. Returns 0 or an errno value.
 int reserve(int fd, const std::string& path) {
     struct stat file {};
     if (fstat(fd, &file) != 0)
@@ -81,7 +81,7 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
     Opened out;
     int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_DSYNC | O_CLOEXEC, 0600);
     int error = fd < 0 ? errno : 0;
-    // What cannot be written may still say who this was, and what it promised.
+    // A file that is not writable may still provide the node's identity and past votes.
     if (fd < 0)
         fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     const Bytes first = fd < 0 ? Bytes() : read_at(fd, 0, election::slot_size);

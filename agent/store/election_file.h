@@ -1,13 +1,14 @@
-// election.state: what a voter must not forget, on its disk. Two slots of 4 KiB, written one after
-// the other, so that whatever ends a write, one of them is whole; what stands in a slot, and which
-// counts, is agent/election/hard_state.h's.
+// ElectionFile stores a voter's hard state in election.state. The file has two 4 KiB slots that are
+// written in turn, so one is intact however a write is interrupted. agent/election/hard_state.h
+// defines a slot's contents and chooses between the two.
 //
-// The file is filled with zeros when it is made: no write needs room, so a full disk can still
-// vote. O_DSYNC: write() answers when both slots are on the disk. After a write that failed nothing
-// is written any more, since the kernel may have dropped the page and would report success the next
-// time.
+// The file is filled with zeros when it is created, so a node with a full disk can still vote. It
+// is opened with O_DSYNC. SQLite is not used because its WAL may lose the last commits.
 //
-// Blocking; one thread at a time. Not SQLite, whose WAL may lose the last commits.
+// After one write fails, all later writes fail. The kernel may have dropped the dirty page and
+// would report success the next time.
+//
+// Thread safety: calls block. Use from one thread at a time.
 #pragma once
 
 #include <memory>
@@ -24,18 +25,19 @@ class ElectionFile {
 public:
     struct Opened;
 
-    // Opens `path`, or makes it, and reads what it says of the node called `node_name`. Never
-    // fails: what cannot be opened answers every write with the error, and `Opened::failure` says
-    // so at once.
+    // Opens or creates `path` and reads the state of the node `node_name`. Always returns a file.
+    // If it is not writable, `Opened::failure` is set and every write returns that error.
     static Opened open(const std::string& path, BytesView node_name);
-    // Whether there is one: its node was a voter, or a candidate, in an earlier life.
+    // Returns true if the file exists, meaning that the node was a voter or candidate in an earlier
+    // run.
     static bool exists(const std::string& path);
     ~ElectionFile();
     ElectionFile(const ElectionFile&) = delete;
     ElectionFile& operator=(const ElectionFile&) = delete;
 
-    // Writes `slot` into slot `first` (0 or 1), and then into the other one. None: it is on the
-    // disk, twice. REQUIRES: slot.size() == election::slot_size
+    // Writes `slot` to position `first` (0 or 1) and then to the other. Returns nullopt once both
+    // copies are on disk.
+    // REQUIRES: slot.size() == election::slot_size
     std::optional<Error> write(std::size_t first, BytesView slot);
 
 private:
@@ -50,7 +52,7 @@ private:
 struct ElectionFile::Opened {
     std::unique_ptr<ElectionFile> file;
     election::Found found;
-    std::optional<Error> failure;  // it cannot be written: this node will not vote
+    std::optional<Error> failure;  // set if not writable; the node will not vote
 };
 
 }  // namespace muster::store

@@ -11,7 +11,7 @@ namespace muster {
 namespace {
 
 constexpr char file_name[] = "/election.state";
-// The node has one under way at a time.
+// The node has only one write in progress at a time.
 constexpr std::size_t most_writes = 2;
 constexpr Duration vote_patience_at_end = std::chrono::seconds(1);
 

@@ -1,8 +1,10 @@
-// Keeps what the node's election must not forget: the agent's hand in election.state. The node says
-// what to write, this says when both slots are on the disk.
+// ElectionStore writes the election's hard state to election.state, and reports when both slots are
+// on disk.
 //
-// On a thread of its own, made only for a candidate: a full journal or a slow state.db never delays
-// a vote, and an fsync never delays an ack. Lives on the agent's thread.
+// Writes run on a dedicated thread, which exists only on nodes that take part in elections. A full
+// journal or a slow state.db therefore never delays a vote, and an fsync never delays an ack.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +26,9 @@ namespace muster {
 
 class Voting {
 public:
-    // Runs a function on the agent's thread, soon; callable from any thread.
+    // Schedules a function on the event loop. Must be callable from any thread.
     using Post = std::function<void(std::function<void()>)>;
-    // How a write ended, on the agent's thread: Node::stored(), or store_failed().
+    // Receives a write's result on the event loop. The caller passes it on to the Node.
     using Ended = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
 
     Voting(Post post, Ended ended);
@@ -34,25 +36,26 @@ public:
     Voting(const Voting&) = delete;
     Voting& operator=(const Voting&) = delete;
 
-    // Opens the file in `directory`, which is locked by us: for a candidate, or where there is one
-    // of an earlier life. None: this node has nothing to do with elections. The error, of a file of
-    // a later musterd, is for a person: the agent cannot start. Once.
+    // Opens the file in `directory`, which the caller has locked, if this node is a candidate or
+    // has state from an earlier run. Otherwise returns nullopt. Returns an error, fatal to startup,
+    // if a newer musterd wrote the file. Call once.
     Result<std::optional<election::Found>> open(const std::string& directory, BytesView node_name,
                                                 bool candidate);
-    // Both slots, then `ended`. REQUIRES: open() answered a state.
+    // Writes both slots and then calls `on_done`. REQUIRES: open() returned a state.
     void write(election::Write&& write);
-    // At the end: waits a bounded time for what is being written.
+    // Waits for pending writes at shutdown, with a timeout.
     void finish();
 
-    // Why nothing can be written; empty: it can.
+    // Returns why writes are failing, or an empty string if they succeed.
     const std::string& trouble() const { return trouble_; }
 
 private:
     const Post post_;
     const Ended ended_;
     std::string trouble_;
-    std::shared_ptr<store::ElectionFile> file_;  // a write that hangs keeps it
-    std::unique_ptr<store::Worker> worker_;      // the first to go: its thread calls in here
+    std::shared_ptr<store::ElectionFile> file_;  // shared, so a stalled write keeps it alive
+    // Declared last so that it is destroyed first. Its thread calls into this object.
+    std::unique_ptr<store::Worker> worker_;
 };
 
 }  // namespace muster

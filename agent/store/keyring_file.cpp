@@ -35,7 +35,7 @@ std::string user_name(uid_t id) {
                : std::to_string(id);
 }
 
-// Why the file could not be opened. Whoever was refused is told as whom, and whose it is.
+// Describes a failure to open the file. For EACCES, names musterd's user and the file's owner.
 std::string opening_error(int error, const std::string& path) {
     if (error != EACCES)
         return errno_text(error) + " (see --keyring)";
@@ -51,7 +51,7 @@ Result<swim::Keyring> load(const std::string& path, mode_t forbidden) {
     const auto refuse = [&](const std::string& why) {
         return Error{"cannot use the keyring " + path + ": " + why};
     };
-    // Without waiting, in case that it is a pipe.
+    // O_NONBLOCK avoids blocking if the path is a FIFO.
     const process::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file)
         return refuse(opening_error(errno, path));
@@ -64,7 +64,8 @@ Result<swim::Keyring> load(const std::string& path, mode_t forbidden) {
         return refuse("its mode " + octal(is.st_mode) +
                       " lets others at the keys (to do: chmod 600 " + path + ")");
     }
-    // One byte more than fits tells that it is too large; reserved, so that it never moves.
+    // The extra byte detects an oversized file. The buffer never reallocates, so wipe() erases the
+    // only copy.
     Bytes text(swim::max_keyring_text + 1, '\0');
     std::size_t size = 0;
     while (size < text.size()) {

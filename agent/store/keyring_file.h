@@ -1,8 +1,8 @@
-// The keyring on disk: read once at the start, written after every change.
+// Loads the keyring file at startup and saves it after every change.
 //
-// The file holds the cluster's secret, so nobody but its owner may read it: that is demanded when
-// it is read, and kept when it is written. What is written replaces the file at one stroke, so that
-// after a crash it holds either the keys before or those after. No error text has a key in it.
+// The file holds the cluster's secret, so only its owner may have access. Loading checks this and
+// saving preserves it. Saving replaces the file atomically, so after a crash it has either the old
+// keys or the new ones. Errors never contain a key.
 #pragma once
 
 #include <string>
@@ -12,13 +12,14 @@
 
 namespace muster {
 
-// The error says what is wrong with the file and what to do.
+// Loads the keyring. The error describes the problem and how to fix it.
 Result<swim::Keyring> load_keyring(const std::string& path);
-// The same of a file whose folder the service manager guards: its mode shows an access list.
+// Loads a systemd credential without checking its mode. systemd protects the directory, and the
+// mode bits reflect an ACL.
 Result<swim::Keyring> load_credential(const std::string& path);
 
-// Blocks until the disk has it. The error is what failed, without a file's name before it; then the
-// old file is still there, unless it is said otherwise.
+// Saves the keyring and blocks until it is on disk. The error has no file name prefix. After an
+// error the old file is intact, unless the message says otherwise.
 std::optional<Error> save_keyring(const std::string& path, const swim::Keyring& ring);
 
 }  // namespace muster

@@ -11,7 +11,7 @@ namespace muster {
 
 namespace {
 
-// A disk that hangs does not hold up the end.
+// Keeps a stalled disk from blocking shutdown.
 constexpr Duration patience_at_end = std::chrono::seconds(1);
 constexpr std::int64_t most_drift_ns = 1'000'000'000;
 
@@ -26,7 +26,7 @@ Keeping::Keeping(net::Clock& clock, Post post, Say say, Untold untold, std::func
 
 Keeping::~Keeping() = default;
 
-// Wall time in ns = TimePoint + this, as the wall clock stands now.
+// Returns the current offset in ns that converts a TimePoint to wall time.
 std::int64_t Keeping::wall_offset() {
     const TimePoint now = clock_.now();
     return clock_.wall(now) - now.time_since_epoch().count();
@@ -90,7 +90,7 @@ void Keeping::notice_hang() {
 }
 
 void Keeping::write(TimePoint now, Node& node) {
-    // What was written by another calendar has the wrong times in it.
+    // If the wall clock was stepped, the stored timestamps are wrong and must all be rewritten.
     const std::int64_t offset = wall_offset();
     const bool stepped = std::abs(offset - written_offset_) > most_drift_ns;
     const bool whole = pace_.whole() || stepped;
@@ -135,10 +135,10 @@ void Keeping::ended(std::uint64_t /*ticket*/, const std::optional<Error>& error)
 void Keeping::finish(Node& node) {
     if (!store_)
         return;
-    // The write under way is followed by one of everything that has changed since.
+    // Let the current write finish, then write everything that has changed since.
     store_->flush(patience_at_end);
     write(clock_.now(), node);
-    // Nobody runs what was posted about it.
+    // The event loop has stopped running posted completions, so check the result here.
     if (!store_->flush(patience_at_end))
         say_(Notice::Level::Error,
              "the last state was not written to " + directory_ + ": the disk does not answer");

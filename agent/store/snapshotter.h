@@ -1,9 +1,9 @@
-// Keeps what the node wants remembered: the agent's hand in agent/store/. It asks the node when the
-// pace says so, gives the store what it answers, and takes note of how that ended.
+// Snapshotter saves the node's restart state (members, clocks, tags) to state.db.
 //
-// A store that cannot write, or whose disk does not answer, is a state to be reported, never a
-// reason to stop: membership goes on without. Lives on the agent's thread; only the store's answers
-// come from another.
+// Writes run on the store's thread, one at a time and at most twice a second. A failed write is
+// retried with backoff. A failed or stalled write is reported and never blocks gossip.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <algorithm>
@@ -29,49 +29,51 @@ class Store;
 
 class Keeping {
 public:
-    // Runs a function on the agent's thread, soon; callable from any thread, for as long as this
-    // lives.
+    // Schedules a function on the event loop. Must be callable from any thread while the
+    // Snapshotter exists.
     using Post = std::function<void(std::function<void()>)>;
-    // Says something to a person.
     using Say = std::function<void(Notice::Level level, const std::string& text)>;
 
-    // User events of that time and later might be lost with this process: nobody was told yet.
+    // Returns the earliest Lamport time of a user event that is not yet in the journal. A crash
+    // could lose such events, so the saved event clock stays below this time.
     using Untold = std::function<cluster::LamportTime()>;
 
-    // `ended` is called on the agent's thread after each write: next_deadline() may have changed.
+    // `on_done` is called on the event loop after each write, since next_deadline() may have
+    // changed.
     Keeping(net::Clock& clock, Post post, Say say, Untold untold, std::function<void()> ended);
     ~Keeping();
 
-    // Takes the directory, and answers what is remembered; with an empty one nothing is kept. The
-    // error is for a person: the agent cannot start. Once.
+    // Locks `directory` and returns the saved snapshot. If `directory` is empty, nothing is
+    // persisted. An error is fatal to startup. Call once.
     Result<Memory> open(const std::string& directory);
 
-    // The node has something to keep.
+    // Schedules a write. Call when the node's restart state has changed.
     void wanted(TimePoint now);
-    // A write is already planned, or is to follow the one under way.
+    // Returns true if a write is scheduled and has not started yet.
     bool has_plan() const { return pace_.due() != never; }
     TimePoint next_deadline() const { return std::min(pace_.due(), overdue_at_); }
-    // Writes what is due.
+    // Starts a write if one is due, and detects a stalled write.
     void turn(TimePoint now, Node& node);
-    // `told` is called when all that the node wants kept by now is; with an error if that failed.
-    // At once if nothing is kept at all, or if the disk does not answer.
+    // Calls `callback` once the node's current state is saved, or with an error if that write
+    // fails. Calls it at once if nothing is persisted or a write has stalled.
     void when_stored(TimePoint now, std::function<void(const std::string& error)> told);
-    // At the end: writes what is not written yet, and waits for it a bounded time.
+    // Writes the final state at shutdown, and waits for it with a timeout.
     void finish(Node& node);
 
-    const std::string& directory() const { return directory_; }  // empty: nothing is kept
-    const std::string& trouble() const { return trouble_; }      // empty: it can be written
+    const std::string& directory() const { return directory_; }  // empty if nothing is persisted
+    // Returns why writes are failing, or an empty string if they succeed.
+    const std::string& trouble() const { return trouble_; }
     std::uint64_t writes() const { return writes_; }
     std::uint64_t failures() const { return failures_; }
 
-    // A write that takes longer is trouble.
+    // A write that takes longer than this is reported as stalled.
     static constexpr Duration write_patience = std::chrono::seconds(10);
 
 private:
     void write(TimePoint now, Node& node);
     void ended(std::uint64_t ticket, const std::optional<Error>& error);
     void notice_hang();
-    // The write under way has taken too long, and that was noticed.
+    // Returns true if the current write has been reported as stalled.
     bool hangs() const { return pace_.under_way() && overdue_at_ == never; }
     std::int64_t wall_offset();
 
@@ -82,19 +84,20 @@ private:
     const std::function<void()> ended_;
     std::string directory_;
     WritePace pace_;
-    TimePoint overdue_at_ = never;     // when the write under way has taken too long
-    std::int64_t written_offset_ = 0;  // of the wall clock, as of the last write
+    TimePoint overdue_at_ = never;     // when the current write counts as stalled
+    std::int64_t written_offset_ = 0;  // wall_offset() at the last write
     std::uint64_t last_ticket_ = 0;
     std::uint64_t writes_ = 0;
     std::uint64_t failures_ = 0;
     std::string trouble_;
     using Told = std::vector<std::function<void(const std::string& error)>>;
-    Told waiting_;     // for the next write
-    Told being_told_;  // by the one under way
-    // Of the write that ended last: the store's thread's, or whoever's who has waited for it to
-    // rest.
+    Told waiting_;     // wait for the next write
+    Told being_told_;  // wait for the write in progress
+    // The result of the last completed write. The store's thread sets it, so read it only after a
+    // successful flush.
     std::optional<Error> last_error_;
-    std::unique_ptr<store::Store> store_;  // the first to go: its thread calls in here
+    // Declared last so that it is destroyed first. Its thread calls into this object.
+    std::unique_ptr<store::Store> store_;
 };
 
 }  // namespace muster

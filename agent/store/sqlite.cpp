@@ -21,7 +21,7 @@ bool is_success(int code) {
 
 DbFault::Kind kind_of(int code) {
     switch (code & 0xff) {
-        // An answer that our own SQL cannot get from a file of ours is damage too.
+        // Our SQL cannot cause the last three errors on a valid file, so they also indicate damage.
         case SQLITE_CORRUPT:
         case SQLITE_NOTADB:
         case SQLITE_ERROR:
@@ -33,14 +33,13 @@ DbFault::Kind kind_of(int code) {
     }
 }
 
-// Of each connection's memory SQLite touches some 130 KB before there is anything to keep in it:
-// its pages, and places for small values, are taken as they are needed instead. And not counted,
-// which takes a lock for each.
+// Turns off the preallocated page cache and lookaside buffers, which touch about 130 KB per
+// connection. Also turns off memory statistics, which take a lock on every allocation.
 void take_memory_as_needed() {
     static const bool once = sqlite3_config(SQLITE_CONFIG_PAGECACHE, nullptr, 0, 0) == SQLITE_OK &&
                              sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0) == SQLITE_OK &&
                              sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK;
-    static_cast<void>(once);  // else SQLite runs already: more memory, and nothing else
+    static_cast<void>(once);  // fails if SQLite is already initialized, which only costs memory
 }
 
 }  // namespace
@@ -48,7 +47,7 @@ void take_memory_as_needed() {
 // ---- statements ----
 
 void Statement::End::operator()(sqlite3_stmt* statement) const {
-    // One that failed is prepared anew.
+    // Do not cache a statement that failed.
     if (keeper != nullptr && sqlite3_reset(statement) == SQLITE_OK) {
         sqlite3_clear_bindings(statement);
         keeper->kept_.emplace_back(statement);
@@ -79,7 +78,7 @@ Statement::Statement(Database& db, const char* sql) : code_(SQLITE_OK) {
 
 Statement& Statement::bind(int at, BytesView bytes) {
     if (!failed()) {
-        // A null pointer would be NULL, which is not an empty value.
+        // A null pointer would bind NULL instead of an empty value.
         const char* const data = bytes.data() != nullptr ? bytes.data() : "";
         code_ = sqlite3_bind_blob64(statement_.get(), at, data, bytes.size(), SQLITE_STATIC);
     }
@@ -147,7 +146,7 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     if (mode == Mode::Write) {
         flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
     } else {
-        // Without lock, log or journal: nobody else may write it, since we hold the directory.
+        // `immutable` skips locks and logs. The directory lock keeps other writers out.
         std::string quoted;
         for (const char c : path) {
             constexpr char digits[] = "0123456789abcdef";
@@ -158,8 +157,8 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
         name = "file:" + quoted + "?immutable=1";
         flags |= SQLITE_OPEN_READONLY | SQLITE_OPEN_URI;
     }
-    // For its owner alone; the log and the like get the rights of the file. One that is there keeps
-    // its own.
+    // Create the file with owner-only permissions, which SQLite copies to its log files. An
+    // existing file keeps its mode.
     if (mode == Mode::Write && path != ":memory:") {
         if (const int made = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
             made >= 0)
@@ -182,7 +181,7 @@ DbFault Database::fault() const {
     if (db_ == nullptr)
         return {DbFault::Kind::Disk, "no memory for it"};
     const int code = sqlite3_extended_errcode(db_.get());
-    // SQLite did what it was asked for, and what came of it is not what we wrote.
+    // SQLite succeeded, so the data that it returned must have been invalid.
     if (is_success(code))
         return {DbFault::Kind::Damaged, "what it holds cannot be read"};
     DbFault fault{kind_of(code), sqlite3_errmsg(db_.get())};
@@ -212,7 +211,7 @@ std::optional<DbFault> check_pages(const Database& db) {
     const BytesView found = check.bytes(0);
     if (found == "ok")
         return std::nullopt;
-    // A line before it names the database.
+    // Skip the first line, which only names the database.
     return DbFault{DbFault::Kind::Damaged, std::string(found.substr(found.rfind('\n') + 1))};
 }
 

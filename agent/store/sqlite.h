@@ -1,6 +1,7 @@
-// SQLite's C interface as far as the stores need it: a connection and statements that end
-// themselves, and the three kinds of failure that are met differently. For agent/store's sources
-// and agent/journal's.
+// RAII wrappers for SQLite connections, statements and transactions, and a classification of its
+// errors. Internal to agent/store and agent/journal.
+//
+// Thread safety: use a connection and its statements from one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +18,12 @@ struct sqlite3_stmt;
 
 namespace muster::store {
 
-// What is wrong with a database, by who can do something about it.
+// A database error, classified by how the caller should react.
 struct DbFault {
     enum class Kind : std::uint8_t {
-        Damaged,  // the file is not what we wrote
-        Disk,     // full, read-only, broken: it may pass
-        Newer,    // its schema is of a later musterd
+        Damaged,  // the file is corrupt, or muster did not write it
+        Disk,     // the disk is full, read-only or failing; may be temporary
+        Newer,    // a newer musterd wrote the schema
     };
     Kind kind = Kind::Disk;
     std::string text;
@@ -30,24 +31,24 @@ struct DbFault {
 
 class Database;
 
-// A statement, from its preparation to its end. Errors stick: step() says false, failed() why.
+// A prepared statement. Errors are sticky: step() keeps returning false and failed() returns true.
 class Statement {
 public:
     Statement(sqlite3* db, const char* sql);
-    // For what each batch does: the database keeps it for the next of the same text, since to
-    // prepare it takes longer than to run it.
+    // Like the above, but caches the statement in `db` by its text. Use it for statements that
+    // every batch runs, where preparing costs more than running.
     Statement(Database& db, const char* sql);
 
-    // Parameters, from 1 on. The bytes must live until the next step().
+    // Binds a parameter, numbered from 1. `bytes` must stay valid until the next step().
     Statement& bind(int at, BytesView bytes);
     Statement& bind(int at, std::int64_t number);
     Statement& bind_null(int at);
-    // A row is there. False at the end, or after a failure.
+    // Returns true if a row is available, or false at the end or on failure.
     bool step();
-    // Steps to the end and is ready for the next parameters; false after a failure.
+    // Runs to completion and resets for new parameters. Returns false on failure.
     bool run();
     bool failed() const;
-    // Ready for the next parameters, whatever rows were left.
+    // Discards any remaining rows and resets for new parameters.
     void reset();
 
     BytesView bytes(int column) const;  // valid until the next step()
@@ -57,13 +58,13 @@ private:
     friend class Database;
     struct End {
         void operator()(sqlite3_stmt* statement) const;
-        Database* keeper;  // null: nobody keeps it
+        Database* keeper;  // null if the statement is not cached
     };
     std::unique_ptr<sqlite3_stmt, End> statement_;
     int code_;
 };
 
-// REQUIRES: it stays where it is while a statement that it keeps is in use.
+// A connection. REQUIRES: it is not moved while one of its cached statements is in use.
 class Database {
 public:
     Database() = default;
@@ -71,17 +72,18 @@ public:
     Database& operator=(Database&&) noexcept = default;
 
     enum class Mode : std::uint8_t {
-        // Made if it is not there. By us alone, since the directory is locked: connections would
-        // share a file, for which a full disk has no room.
+        // Creates the file if needed and locks it exclusively. Shared access would need an extra
+        // file, which a full disk has no room for. The data directory is locked anyway.
         Write,
-        Read,  // as it stands, on a disk that may not be written
+        Read,  // treats the file as immutable; works on a read-only disk
     };
     std::optional<DbFault> open(const std::string& path, Mode mode);
     sqlite3* get() const { return db_.get(); }
 
-    // Runs SQL without parameters and answers. False: see fault().
+    // Runs SQL that has no parameters or results. Returns false on failure; see fault().
     bool run(const char* sql);
-    // What went wrong last. If that was not SQLite, the file holds what nobody can have written.
+    // Returns the last error. If SQLite reported none, the caller must have found invalid contents,
+    // and the result is Kind::Damaged.
     DbFault fault() const;
 
 private:
@@ -90,10 +92,10 @@ private:
     };
     friend class Statement;
     std::unique_ptr<sqlite3, Close> db_;
-    std::vector<std::unique_ptr<sqlite3_stmt, Statement::End>> kept_;  // none is in use
+    std::vector<std::unique_ptr<sqlite3_stmt, Statement::End>> kept_;  // idle statements
 };
 
-// A transaction that is undone unless it was committed.
+// A transaction that rolls back unless it is committed.
 class Transaction {
 public:
     explicit Transaction(Database& db) : db_(db), open_(Statement(db, "BEGIN IMMEDIATE").run()) {}
@@ -117,14 +119,15 @@ private:
     bool open_;
 };
 
-// The schema's version (0: an empty file). A fault too if it is above `known`, which a newer
-// musterd has written.
+// Reads the schema version (0 for an empty file). Fails with Kind::Newer if it is above
+// `max_version`.
 std::optional<DbFault> read_version(const Database& db, std::int64_t known, std::int64_t& version);
 
-// Reads all of the file: a fault if a page is not sound, which a write to others does not notice.
+// Checks every page of the file. Writes alone would not detect damage in pages that they do not
+// touch.
 std::optional<DbFault> check_pages(const Database& db);
 
-// Renames a damaged file, and its log, which holds part of the same damage; the new name.
+// Renames a damaged database and its log, which may share the damage. Returns the new path.
 std::string set_aside(const std::string& path);
 
 }  // namespace muster::store

@@ -17,7 +17,7 @@ struct StateDb::Connection {
 
 namespace {
 
-// The log is folded into the file after some 400 KiB.
+// The write-ahead log is checkpointed at about 400 KiB.
 constexpr char settings[] =
     "PRAGMA journal_mode = WAL;"
     "PRAGMA synchronous = NORMAL;"
@@ -25,7 +25,7 @@ constexpr char settings[] =
     "PRAGMA cache_size = -256;"
     "PRAGMA trusted_schema = OFF;";
 
-// A file that cannot be opened for writing is `fault`; of Mode::Read nothing is changed.
+// Opens and checks the file. Mode::Write also migrates it, while Mode::Read changes nothing.
 std::optional<DbFault> open_database(Database& db, const std::string& path, Database::Mode mode) {
     if (auto fault = db.open(path, mode))
         return fault;
@@ -90,7 +90,7 @@ std::optional<Error> StateDb::save(const MemoryChange& change) {
         fault = write_memory(connection_->db, change);
     if (!fault)
         return std::nullopt;
-    // Whatever state it is in now, the next one begins anew.
+    // The connection's state is unknown, so the next save opens a new one.
     connection_.reset();
     if (fault->kind == DbFault::Kind::Damaged) {
         return Error{path_ + " is damaged (" + fault->text + "): set aside as " + set_aside(path_) +

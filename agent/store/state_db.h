@@ -1,18 +1,17 @@
-// state.db: what an agent remembers (agent/node/snapshot.h), in SQLite. One file, one connection,
-// one thread at a time.
+// StateDb stores the agent's Snapshot (agent/node/snapshot.h) in the SQLite file state.db.
 //
-//     self         one row: name, address, incarnation, whether we left, the clocks, coordinate
+//     self         one row: name, address, incarnation, whether it left, clocks, coordinate
 //     live_tags    key, value
-//     members      one row each, with its last state
+//     members      one row per member, with its last state
 //
-// The schema's version is PRAGMA user_version; an older one is migrated in one transaction, a newer
-// one is refused with nothing changed. A file that is no database, or damaged, is set aside under
-// another name, loudly: never a crash loop. A disk that is full, or may not be written, costs the
-// memory and nothing else.
+// The schema version is PRAGMA user_version. An older schema is migrated in one transaction, and a
+// newer one is rejected without changes. A damaged file is renamed and reported, so it cannot cause
+// a crash loop. A full or read-only disk only prevents saving.
 //
-// Commits are not synced one by one (write-ahead log, synchronous=NORMAL): a killed process loses
-// none, a host without power the last ones. What must survive that is not kept here. SQLite stays
-// in the source.
+// Commits are not synced individually (WAL, synchronous=NORMAL). Killing the process loses none,
+// but a power failure may lose the latest. Data that must survive that is stored elsewhere.
+//
+// Thread safety: one connection, to be used by one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -26,20 +25,17 @@
 
 namespace muster::store {
 
-inline constexpr int state_version = 2;
-
 class StateDb {
 public:
     struct Opened;
 
-    // Opens `path`, or makes it, and reads what is in it; times become TimePoints by `wall_offset`
-    // (wall time in ns = TimePoint + offset). The error is of a file that a newer musterd has
-    // written.
+    // Opens or creates `path` and reads the snapshot. `wall_offset` converts stored times (wall
+    // time in ns = TimePoint + offset). Returns an error only if a newer musterd wrote the file.
     static Result<Opened> open(const std::string& path, std::int64_t wall_offset);
     ~StateDb();
 
-    // Applies it in one transaction, after opening the file if that had failed. Of an error nothing
-    // was applied; once one has happened, only a whole change makes the file complete again.
+    // Applies `delta` in one transaction, reopening the file if needed. On error nothing is
+    // applied, and only a full delta makes the file complete again.
     std::optional<Error> save(const MemoryChange& change);
 
 private:
@@ -48,14 +44,14 @@ private:
     explicit StateDb(std::string path);
 
     const std::string path_;
-    std::unique_ptr<Connection> connection_;  // null: not open, save() tries again
+    std::unique_ptr<Connection> connection_;  // null if not open; save() reopens it
 };
 
 struct StateDb::Opened {
     std::unique_ptr<StateDb> db;
-    Memory memory;                   // empty: nothing is remembered
-    std::vector<std::string> notes;  // what was set aside, or could not be read, and why
-    std::optional<Error> failure;    // it cannot be written now
+    Memory memory;                   // empty if nothing was saved
+    std::vector<std::string> notes;  // which files were set aside, and why
+    std::optional<Error> failure;    // set if the file is not writable now
 };
 
 }  // namespace muster::store

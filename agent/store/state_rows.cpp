@@ -5,7 +5,6 @@
 
 #include "agent/cluster/coordinates/coordinate.h"
 #include "agent/cluster/status.h"
-#include "agent/store/state_db.h"
 
 namespace muster::store {
 
@@ -14,12 +13,12 @@ namespace {
 using cluster::Remembered;
 using cluster::Status;
 
-// Beyond what an agent keeps: only a file that is not ours has more.
+// Limits for reading. A file that an agent wrote never exceeds them.
 constexpr std::int64_t max_members = 200000;
 constexpr std::size_t max_name = 65536;
 constexpr std::size_t max_meta = 512;
 
-// Names and tags are bytes, so they are BLOBs: read them with CAST(name AS TEXT).
+// Names and tags are arbitrary bytes, stored as BLOBs. Read them with CAST(name AS TEXT).
 constexpr char schema_1[] =
     "CREATE TABLE self ("
     " id INTEGER PRIMARY KEY CHECK (id = 1),"
@@ -33,13 +32,13 @@ constexpr char schema_1[] =
     " versions BLOB NOT NULL, status BLOB NOT NULL, status_time INTEGER NOT NULL,"
     " incarnation INTEGER NOT NULL, since INTEGER NOT NULL) WITHOUT ROWID;"
     "PRAGMA user_version = 1;";
-// Whether the agent is drained, and until when: null, a wall time, or the end of time.
+// drained_until is null if the agent is not drained, a wall time, or end_of_time for no expiry.
 constexpr char schema_2[] =
     "ALTER TABLE self ADD COLUMN drained_until INTEGER;"
     "PRAGMA user_version = 2;";
 constexpr std::int64_t end_of_time = std::numeric_limits<std::int64_t>::max();
 
-// SQLite's integers are signed: the same 64 bits.
+// SQLite's integers are signed. The conversion preserves all 64 bits.
 std::int64_t to_column(std::uint64_t time) {
     return static_cast<std::int64_t>(time);
 }

@@ -1,4 +1,4 @@
-// The rows of state.db: its schema, and a Memory to and from it. For agent/store/state_db.cpp.
+// The schema of state.db, and the conversion between its rows and a Snapshot. Internal to StateDb.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,15 @@
 
 namespace muster::store {
 
-// Brings a schema of `version` (0: an empty file) to state_version, in one transaction.
+inline constexpr int state_version = 2;
+
+// Migrates the schema from `version` (0 for an empty file) to state_version in one transaction.
 std::optional<DbFault> migrate(Database& db, int version);
 
-// Rows that make no sense are passed over: nothing in the file is trusted to be ours.
+// Reads the snapshot. The file is not trusted, so invalid rows are skipped.
 std::optional<DbFault> read_memory(Database& db, std::int64_t wall_offset, Memory& memory);
 
-// In one transaction.
+// Applies `delta` in one transaction.
 std::optional<DbFault> write_memory(Database& db, const MemoryChange& change);
 
 }  // namespace muster::store

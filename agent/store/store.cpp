@@ -8,8 +8,7 @@ namespace muster::store {
 
 namespace {
 
-// One runs, one follows; who has more to say waits for the end of one
-// (agent/store/write_throttle.h).
+// Two would normally do, one running and one queued, because WriteThrottle waits for each write.
 constexpr std::size_t most_writes = 4;
 
 }  // namespace

@@ -1,11 +1,13 @@
-// An agent's durable state: the locked data directory, and what is in it. Reading happens once, at
-// the start; writing on a thread of its own, so that an fsync never delays an ack.
+// Store owns the locked data directory and state.db. It reads once at startup. Writes run on a
+// worker thread, so an fsync never delays an ack.
 //
-//     DIR/lock       who uses it (data_dir.h)
-//     DIR/state.db   what is remembered (state_db.h)
+//     DIR/lock       the directory lock (data_dir.h)
+//     DIR/state.db   the snapshot (state_db.h)
 //
-// Each write has a ticket, chosen by whoever asks for it, and ends with Done, stored or not. A
-// further file (a journal, an election's slots) gets a Worker of its own beside this one's.
+// The caller gives each write a ticket, and the `done` callback reports its result. The journal and
+// election.state have their own worker threads.
+//
+// Thread safety: call all methods from one thread.
 #pragma once
 
 #include <cstdint>
@@ -27,22 +29,23 @@ class Store {
 public:
     struct Opened;
 
-    // Locks `directory`, which must exist, and reads what it holds. `done` is called on the store's
-    // thread. The error is for a person, and nothing was changed.
+    // Locks `directory`, which must exist, and reads the snapshot. `done` is called on the store's
+    // thread. On error, no stored state has changed.
     static Result<Opened> open(const std::string& directory, std::int64_t wall_offset,
                                Worker::Done done);
     ~Store();
 
-    // False if too much waits already: then it is not written, and has no end.
+    // Queues a write. Returns false if the queue is full, in which case `done` is not called for
+    // it.
     [[nodiscard]] bool save(std::uint64_t ticket, MemoryChange change);
-    // Waits until everything is written, at most so long. Whether it is.
+    // Waits up to `timeout` for all writes to finish. Returns true if they did.
     bool flush(Duration patience) { return worker_.flush(patience); }
 
 private:
     Store(DataDir directory, std::unique_ptr<StateDb> state, Worker::Done done);
 
-    // The directory is the last to go, since nobody else may write before; a write that hangs keeps
-    // both.
+    // The directory is declared first so that its lock is released last. A stalled write keeps both
+    // objects alive.
     std::shared_ptr<DataDir> directory_;
     std::shared_ptr<StateDb> state_;
     Worker worker_;
@@ -51,8 +54,8 @@ private:
 struct Store::Opened {
     std::unique_ptr<Store> store;
     Memory memory;
-    std::vector<std::string> notes;  // for a person: what was lost
-    std::optional<Error> failure;    // it cannot be written now
+    std::vector<std::string> notes;  // human-readable: which state was lost
+    std::optional<Error> failure;    // set if state.db is not writable now
 };
 
 }  // namespace muster::store

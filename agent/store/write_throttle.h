@@ -1,9 +1,8 @@
-// When what is to be remembered is written: at once after a rest, then at most twice a second, one
-// write at a time, and after a failure at a falling rate.
+// WriteThrottle decides when to write the snapshot. The first write after a quiet period is due at
+// once. Later ones run one at a time, at most twice a second, with exponential backoff after a
+// failure. Pure.
 //
-//     wanted  ->  due, at least `spacing` after the last one began  ->  under way  ->  ended
-//
-// Pure. What is written is whoever asks' business; how, agent/store/'s.
+//     dirty  ->  due (at least 500 ms after the last start)  ->  in progress  ->  finished
 #pragma once
 
 #include "swim/base/time.h"
@@ -12,17 +11,17 @@ namespace muster {
 
 class WritePace {
 public:
-    // There is something to write.
+    // Records that there is something to write.
     void wanted(TimePoint now);
-    // When it is to be written.
+    // Returns when the next write should start, or `never` if none is scheduled.
     TimePoint due() const { return due_; }
-    // It is being written.
+    // The caller reports the start and the result of each write.
     void began(TimePoint now);
     void stored(TimePoint now);
     void failed(TimePoint now);
 
-    // The next write must be of everything: the last one failed, or may yet, so nothing is known of
-    // the file.
+    // Returns true if the next write must be a full snapshot. The last write failed or still may,
+    // so the file's contents are unknown.
     bool whole() const { return whole_ || under_way_; }
     bool under_way() const { return under_way_; }
 
