@@ -1,9 +1,11 @@
 # The simulator: nodes on a virtual clock, network and disk. Pure.
 add_library(muster_sim STATIC
     bounds.cpp
+    convergence.cpp
     disk.cpp
     event_checker.cpp
     guarantees.cpp
+    host.cpp
     invariants.cpp
     leadership.cpp
     network.cpp
@@ -13,6 +15,5 @@ add_library(muster_sim STATIC
     scenarios.cpp
     streams.cpp
     transcript.cpp
-    world.cpp
-    world_view.cpp)
+    world.cpp)
 target_link_libraries(muster_sim PUBLIC muster_node)

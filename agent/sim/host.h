@@ -53,6 +53,12 @@ struct Observed {
     MemberEvent event;
 };
 
+// The ticket of a disk write that the node does not wait for. Election tickets start at 1.
+inline constexpr std::uint64_t no_ticket = 0;
+
+// Returns the disk key of one of the two slots that hold the election state.
+Bytes election_slot_key(std::size_t slot);
+
 struct Host {
     // Persists the effects of one input, as the agent does. `now` is world time. User events are
     // journaled at once. The snapshot is written at most once per `interval`, so a kill loses the

@@ -4,7 +4,9 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string>
 
 #include "agent/node/node.h"
 #include "agent/sim/event_queue.h"
@@ -30,6 +32,25 @@ struct Options {
     bool keep_text = false;                                 // record the transcript as text too
     bool keep_events = true;                                // record each node's output in its Host
 };
+
+// The configuration of one run of `musterd rehearse`.
+struct Rehearsal {
+    NodeConfig node;  // for every member; the simulator sets name, address, seeds and RNG seed
+    Bytes label;
+    swim::Keyring keyring;  // empty disables encryption
+    swim::Verify verify;
+    Link link;
+    std::size_t nodes = 0;   // at least min_nodes
+    std::size_t voters = 0;  // the first N members are voters; 0 disables elections
+    std::uint64_t seed = 1;
+};
+
+// A smaller cluster is no longer a cluster after it loses a member.
+inline constexpr std::size_t min_nodes = 3;
+inline constexpr std::size_t max_nodes = 2000;  // memory use is quadratic
+
+// Receives progress messages with their simulated time.
+using Progress = std::function<void(Duration at, const std::string& what)>;
 
 // A datagram as it is handed to the network.
 struct Passage {

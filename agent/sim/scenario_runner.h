@@ -3,12 +3,14 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "agent/sim/invariants.h"
 #include "agent/sim/leadership.h"
+#include "agent/sim/options.h"
+#include "agent/sim/report.h"
 #include "agent/sim/run_stats.h"
-#include "agent/sim/scenarios.h"
 #include "agent/sim/world.h"
 
 namespace muster::sim {

@@ -1,9 +1,11 @@
 #include "agent/sim/world.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
+#include <string>
 #include <utility>
 
-#include <string>
 #include "agent/cluster/queries/key_change.h"
 #include "agent/sim/nonces.h"
 #include "swim/base/assert.h"
@@ -17,6 +19,13 @@ constexpr std::size_t wakes_in_place_max = 1000;  // per host, on average
 // random sequence.
 constexpr std::uint64_t wall_salt = 0x77616C6C;
 constexpr std::uint64_t nonce_salt = 0x6E6F6E6365;
+
+constexpr std::uint16_t port = 7946;
+constexpr std::uint32_t network_prefix = 10U << 24U;
+// What Linux charges per datagram besides its payload.
+constexpr std::size_t datagram_overhead = 768;
+
+constexpr Duration disk_time = std::chrono::milliseconds(5);
 
 }  // namespace
 
@@ -353,40 +362,6 @@ void World::dispatch(const Event& event) {
     }
 }
 
-void Host::keep(const Effects& effects, TimePoint now, Duration every, Random& chance) {
-    constexpr std::size_t journaled = 1000;
-    told.insert(told.end(), effects.user_events.begin(), effects.user_events.end());
-    if (told.size() > journaled) {
-        told.erase(told.begin(), told.end() - journaled);
-    }
-    has_unkept = has_unkept || effects.remember;
-    if (!has_unkept || (!effects.left && now < keep_due)) {
-        return;
-    }
-    keep_due = now + std::max(every, disk.health().delay_mean);
-    MemoryChange change = node->remember(clock.local(now), keeps_whole);
-    keeps_whole = !disk.takes(chance);
-    if (keeps_whole) {
-        return;
-    }
-    constexpr std::size_t in_the_page_cache = 8;
-    unsynced.push_back(std::move(change));
-    if (unsynced.size() > in_the_page_cache) {
-        apply(unsynced.front(), memory);
-        unsynced.erase(unsynced.begin());
-    }
-    has_unkept = false;
-}
-
-void Host::sync(std::size_t written) {
-    for (const MemoryChange& change : std::exchange(unsynced, {})) {
-        if (written > 0) {
-            apply(change, memory);
-            --written;
-        }
-    }
-}
-
 // Performs the effects of one input, then ends the process or re-arms its timer.
 void World::settle(Host& host, Effects&& effects) {
     const bool left = effects.left;
@@ -426,37 +401,10 @@ void World::rearm(Host& host) {
 
 // ---- elections ----
 
-namespace {
-
-constexpr std::uint64_t no_ticket = 0;  // election tickets start at 1
-
-Bytes slot_key(std::size_t slot) {
-    return "election-" + std::to_string(slot);
-}
-
-}  // namespace
-
-// A slot whose write was interrupted can be short, so it is padded with zeros.
-void Host::find_election() {
-    const auto slot = [&](std::size_t number) {
-        const auto found = disk.records().find(slot_key(number));
-        Bytes bytes = found == disk.records().end() ? Bytes() : found->second;
-        bytes.resize(election::slot_size, '\0');
-        return bytes;
-    };
-    config.election->found = election::choose(slot(0), slot(1), config.swim.name);
-    slot_failed = false;
-}
-
 // Writes the two slots in sequence, as ElectionStore does. Only the second write has the ticket.
 void World::write_election(Host& host, const election::Write& write) {
-    store(host.id, {no_ticket, slot_key(write.first), write.slot});
-    store(host.id, {write.ticket, slot_key(1 - write.first), write.slot});
-}
-
-std::optional<bool> Host::election_outcome(const Disk::Answer& answer) {
-    slot_failed = slot_failed || !answer.stored;
-    return answer.ticket == no_ticket ? std::nullopt : std::optional(!slot_failed);
+    store(host.id, {no_ticket, election_slot_key(write.first), write.slot});
+    store(host.id, {write.ticket, election_slot_key(1 - write.first), write.slot});
 }
 
 RequestId World::lead(HostId id, const election::Request& wanted) {
@@ -652,12 +600,6 @@ void World::flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint
 
 // ---- requests that a node can reject ----
 
-namespace {
-
-constexpr Duration disk_time = std::chrono::milliseconds(5);
-
-}  // namespace
-
 std::optional<RequestId> World::request(HostId id, const char* word, const Request& call) {
     const RequestId number = ++last_request_;
     requests_[number];
@@ -748,15 +690,6 @@ void World::perform(const Host& asked, const cluster::HeardQuery& query) {
               return result ? *std::move(result) : Effects{};
           });
 }
-
-namespace {
-
-constexpr std::uint16_t port = 7946;
-constexpr std::uint32_t network_prefix = 10U << 24U;
-// What Linux charges per datagram besides its payload.
-constexpr std::size_t datagram_overhead = 768;
-
-}  // namespace
 
 // ---- addresses: assigned in sequence from 10.0.0.1 ----
 
@@ -1015,6 +948,72 @@ std::uint64_t World::take_parcel() {
 
 void World::drop_parcel(std::uint64_t parcel) {
     free_parcels_.push_back(parcel);
+}
+
+// ---- inspection ----
+
+Host& World::at(HostId host) {
+    MUSTER_ASSERT(host < hosts_.size());
+    return hosts_[host];
+}
+
+const Host& World::at(HostId host) const {
+    MUSTER_ASSERT(host < hosts_.size());
+    return hosts_[host];
+}
+
+const Node& World::node(HostId host) const {
+    MUSTER_ASSERT(at(host).node.has_value());
+    return *at(host).node;
+}
+
+election::LeaderView World::leader(HostId host) const {
+    return node(host).leader(at(host).clock.local(now_));
+}
+
+Traffics World::total_traffic() const {
+    Traffics total;
+    for (const Host& host : hosts_) {
+        total.datagrams_sent += host.traffic.datagrams_sent;
+        total.bytes_sent += host.traffic.bytes_sent;
+        total.datagrams_received += host.traffic.datagrams_received;
+        total.bytes_received += host.traffic.bytes_received;
+        total.streams_opened += host.traffic.streams_opened;
+        total.stream_bytes_sent += host.traffic.stream_bytes_sent;
+        total.dropped_by_network += host.traffic.dropped_by_network;
+        total.dropped_by_socket += host.traffic.dropped_by_socket;
+    }
+    return total;
+}
+
+Seen World::sees(HostId observer, HostId subject) const {
+    const std::optional<MemberView> view = node(observer).member(name(subject));
+    if (!view) {
+        return {};
+    }
+    return {.status = view->status,
+            .suspect = view->suspect,
+            .incarnation = view->incarnation,
+            .endpoint = view->endpoint};
+}
+
+bool World::sees(HostId observer, HostId subject, cluster::Status status) const {
+    return sees(observer, subject).status == status;
+}
+
+bool World::all_see(HostId subject, cluster::Status status) const {
+    return std::all_of(hosts_.begin(), hosts_.end(), [&](const Host& host) {
+        return host.id == subject || host.process != Process::Running ||
+               sees(host.id, subject, status);
+    });
+}
+
+bool World::converged() const {
+    return convergence_.divergence(hosts_, version_).empty();
+}
+
+std::string World::divergence() const {
+    return convergence_.divergence(hosts_, version_);
 }
 
 }  // namespace muster::sim

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "agent/node/node.h"
+#include "agent/sim/convergence.h"
 #include "agent/sim/host.h"
 #include "agent/sim/network.h"
 #include "agent/sim/options.h"
@@ -79,7 +80,7 @@ public:
     void move_to_address_of(HostId id, HostId former);
     // Adds another address that routes to the host. The node does not know about it.
     Endpoint add_address(HostId host) { return endpoint_of(new_address(host)); }
-    // Replace the host's keyring and its verification settings.
+    // These two take effect at once, also for a running process.
     void set_keys(HostId id, const swim::Keyring& keyring);
     void set_verify(HostId id, swim::Verify verify);
     // Sets the seeds that the resolver returns to the host.
@@ -91,7 +92,7 @@ public:
     RequestId join_endpoints(HostId id, const std::vector<Endpoint>& peers);
     RequestId leave(HostId id);
     RequestId force_leave(HostId id, BytesView name, bool prune);
-    // Nullopt if rejected.
+    // Returns nullopt if the node rejects the tags.
     std::optional<RequestId> set_tags(HostId host, const cluster::Tags& tags);
     void set_advertise(HostId id, const Endpoint& endpoint);
     // Drains the node for `time`. Duration::max() drains it indefinitely, and nullopt ends the
@@ -111,7 +112,7 @@ public:
     void respond_with(Responder responder) { responder_ = std::move(responder); }
     // Returns the result of a request, or null while it is pending.
     const RequestDone* outcome(RequestId request) const;
-    // Deliver input at once, bypassing the network. inject() takes an opened packet, and arrive()
+    // Delivers input at once, bypassing the network. inject() takes an opened packet, and arrive()
     // takes a sealed datagram.
     void inject(HostId id, const Endpoint& source, BytesView packet);
     void arrive(HostId id, const Endpoint& source, BytesView datagram);
@@ -181,9 +182,6 @@ private:
     std::optional<HostId> owner_of(const Endpoint& endpoint) const;
     std::uint32_t new_address(HostId owner);
 
-    std::string judge() const;
-    std::string judge(const Host& observer, const Host& subject) const;
-
     bool step(TimePoint limit);
     void dispatch(const Event& event);
     void deliver(std::uint64_t number);
@@ -252,10 +250,8 @@ private:
     std::vector<Watch> watches_;
     std::uint64_t version_ = 0;
     std::uint64_t steps_ = 0;
-    std::size_t wakes_in_place_ = 0;               // catches a node whose deadline never advances
-    mutable std::optional<std::uint64_t> judged_;  // the version that divergence_ is of
-    mutable std::string divergence_;
-    mutable std::size_t suspicious_pair_ = 0;
+    std::size_t wakes_in_place_ = 0;  // catches a node whose deadline never advances
+    mutable Convergence convergence_;
 };
 
 }  // namespace muster::sim

@@ -1,0 +1,72 @@
+#include "agent/sim/convergence.h"
+
+#include "agent/cluster/muster_tag.h"
+
+namespace muster::sim {
+
+namespace {
+
+// Describes what is wrong with the observer's view of `subject`. Empty if the view is correct.
+std::string view_error(const Host& observer, const Host& subject) {
+    const std::optional<MemberView> view = observer.node->member(subject.config.swim.name);
+    const cluster::Status status = view ? view->status : cluster::Status::None;
+    if (subject.process != Process::Running) {
+        const bool gone = status != cluster::Status::Alive && status != cluster::Status::Leaving;
+        return gone ? "" : std::string(cluster::to_string(status)) + ", which does not run";
+    }
+    if (status != cluster::Status::Alive) {
+        return std::string(cluster::to_string(status)) + ", which runs";
+    }
+    if (view->suspect) {
+        return "suspect, which runs";
+    }
+    if (view->incarnation != subject.node->incarnation()) {
+        return "at incarnation " + std::to_string(view->incarnation) + ", which is at " +
+               std::to_string(subject.node->incarnation());
+    }
+    if (view->endpoint != subject.node->advertise()) {
+        return "at " + view->endpoint.to_string() + ", which is at " +
+               subject.node->advertise().to_string();
+    }
+    cluster::Tags tags = cluster::decode_tags(view->tags);
+    if (!cluster::is_marked(tags) || cluster::is_drained(tags) != subject.node->draining()) {
+        return "with a mark that it does not have";
+    }
+    tags.erase(Bytes(cluster::mark_tag));
+    if (tags != subject.node->tags()) {
+        return "with tags that it does not have";
+    }
+    return {};
+}
+
+}  // namespace
+
+const std::string& Convergence::divergence(const std::deque<Host>& hosts, std::uint64_t version) {
+    if (judged_ != version) {
+        judged_ = version;
+        divergence_ = find_divergence(hosts);
+    }
+    return divergence_;
+}
+
+// Starts at the pair that failed last time. It usually still fails, which ends the search at once.
+std::string Convergence::find_divergence(const std::deque<Host>& hosts) {
+    const std::size_t pairs = hosts.size() * hosts.size();
+    for (std::size_t checked = 0; checked < pairs; ++checked, ++suspicious_pair_) {
+        if (suspicious_pair_ >= pairs) {
+            suspicious_pair_ = 0;
+        }
+        const Host& observer = hosts[suspicious_pair_ / hosts.size()];
+        if (observer.process != Process::Running) {
+            continue;
+        }
+        const Host& subject = hosts[suspicious_pair_ % hosts.size()];
+        const std::string error = view_error(observer, subject);
+        if (!error.empty()) {
+            return observer.config.swim.name + " reports " + subject.config.swim.name + " " + error;
+        }
+    }
+    return {};
+}
+
+}  // namespace muster::sim
