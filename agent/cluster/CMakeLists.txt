@@ -1,5 +1,5 @@
-# Serf's layer over memberlist: tags, Lamport clocks, intents, member status, user events, queries
-# and network coordinates. Pure.
+# The layer that Serf adds to memberlist: tags, Lamport clocks, intents, member status, user events,
+# queries and network coordinates. Pure.
 add_library(muster_cluster STATIC
     backoff.cpp
     beacon.cpp

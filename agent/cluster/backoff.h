@@ -1,8 +1,5 @@
-// How long to wait between tries of what may be gone for good: an interval that grows with the
-// tries in vain and with the number of agents that try, and a spread over time by chance
-// (docs/detection.md, "Retry for ever").
-//
-// Formulas only; who is tried, and when, is the address book's and the seed schedule's.
+// Exponential backoff with jitter, for ReconnectList and SeedSchedule (docs/detection.md, "Retry
+// for ever").
 #pragma once
 
 #include <cstddef>
@@ -18,19 +15,19 @@ struct RetryRange {
     Duration max{};
 };
 
-//     interval = min(max, first * 2^tries * alive)
+// Returns min(max, first * 2^tries * alive).
 //
-// Times the members alive, because each of them tries: a dead address of 1,000 agents is not pinged
-// 500 times a second.
+// Every live member retries, so the interval scales with their number. Otherwise 1,000 agents would
+// ping a dead address 500 times a second.
 Duration retry_interval(RetryRange range, unsigned tries, std::size_t alive);
 
-// A share, in 2^-16, by which an interval is to be shortened: below one half.
+// Returns a random fraction in [0, 0.5), in units of 2^-16.
 std::uint16_t draw_early(Random& random);
-// Any below one: for agents that begin to try all at once, so that between their tries there is no
-// time without one.
+// Returns a random fraction in [0, 1), in units of 2^-16. Use it when all agents start retrying at
+// the same time, so that their attempts cover the whole interval.
 std::uint16_t draw_any(Random& random);
 
-//     interval * (1 - early), from (0, interval]
+// Returns interval * (1 - jitter / 2^16), which is in (0, interval].
 Duration spread(Duration interval, std::uint16_t early);
 
 }  // namespace muster::cluster

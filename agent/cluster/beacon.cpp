@@ -27,7 +27,7 @@ void Beacon::hear(TimePoint now, LamportTime ltime, BytesView source, Duration i
     newest_ = ltime;
     interval = std::clamp(interval, min_beacon_interval, max_beacon_interval);
     due_ = now + interval;
-    // Of two that began at once, the first by name goes on.
+    // If two agents are sending, the one with the smaller name continues.
     const bool gives_way = source != name_ && (!sends_ || source < name_);
     if (gives_way && interval_ > Duration::zero()) {
         sends_ = false;

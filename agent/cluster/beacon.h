@@ -1,13 +1,13 @@
-// The beacon: a query without an answer that one agent sends at an interval, so that each can tell
-// how far behind the others' news it is (docs/monitoring/README.md, "How far behind").
+// A beacon is a query without responses that one agent broadcasts periodically. It lets every agent
+// measure its gossip lag (docs/monitoring/README.md, "How far behind").
 //
-// Who sends: whoever has long heard of no other's. So one of those that may goes on, and the next
-// follows when it is gone; none is chosen, and no view is asked. Agents differ in their patience by
-// their names.
+// The sender is not elected. An eligible agent starts sending when it has received no other agent's
+// beacon for a while, so another takes over if the sender disappears. That timeout differs between
+// agents because it depends on a hash of the name.
 //
-// What counts: a beacon is heard when it comes from the wire, one of ours as well: the others pass
-// it on to us too. Who is cut off hears nothing, whoever sends. No clock is compared with another:
-// a beacon says when the next one is due. Pure.
+// A beacon counts only when it arrives from the network. This also applies to the sender, which
+// gets its own beacons back through gossip, so an isolated sender receives none. Each beacon states
+// the interval to the next, so no clocks are compared across hosts. Pure.
 #pragma once
 
 #include <optional>
@@ -20,35 +20,36 @@ namespace muster::cluster {
 
 class Beacon {
 public:
-    // `interval`: of ours; zero: this agent sends none.
+    // `interval` is how often this agent sends beacons. If it is zero, the agent never sends.
     Beacon(Bytes name, Duration interval);
 
-    // From now on.
+    // Starts the takeover timeout.
     void start(TimePoint now);
-    // One came from the wire, of this time, by `source`, who sends the next one after `interval`.
-    // Any number of copies.
+    // Records a beacon from the network. `source` will send the next one after `interval`.
+    // Duplicates and older beacons are ignored.
     void hear(TimePoint now, LamportTime ltime, BytesView source, Duration interval);
-    // True: one of ours is to be sent now.
+    // Returns true if this agent should send a beacon now.
     [[nodiscard]] bool tick(TimePoint now);
     TimePoint next_deadline() const { return ours_; }
     Duration interval() const { return interval_; }
 
-    // When the next one should be heard here; none: none was ever heard.
+    // Returns when the next beacon is expected, or nullopt if none was ever received.
     const std::optional<TimePoint>& due() const { return due_; }
 
 private:
-    // From 2.25 to 2.75 intervals, the same for one name: one that gossip missed changes nothing.
+    // Returns 2.25 to 2.75 intervals, depending on the local name. A single lost beacon therefore
+    // does not cause a takeover.
     Duration patience(Duration interval) const;
 
     Bytes name_;
     Duration interval_;
-    bool sends_ = false;  // the last one that was sent was ours
+    bool sends_ = false;  // this agent is the current sender
     TimePoint ours_ = never;
     LamportTime newest_ = 0;
     std::optional<TimePoint> due_;
 };
 
-// What a beacon may say of the next one.
+// The interval in a received beacon is clamped to this range.
 inline constexpr Duration min_beacon_interval = std::chrono::milliseconds(100);
 inline constexpr Duration max_beacon_interval = std::chrono::hours(1);
 

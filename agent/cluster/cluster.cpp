@@ -1,11 +1,11 @@
 #include "agent/cluster/cluster.h"
 
 #include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
-#include <optional>
-#include <string>
 #include "agent/cluster/internal_queries.h"
 #include "agent/cluster/queries/key_rounds.h"
 #include "agent/cluster/queries/query_relays.h"
@@ -17,7 +17,7 @@ namespace {
 
 using Phase = GracefulLeave::Phase;
 
-// All that an honest agent sends fits into a datagram, even where it comes by a stream.
+// Every message from a well-behaved agent fits in a datagram, even if it is sent over a stream.
 constexpr std::size_t max_user_message = 64 * 1024;
 
 }  // namespace
@@ -43,7 +43,7 @@ Cluster::Cluster(const Config& config, Bytes name, bool has_seeds, Random random
     clock_.increment();
 }
 
-// ---- inputs from the wire ----
+// ---- inputs from the SWIM layer ----
 
 void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                          Output& out) {
@@ -226,12 +226,14 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours
             hear(now, name, intent, out);
         }
     };
-    // The time of a leave is not always in the state, but it is later than that of the join before
-    // it. It turns one who failed into one who left. Whoever is here has perhaps returned, and the
-    // sender has heard of the new join but does not yet believe the wire: whether such a member is
-    // gone is for the wire to say, which tells it in the same exchange. Of who is known to have
-    // left it is no news: in the reference the member's time grows with each exchange, past the
-    // time of a prune, which is then ignored.
+    // The state does not always contain the time of a leave, but the leave is later than the
+    // preceding join. An inferred leave is applied only to the local node and to failed or restored
+    // members:
+    // - A member that is present may have rejoined. The sender may have seen the new join intent
+    //   but not yet the alive message. The SWIM part of the same push/pull decides whether it is
+    //   gone.
+    // - For a member that is known to have left, there is nothing to learn. Serf raises its status
+    //   time with each push/pull, until it passes the time of a prune, which is then ignored.
     for (BytesView name : state->left_members) {
         const Member* member = members_.find(name);
         if (name == name_ ||
@@ -240,8 +242,9 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours
                          /*inferred=*/true});
         }
     }
-    // Nobody but us says that we join: a later time than ours is that of a leave which we have not
-    // heard of. Taken for a join, it would hide that leave for good, were it still on its way.
+    // Only this node issues its own join intents. So a status time for it that is later than the
+    // local one belongs to a leave intent that has not arrived yet. Treating it as a join would
+    // hide that leave permanently, and it would never be refuted.
     std::vector<BytesView> left = state->left_members;
     std::sort(left.begin(), left.end());
     for (const PushPull::StatusTime& time : state->status_ltimes) {
@@ -265,8 +268,8 @@ void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
     state.status_ltimes.reserve(members_.table().size());
     for (const auto& [name, member] : members_.table()) {
         state.status_ltimes.push_back({name, member.status_ltime});
-        // A leave remembered from before our start may be of a life that has been followed by
-        // another: it is not for us to tell.
+        // Do not propagate a leave that was restored from the snapshot. The member may have
+        // rejoined while this node was down.
         if (member.status == Status::Left && !member.recalled) {
             state.left_members.push_back(name);
         }
@@ -349,7 +352,7 @@ void Cluster::prune(TimePoint now, Output& out) {
     for (std::size_t i = before; i < out.events.size(); ++i) {
         const MemberEvent& event = out.events[i];
         book_.forget(event.name);
-        // Who is held out is there, though it is reported failed.
+        // A held member is still present, although it is reported as failed.
         const bool is_there = event.from == Status::Leaving || holds_.held(event.name);
         holds_.forget(event.name);
         if (is_there) {
@@ -358,7 +361,7 @@ void Cluster::prune(TimePoint now, Output& out) {
     }
 }
 
-// A failed member that is reaped is still tried: that is what the address book is for.
+// A reaped failed member stays on the reconnect list.
 void Cluster::reap(TimePoint now, Output& out) {
     if (now < reap_due_) {
         return;
@@ -373,8 +376,8 @@ void Cluster::reap(TimePoint now, Output& out) {
         count_members(now);
     }
     intents_.expire(now, config_.recent_intent_timeout);
-    // Who was pruned and is silent has failed on the wire by now. Who is there never heard of it:
-    // the reference would not see that member until its next life.
+    // By now SWIM has declared a pruned member dead if it is unresponsive. One that is still alive
+    // never received the prune, so it is reported again. Serf would hide it until it restarts.
     std::erase_if(pruned_, [&](const auto& entry) {
         if (now < entry.second) {
             return false;
@@ -390,14 +393,14 @@ void Cluster::count_members(TimePoint now) {
     seeds_.count(now, alive, book_.size());
 }
 
-// User events and queries on their way through this agent: heard, told, passed on, answered.
+// ---- user events and queries ----
 namespace {
 
 const std::string no_name =
     "expected a name of at most " + std::to_string(swim::max_name) + " bytes";
 
-// A serf that hears such a query panics (docs/protocol/serf.md section 1.4): whoever passes it on
-// ends one after the other.
+// Returns true if Serf panics on receiving this query (docs/protocol/serf.md section 1.4).
+// Rebroadcasting it would crash every Serf agent in the cluster.
 bool ends_a_serf(const Query& query) {
     const std::optional<KeyAction> action = key_action(query.name);
     const bool reads_a_key = action && *action != KeyAction::List;
@@ -504,7 +507,7 @@ void Cluster::carry_relayed(BytesView message, Output& out) {
     out.directs.push_back(*std::move(direct));
 }
 
-// ---- queries of ours ----
+// ---- query requests ----
 
 std::optional<Error> Cluster::query(TimePoint now, RequestId request, const QueryRequest& wanted,
                                     Output& out) {
@@ -533,16 +536,17 @@ void Cluster::send_beacon(TimePoint now, Output& out) {
     }
 }
 
-// Who is alone because the others have left is behind nobody.
+// A node whose peers have all left cannot lag behind, so it expects no beacon.
 std::optional<TimePoint> Cluster::beacon_due() const {
     const std::size_t others = members_.count(Status::Alive) + members_.count(Status::Leaving) +
                                members_.count(Status::Failed);
     return others > 1 ? beacon_.due() : std::nullopt;
 }
 
-// ---- our name ----
+// ---- name conflicts ----
 
-// Those who have not heard of a move of ours still tell of the address that we had.
+// Records the local node's previous addresses. Peers that have not learned of an address change
+// still gossip the old address, and that is not a name conflict.
 void Cluster::note_own_address(const swim::WireEvent& event, const WireRecord& record) {
     constexpr std::size_t most = 16;
     const Member* self = event.name == name_ ? members_.find(name_) : nullptr;
@@ -563,8 +567,7 @@ void Cluster::dispute(TimePoint now, const swim::WireEvent& claim, Output& out) 
     }
 }
 
-// What the Serf layer tells the holds, and what it makes of them (docs/detection.md, "Held out"):
-// members that are held have their true status in the table, and are reported failed.
+// ---- flap damping (docs/detection.md, "Held out") ----
 
 bool Cluster::returns_held(TimePoint now, const swim::WireEvent& event, const WireRecord& record) {
     if (event.name == name_ || !config_.hold_out) {
@@ -588,7 +591,8 @@ bool Cluster::returns_held(TimePoint now, const swim::WireEvent& event, const Wi
     return held;
 }
 
-// While it is on the wire. A suspicion that ended without a rise is one no longer either way.
+// Reports suspicions and incarnation changes of a live member to the flap damper. Cleared always
+// restarts the hold timer, even if the incarnation did not rise, because the suspicion is over.
 void Cluster::note_restlessness(TimePoint now, const swim::WireEvent& event,
                                 const WireRecord& record) {
     using Kind = swim::WireEvent::Kind;
@@ -616,7 +620,8 @@ void Cluster::note_restlessness(TimePoint now, const swim::WireEvent& event,
     }
 }
 
-// It refutes each time, so that on the wire it never fails; but half of what it does is lost.
+// Holds out a degraded member. It refutes every suspicion, so SWIM never declares it dead, but it
+// loses much of its traffic.
 void Cluster::hold_relapsing(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                              Output& out) {
     if (!record.relapsing || !config_.hold_out || event.name == name_) {
@@ -629,9 +634,10 @@ void Cluster::hold_relapsing(TimePoint now, const swim::WireEvent& event, const 
     }
 }
 
-// A new life's join is after it. The clock is further: serfs push it on with each exchange of state
-// for as long as anybody is listed as left, each at its own pace, so that the join of a new life
-// may be behind the clock of who hears it.
+// Returns the time that a join intent must exceed to count as a restart of `member`. The member
+// clock is not suitable. While any member is listed as left, each Serf agent advances its clock
+// with every push/pull, so the join intent of a restarted member may be behind the receiver's
+// clock.
 LamportTime Cluster::latest_intent(const Member& member) const {
     return std::max(latest_intent_, member.status_ltime);
 }
@@ -663,7 +669,7 @@ void Cluster::release_held(TimePoint now, Output& out) {
     }
 }
 
-// What cannot be read is reported when it is merged.
+// A decoding error is ignored here because merge_user_state() reports it.
 void Cluster::expect_held(TimePoint now, BytesView bytes) {
     if (bytes.empty()) {
         return;
@@ -680,13 +686,14 @@ void Cluster::expect_held(TimePoint now, BytesView bytes) {
         if (held.name.empty() || held.name == name_ || is_here) {
             continue;
         }
-        // Not the partner's clock: where many return at once, that is ahead of join intents that
-        // are still on their way (S18).
+        // Use the member's status time, not the peer's clock. When many members return at once, the
+        // clock is ahead of join intents that are still in flight (schedule S18 in
+        // docs/detection.md).
         holds_.expect(now, held.name, held.left, status_ltime(*state, held.name));
     }
 }
 
-// What the Serf layer takes over from an earlier life, and gives to a later one.
+// ---- snapshot and changes of identity ----
 
 void Cluster::recall(TimePoint now, const Clocks& clocks, const std::vector<HeardEvent>& told,
                      const std::vector<Remembered>& members, bool tried) {
@@ -694,7 +701,7 @@ void Cluster::recall(TimePoint now, const Clocks& clocks, const std::vector<Hear
     rumours_.restore(clocks.event, clocks.query, told);
     for (const Remembered& member : members) {
         const bool left = member.status == Status::Left;
-        // A failed member that is reported no longer is still tried.
+        // A failed member that is too old to be reported still goes on the reconnect list.
         if (left || now - member.since <= config_.reconnect_timeout) {
             members_.recall(member);
         }
@@ -705,7 +712,7 @@ void Cluster::recall(TimePoint now, const Clocks& clocks, const std::vector<Hear
     count_members(now);
 }
 
-// The leave may have been stamped by another with the time that is the clock's next one.
+// A peer may have stamped the leave with the clock's current time, so skip that time.
 void Cluster::arrived(TimePoint now, Output& out) {
     if (running()) {
         clock_.increment();
@@ -743,10 +750,10 @@ Clocks Cluster::clocks() const {
             before(rumours_.lasting_query_time())};
 }
 
-// The requests that a person or a program makes: joining, leaving, forcing others to leave. Each
-// stamps its intent with the clock's time, and uses that time up by hearing the intent itself.
-
-using Phase = GracefulLeave::Phase;
+// ---- join, leave and force-leave ----
+//
+// Each request stamps its intent with the clock's current time. Applying the intent locally then
+// advances the clock.
 
 std::string Cluster::join_refusal() const {
     return running() ? "" : "Serf can't Join after Leave or Shutdown";
@@ -759,8 +766,8 @@ void Cluster::joined(TimePoint now, bool announce, Output& out) {
     }
 }
 
-// Also the answer to an intent that says that we leave while we do not: by now the clock is above
-// that intent's time.
+// This also refutes a false leave intent about the local node. The clock has already witnessed that
+// intent, so the join is newer.
 void Cluster::announce_join(TimePoint now, Output& out) {
     const Join join{clock_.time(), name_};
     hear(now, name_, {Intent::Kind::Join, join.ltime, /*prune=*/false}, out);
@@ -813,7 +820,7 @@ void Cluster::tell_phase(Phase before, Output& out) {
     }
 }
 
-// Whoever is alive is told even if it is only the member itself, so that it can object.
+// The intent is broadcast even if the target is the only other live member, so that it can refute.
 void Cluster::force_leave(TimePoint now, RequestId request, BytesView name, bool prune,
                           Output& out) {
     if (name.empty()) {
@@ -825,8 +832,9 @@ void Cluster::force_leave(TimePoint now, RequestId request, BytesView name, bool
                           " to leave: it is this agent itself (to leave, use `muster leave`)",
                       out.done);
     }
-    // In the reference each exchange may advance the time of who has left, past what this agent has
-    // heard so far; a prune that is not later than that is ignored, and never sent again.
+    // In Serf, every push/pull may advance a left member's status time beyond what this agent has
+    // seen. A prune that is not newer is ignored and never resent, so advance the clock by a
+    // margin.
     constexpr LamportTime exchanges_unheard = 64;
     if (prune && clock_.time() < lamport_end - 2 * exchanges_unheard)
         clock_.witness(clock_.time() + exchanges_unheard);

@@ -1,13 +1,13 @@
-// What Serf adds to memberlist, as one part: who the members are said to be, what they announce,
-// and how one leaves (docs/protocol/serf.md sections 5, 6 and 10; docs/detection.md, "Retry for
-// ever").
+// Cluster implements the layer that Serf adds to memberlist: reported member status, join and leave
+// intents, user events, queries and graceful leave (docs/protocol/serf.md sections 5, 6 and 10;
+// docs/detection.md, "Retry for ever").
 //
-// It sits on swim: it takes the events of the wire table and the opaque messages and states that
-// swim carried, and answers with messages to broadcast and with what to report. It never changes
-// the wire table.
+// It runs on top of the SWIM layer. Its inputs are changes to SWIM's member table (the wire table)
+// and the opaque messages and push/pull states that SWIM carries. Its outputs are messages to send
+// and events to report. It never modifies the wire table.
 //
-// Pure, deterministic, single-threaded. Every input appends to an Output that the caller owns.
-// tick() when next_deadline() has come; early or twice is harmless.
+// Pure, deterministic and single-threaded. Every input appends to an Output that the caller owns.
+// Call tick() at next_deadline(). Calling it early or twice is harmless.
 #pragma once
 
 #include <cstdint>
@@ -39,85 +39,96 @@ namespace muster::cluster {
 
 class Cluster {
 public:
-    // `name` is our own. Without seeds Output::resolve_seeds is never set.
+    // `name` is the local node's name. If `has_seeds` is false, Output::resolve_seeds is never set.
     Cluster(const Config& config, Bytes name, bool has_seeds, Random random);
 
-    // ---- inputs from the wire ----
+    // ---- inputs from the SWIM layer ----
 
-    // A change of the wire table, with the record that the table holds now. For Leave, Suspect,
-    // Cleared and Conflict the record is not read. Events about ourselves are given too: our own
-    // Join at start makes us a member.
+    // Applies a change to the wire table. `record` is the member's current entry. It is ignored for
+    // Leave, Suspect, Cleared and Conflict. The caller must also pass events about the local node,
+    // which becomes a member through its own Join at startup.
     void wire_event(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                     Output& out);
-    // The payload of a user message, however it came; `from`: whose packet or stream it was.
+    // Handles a Serf message that arrived in a packet or stream from `from`.
     void user_message(TimePoint now, const Endpoint& from, BytesView message, Output& out);
-    // Somebody told us his state, not asked by a join of ours, and we had met nobody: events in it
-    // are of before our time.
+    // Ignores user events that are older than the event clock in `state`. Call this when the first
+    // contact with the cluster is a push/pull that was not a local join.
     void fetched(BytesView state);
-    // The peer's state from a push/pull. `join_of_ours`: the exchange was a join, and we began it.
+    // Merges a peer's push/pull state. `fresh_join` is true for a join that this node initiated
+    // without event replay. The peer's clocks are then trusted and its past events are ignored.
     void merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours, Output& out);
-    // The same state, of our own join, before any wire_event() that came with it: whom the peer
-    // holds out is held here too.
+    // Adopts the holds listed in the push/pull state of a local join. Call this before passing any
+    // wire_event() that results from the same push/pull.
     void expect_held(TimePoint now, BytesView bytes);
-    // Appends our state for a push/pull. With `now`, to one that joins: with whom we hold out.
+    // Appends the local push/pull state. Pass `now` when replying to a joining member, to include
+    // the members that are held out.
     void user_state(Bytes& out, std::optional<TimePoint> now = std::nullopt) const;
-    // A broadcast with an id left swim's queue: sent as often as it should be, or dropped.
+    // Reports that a broadcast with an id has left SWIM's queue, either because it reached its
+    // transmit limit or because it was dropped.
     void transmitted(TimePoint now, BroadcastId id, Output& out);
-    // How Output::attempt ended. An ack is worth a push/pull if the answer is true.
+    // These report the outcome of Output::attempt. If reconnect_acked() returns true, the caller
+    // should start a push/pull with the member.
     [[nodiscard]] bool try_acked(TimePoint now, BytesView name);
     void try_timed_out(TimePoint now, BytesView name);
-    // What Output::leave_wire asked for is done: everybody who had to be told was.
+    // Reports that the SWIM leave requested by Output::leave_wire has completed.
     void wire_left(TimePoint now, Output& out);
 
     // ---- time ----
 
-    // What an earlier life of ours knew, and the events later than its clocks that it was told of.
-    // `tried`: its members that are not here are looked for. Before start().
+    // Restores the state saved by the previous run. `delivered` lists the events newer than
+    // `clocks` that were already delivered. If `reconnect` is true, schedules reconnects to the
+    // saved members that had not left. Call before start().
     void recall(TimePoint now, const Clocks& clocks, const std::vector<HeardEvent>& told,
                 const std::vector<Remembered>& members, bool tried);
-    // Starts the timers. Once, before anything else.
+    // Starts the timers. Call once, before any input other than restore().
     void start(TimePoint now, Output& out);
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
 
     // ---- requests ----
 
-    // Why a join would be refused, in the reference's words; empty if it would not.
+    // Returns Serf's error text if joining is not allowed now, or an empty string if it is.
     std::string join_refusal() const;
-    // A join has reached another member. `announce`: it was the start's or a person's, and marks a
-    // new life with a join intent; the automatic rejoin of a running agent does not.
+    // Reports that a join reached another member. If `announce` is true, broadcasts a join intent,
+    // which marks a new run. Set it for the join at startup and for an operator's join, but not for
+    // the automatic rejoin of a running agent.
     void joined(TimePoint now, bool announce, Output& out);
-    // The configured seeds were tried; `silent`: one of them could not be joined.
+    // Reports that all configured seeds were tried, and whether any of them could not be joined.
     void seeds_tried(TimePoint now, bool silent) { seeds_.tried(now, silent); }
-    // Leaves gracefully: Output::left within 2 * broadcast_timeout + leave_propagate_delay.
+    // Starts a graceful leave. Output::left is set within 2 * broadcast_timeout +
+    // leave_propagate_delay.
     void leave(TimePoint now, RequestId request, Output& out);
-    // Tells everybody, ourselves too. An error if it is too large: then nothing happened.
+    // Broadcasts a user event and delivers it locally. Returns an error, and has no effect, if the
+    // event is too large or the event clock is exhausted.
     std::optional<Error> user_event(TimePoint now, RequestId request, BytesView name,
                                     BytesView payload, bool coalesce, Output& out);
-    // Asks everybody; answers what others ask; changes the keys of all (queries.h).
+    // These start queries and key operations, and respond to incoming ones. See queries/queries.h.
     std::optional<Error> query(TimePoint now, RequestId request, const QueryRequest& wanted,
                                Output& out);
     std::optional<Error> respond(TimePoint now, QueryHandle handle, BytesView payload, Output& out);
     std::optional<Error> keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
                               Output& out);
     void key_answer(TimePoint now, QueryHandle handle, const KeyAnswer& answer, Output& out);
-    // Says of another member that it has left; with prune it is erased everywhere.
+    // Broadcasts a leave intent for another member. With `prune`, all agents also erase the member.
     void force_leave(TimePoint now, RequestId request, BytesView name, bool prune, Output& out);
 
-    // ---- questions ----
+    // ---- accessors ----
 
-    // Whether it was pruned while on the wire, and may be reported again.
+    // Returns true if the member was pruned while SWIM still had it alive, and so may be reported
+    // again.
     bool awaits(BytesView pruned) const { return pruned_.find(pruned) != pruned_.end(); }
 
     const Members& members() const { return members_; }
-    // The members of which anything has changed since this was last asked, also those that were
-    // only tried, and are not any more.
+    // Returns the names of the members that changed since the last call. This includes members that
+    // were evicted from the reconnect list.
     std::vector<Bytes> take_touched();
     const Holds& holds() const { return holds_; }
-    // Members that were failed and came back without a new life, and to stay.
+    // Returns the number of holds that expired, that is, how often a failed member came back
+    // without restarting and then stayed alive.
     std::uint64_t failures_refuted() const { return failures_refuted_; }
     const AddressBook& address_book() const { return book_; }
-    // Whoever is still looked for, and failed so long ago that it is no member any more.
+    // Returns the failed members that are no longer in the member table but are still on the
+    // reconnect list.
     std::vector<Bytes> gone() const;
     const RecentIntents& recent_intents() const { return intents_; }
     GracefulLeave::Phase phase() const { return leave_.phase(); }
@@ -125,20 +136,22 @@ public:
     LamportTime event_time() const { return rumours_.event_time(); }
     std::uint64_t missed_events() const { return rumours_.missed_events(); }
     LamportTime query_time() const { return rumours_.query_time(); }
-    // When the next beacon should be heard here; none: none ever was, or nobody else is there.
+    // Returns when the next beacon is expected, or nullopt if no beacon was ever received or there
+    // are no other members.
     std::optional<TimePoint> beacon_due() const;
-    // We have another address, and have said on the wire that we left the old one: a join intent
-    // contradicts whoever passes that on as a leave of ours.
+    // Broadcasts a join intent after the local address has changed. SWIM has announced a leave for
+    // the old address, and the intent overrides peers that propagate it as a leave of this node.
     void arrived(TimePoint now, Output& out);
-    // Says of another name that it has left: the one that we had before.
+    // Broadcasts a leave intent for the name that this node had before it was renamed.
     void say_left(TimePoint now, BytesView name, Output& out);
-    // What each clock has used up.
+    // Returns the last used time of each clock, for the snapshot.
     Clocks clocks() const;
-    // User events older than this happened before our join, and are not wanted.
+    // User events older than this predate the local join and are ignored.
     LamportTime min_event_time() const { return rumours_.min_event_time(); }
 
 private:
-    // Applies or keeps an intent. True if it is worth passing on to others.
+    // Applies an intent, or buffers it if the member is unknown. Returns true if it should be
+    // rebroadcast.
     bool hear(TimePoint now, BytesView name, Intent intent, Output& out);
     void hear_event(TimePoint now, BytesView message, Output& out);
     void hear_query(TimePoint now, const Endpoint& from, BytesView message, Output& out);
@@ -155,7 +168,7 @@ private:
     void tell_phase(GracefulLeave::Phase before, Output& out);
     bool anyone_else_alive() const;
     void member_left_wire(TimePoint now, const swim::WireEvent& event, Output& out);
-    // cluster_holds.cpp
+    // Flap damping.
     bool returns_held(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
     void note_restlessness(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
     void hold_relapsing(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
@@ -174,7 +187,7 @@ private:
     Bytes name_;
     bool has_seeds_;
     LamportClock clock_;
-    LamportTime latest_intent_ = 0;  // of all that were heard, whoever they are of
+    LamportTime latest_intent_ = 0;  // the highest time of any intent, about any member
     Rumours rumours_;
     EventCoalescer coalescer_;
     Members members_;
@@ -182,14 +195,16 @@ private:
     std::uint64_t failures_refuted_ = 0;
     Queries queries_;
     Beacon beacon_;
-    std::vector<Endpoint> former_;  // our own addresses before the one that we have
+    std::vector<Endpoint> former_;  // the local node's, oldest first
     RecentIntents intents_;
     AddressBook book_;
     SeedSchedule seeds_;
     GracefulLeave leave_;
     std::optional<RequestId> leave_request_;
     ForcedLeaves forced_;
-    std::map<Bytes, TimePoint, std::less<>> pruned_;  // while on the wire, and until when
+    // Members that were pruned while SWIM still had them alive, and when to report each in
+    // Output::pruned.
+    std::map<Bytes, TimePoint, std::less<>> pruned_;
     BroadcastId last_broadcast_ = no_broadcast;
     TimePoint reap_due_ = never;
 };

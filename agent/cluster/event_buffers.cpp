@@ -14,7 +14,7 @@ void witness_unused(LamportClock& clock, LamportTime time, bool joining) {
     }
 }
 
-// There is room for the largest event at each time.
+// The weight limit allows one event of maximum size in every slot.
 Rumours::Rumours(std::size_t event_buffer, std::size_t query_buffer)
     : events_(event_buffer, event_buffer * (sizeof(Happened) + user_event_size_ceiling)),
       queries_(query_buffer) {
@@ -40,7 +40,7 @@ bool Rumours::hear(const UserEvent& event) {
     const bool is_first = mark(event.ltime);
     const Events::Verdict verdict =
         remember(event.ltime, event.name, event.payload.value_or(BytesView()));
-    // What happened before we joined is not missed.
+    // An event that predates the local join does not count as missed.
     if (is_first && verdict == Events::Verdict::TooOld && event.ltime >= events_.minimum()) {
         ++missed_events_;
     }
@@ -79,7 +79,7 @@ void Rumours::merge(const PushPull& state, std::vector<HeardEvent>& news) {
     }
 }
 
-// Section 12.
+// See docs/protocol/serf.md section 12.
 void Rumours::restore(LamportTime events, LamportTime queries,
                       const std::vector<HeardEvent>& told) {
     event_clock_.witness(events);

@@ -1,7 +1,7 @@
-// User events and queries that go round: what is news is remembered, to be told and passed on once
+// EventBuffers deduplicates user events and queries, so that each is delivered and rebroadcast once
 // (docs/protocol/serf.md sections 7.2, 7.3 and 8.2).
 //
-// Each kind has its Lamport clock and its ring of what was heard recently. Pure.
+// Events and queries each have a Lamport clock and a LamportBuffer. Pure.
 #pragma once
 
 #include <array>
@@ -17,7 +17,7 @@
 
 namespace muster::cluster {
 
-// What makes two events one.
+// Two events with the same Lamport time and an equal key are duplicates.
 struct Happened {
     Bytes name;
     Bytes payload;
@@ -26,33 +26,36 @@ struct Happened {
 
 class Rumours {
 public:
-    // How many Lamport times are remembered, of each kind. REQUIRES: both >= 1
+    // The arguments are the number of Lamport times that each buffer covers.
+    // REQUIRES: both >= 1
     Rumours(std::size_t event_buffer, std::size_t query_buffer);
 
-    // Each witnesses the time first. True if it is news.
+    // These witness the message's time and return true if the message is new.
     bool hear(const UserEvent& event);
     bool hear(const Query& query);
 
-    // Clocks of a push/pull, which have not been used in a message yet. `joining`: of the cluster
-    // that we come into, and so believed.
+    // Witnesses the event and query clocks of a push/pull. See witness_unused().
     void witness(LamportTime events, LamportTime queries, bool joining);
-    // The events of a push/pull: never passed on. Appends those that are news.
+    // Records the events of a push/pull and appends the new ones to `new_events`. They must not be
+    // rebroadcast.
     void merge(const PushPull& state, std::vector<HeardEvent>& news);
-    // The times that an earlier life of ours has used up: nothing of then is news again, nor are
-    // the later events that it was told of.
+    // Restores the last used times of the previous run. Messages up to those times are ignored from
+    // now on, as are the later events in `delivered`.
     void restore(LamportTime events, LamportTime queries, const std::vector<HeardEvent>& told);
-    // Events before that time are not wanted: they happened before we joined.
+    // Ignores events before `ltime`, because they predate the local join.
     void ignore_events_before(LamportTime ltime);
-    // Fills in the clocks and the remembered events. The views live as long as this is not changed.
+    // Copies the clocks and the buffered events into `state`. The views are valid until the next
+    // non-const call.
     void fill(PushPull& state) const;
 
     LamportTime event_time() const { return event_clock_.time(); }
     LamportTime query_time() const { return query_clock_.time(); }
-    // As is worth remembering over a restart: beacons do not count, or each would be a write to the
-    // disk of every host.
+    // Returns the query time to save in the snapshot. Beacons do not advance it, because each would
+    // then cause a disk write on every host.
     LamportTime lasting_query_time() const { return lasting_query_time_; }
     LamportTime min_event_time() const { return events_.minimum(); }
-    // Events that came when too many others had followed, and were never told here.
+    // Returns the number of events that were never delivered because they arrived too late for the
+    // buffer.
     std::uint64_t missed_events() const { return missed_events_; }
 
 private:
@@ -64,22 +67,25 @@ private:
     using Events = RecentRing<Happened, Size>;
     using Queries = RecentRing<std::uint32_t>;
 
-    // An event of that time was heard. True if none was before.
+    // Records that an event with this time was received. Returns true if it is the first.
     bool mark(LamportTime ltime);
     Events::Verdict remember(LamportTime ltime, BytesView name, BytesView payload);
 
     LamportClock event_clock_;
     LamportClock query_clock_;
-    LamportTime lasting_query_time_ = 1;  // as the clock begins
+    LamportTime lasting_query_time_ = 1;  // the clock's initial value
     std::uint64_t missed_events_ = 0;
-    // For times longer past than events are remembered, whether one of then was heard: the lap in
-    // which its place was taken last. Copies come late without harm.
+    // Records which event times were seen, over a longer range than `events_`. Each entry holds the
+    // lap (time / size) in which it was last set. This keeps late duplicates from counting as
+    // missed events.
     std::array<std::uint8_t, 4096> laps_{};
     Events events_;
     Queries queries_;
 };
 
-// A push/pull's clock has not been used in a message yet. `joining`: see Rumours::witness().
+// Witnesses a clock value from a push/pull. The sender has not used that value yet, so `clock`
+// advances to it but not past it. If `joining` is true, the value comes from the cluster being
+// joined and is accepted without the is_credible() check.
 void witness_unused(LamportClock& clock, LamportTime time, bool joining);
 
 }  // namespace muster::cluster

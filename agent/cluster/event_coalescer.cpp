@@ -8,7 +8,7 @@ namespace muster::cluster {
 
 namespace {
 
-// A batch that has grown to this is told early: only a flood has so many.
+// A batch of this size is flushed early. Only a flood reaches it.
 constexpr std::size_t max_gathered = 1024;
 
 }  // namespace

@@ -1,9 +1,9 @@
-// User events that may be coalesced, held back for a moment, so that a burst of one name is told
-// as its last one (docs/protocol/serf.md section 7.4).
+// EventCoalescer briefly delays user events that allow coalescing, so that a burst with the same
+// name is delivered as its latest event (docs/protocol/serf.md section 7.4).
 //
-// It changes what this agent's programs are told, never what is gossiped. A batch is told
-// `period` after its first event, or `quiescent` after its last one, whichever comes first; of each
-// name only the events of the highest Lamport time are. Pure.
+// Coalescing affects only local delivery, not gossip. A batch is flushed `period` after its first
+// event or `quiescent` after its last, whichever is earlier. For each name, only the events with
+// the highest Lamport time are delivered. Pure.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +18,16 @@ namespace muster::cluster {
 
 class EventCoalescer {
 public:
-    // If either is zero, nothing is held back.
+    // Coalescing is disabled if either duration is zero.
     EventCoalescer(Duration period, Duration quiescent) : period_(period), quiescent_(quiescent) {}
 
-    // Appends what is to be told now: an event that must not be coalesced passes at once.
+    // These append the events that are due for delivery to `ready`. An event that does not allow
+    // coalescing is appended immediately.
     void add(TimePoint now, HeardEvent event, std::vector<HeardEvent>& told);
     void tick(TimePoint now, std::vector<HeardEvent>& told);
     TimePoint next_deadline() const;
-    // No event that is held back is earlier; lamport_end: none is held back.
+    // Returns a lower bound for the times of the pending events, or max_lamport_time if there are
+    // none.
     LamportTime earliest() const { return earliest_; }
 
 private:
@@ -33,11 +35,12 @@ private:
 
     Duration period_;
     Duration quiescent_;
-    std::map<Bytes, std::vector<HeardEvent>, std::less<>> latest_;  // by name, each of one time
-    std::size_t held_ = 0;                                          // events in it
+    // The pending events by name. All events under one name have the same time.
+    std::map<Bytes, std::vector<HeardEvent>, std::less<>> latest_;
+    std::size_t held_ = 0;  // number of events in latest_
     LamportTime earliest_ = lamport_end;
-    TimePoint full_at_ = never;   // the batch's period is over
-    TimePoint quiet_at_ = never;  // nothing came for the quiescent period
+    TimePoint full_at_ = never;   // end of the batch's period
+    TimePoint quiet_at_ = never;  // end of the quiescent period
 };
 
 }  // namespace muster::cluster

@@ -13,15 +13,14 @@
 
 namespace muster {
 
-// A change of what this agent reports about a member: what API streams, hooks and the journal
-// carry.
+// A change to a member's reported state. API streams, hooks and the journal carry these events.
 struct MemberEvent {
     enum class Kind : std::uint8_t { Join, Leave, Failed, Update, Reap, Suspect, Cleared };
     Kind kind;
-    std::uint64_t index = 0;  // the view's index after this change
+    std::uint64_t index = 0;  // Members::index() after this change
     Bytes name;
     Endpoint endpoint;
-    Bytes tags;  // encoded, as cluster/tags.h reads it
+    Bytes tags;  // encoded; see agent/cluster/tags.h
     swim::Versions versions;
     cluster::Status from = cluster::Status::None;
     cluster::Status to = cluster::Status::None;
@@ -29,14 +28,15 @@ struct MemberEvent {
     swim::Cause cause;
 };
 inline constexpr std::size_t member_event_kinds = 7;
-const char* to_string(MemberEvent::Kind kind);  // "member-join", ...: Serf's names;
-                                                // "member-suspect", "member-cleared"
+// Returns Serf's event name, such as "member-join". muster adds "member-suspect" and
+// "member-cleared".
+const char* to_string(MemberEvent::Kind kind);
 
-// Another host claims a name. Nothing was changed by it.
+// Reports that another host claims a member's name. The member table is unchanged.
 struct NameConflict {
     Bytes name;
-    Endpoint ours;   // where we hold the name to be
-    Endpoint other;  // who claims it
+    Endpoint ours;   // the address in the local member table
+    Endpoint other;  // the address of the other host
 };
 
 }  // namespace muster

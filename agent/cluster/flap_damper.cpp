@@ -8,10 +8,10 @@
 namespace muster::cluster {
 namespace {
 
-// From the seventh rise on a hold is as long as it gets.
+// More rises than this do not lengthen a hold.
 constexpr std::size_t rises_that_count = 7;
 
-// Appends `now` to the latest times, of which at most `most` are kept.
+// Appends `now` to `times`, keeping only the latest `max_size` entries.
 void note(std::vector<TimePoint>& times, TimePoint now, std::size_t most) {
     if (times.size() == most) {
         times.erase(times.begin());
@@ -71,7 +71,7 @@ void Holds::note_return(TimePoint now, BytesView name, std::size_t members) {
         return;
     }
     healed_ = true;
-    // When the first of them returned it was no heal yet.
+    // This return completes a heal. Shorten the holds of the members that returned before it.
     for (const auto& [each, time] : returns_.all()) {
         const auto position = records_.find(each);
         if (position == records_.end() || !position->second.held) {
@@ -89,7 +89,7 @@ Duration Holds::length(TimePoint now, const Record& record) const {
     return record.healed ? heal_hold : hold_time(first_, recent(record.rises, now));
 }
 
-// ---- what happens to members ----
+// ---- member changes ----
 
 void Holds::failed(BytesView name, LamportTime heard) {
     const auto position = records_.try_emplace(Bytes(name)).first;
@@ -181,9 +181,12 @@ bool Holds::joined(TimePoint now, BytesView name, LamportTime status_ltime) {
     return true;
 }
 
-// A new life is believed, but for one too many.
-// Who is at another address was started again, or its network has changed: the intent that it
-// joined with may have come before it was known to have failed where it was.
+// Records a restart if there was one, and returns true if it exempts the member from a hold. At
+// most max_trusted_restarts per flap_window do.
+//
+// A new address counts as a restart even without a newer join intent. The member restarted or its
+// network changed, and its intent may have arrived before it was declared failed at the old
+// address.
 bool Holds::believe(TimePoint now, Record& record, LamportTime status_ltime, bool moved) {
     if (status_ltime <= record.life && !moved) {
         return false;
@@ -253,7 +256,7 @@ void Holds::sweep(TimePoint now) {
     });
 }
 
-// ---- questions ----
+// ---- accessors ----
 
 bool Holds::held(BytesView name) const {
     const auto position = records_.find(name);
@@ -312,37 +315,6 @@ void Holds::check() const {
         }
     }
     MUSTER_ASSERT(released == releases_.size());
-}
-
-// ---- on the wire ----
-
-void write_held(const std::vector<HeldTime>& holds, Bytes& out) {
-    const std::size_t count = std::min(holds.size(), max_held);
-    swim::write_map(count, out);
-    for (std::size_t i = 0; i < count; ++i) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(holds[i].left);
-        write_field(holds[i].name, static_cast<std::uint64_t>(left.count()), out);
-    }
-}
-
-bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTime>& held) {
-    std::size_t count = 0;
-    if (!reader.read_map(count) || !within(fault, held_key, count, max_held)) {
-        return false;
-    }
-    held.clear();
-    for (std::size_t i = 0; i < count; ++i) {
-        HeldTime each;
-        std::uint64_t milliseconds = 0;
-        if (!reader.read_string(each.name) || !reader.read_uint(milliseconds, any_u64)) {
-            return false;
-        }
-        const auto most = static_cast<std::uint64_t>(
-            std::chrono::duration_cast<std::chrono::milliseconds>(longest_hold).count());
-        each.left = std::chrono::milliseconds(std::min(milliseconds, most));
-        held.push_back(each);
-    }
-    return true;
 }
 
 }  // namespace muster::cluster

@@ -1,13 +1,15 @@
-// Which members are held out: failed here, back on the wire, and not yet believed
-// (docs/detection.md, "Held out").
+// FlapDamper decides which members are held out: alive according to SWIM, but still reported as
+// failed (docs/detection.md, "Held out").
 //
-// A member that failed and returns without a new life stays reported failed until it was alive on
-// the wire, with one incarnation, for a time that doubles with its restlessness: clean time, not
-// elapsed time. A hold begins only for one that our own wire table had dead, or that our partner in
-// our own join told us of; it changes what is reported, and nothing of what is sent.
+// A member that fails and returns without restarting is held until it has been alive, unsuspected
+// and at the same incarnation for the hold time. Any suspicion or rise in incarnation restarts the
+// timer. The hold time doubles with each recent rise.
 //
-// Not the member table: the Serf layer says what happens to members, and is told whom to hold. Our
-// own name is never given to it. Pure, single-threaded; owns its deadlines.
+// A hold starts only if the local wire table had the member dead, if the member is degraded, or if
+// the peer in a local join holds it. Holds affect what is reported, never what SWIM sends.
+//
+// Cluster reports member changes to this class and applies its decisions to the member table. It
+// never passes the local node's name. Pure and single-threaded.
 #pragma once
 
 #include <chrono>
@@ -21,35 +23,37 @@
 #include <utility>
 #include <vector>
 
+#include "agent/cluster/config.h"
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/loss_detector.h"
-#include "agent/cluster/wire/record_reader.h"
+#include "agent/cluster/wire/messages.h"
 #include "swim/base/bytes.h"
 #include "swim/base/time.h"
-#include "swim/wire/msgpack.h"
 
 namespace muster::cluster {
 
-inline constexpr Duration longest_hold = std::chrono::minutes(10);
-inline constexpr Duration restless_for =
-    std::chrono::minutes(10);                     // what counts lies not longer ago
-inline constexpr std::size_t lives_believed = 3;  // of restless_for: the next one is held
+// Only incarnation rises and restarts within this window count.
+inline constexpr Duration restless_for = std::chrono::minutes(10);
+inline constexpr std::size_t lives_believed = 3;  // per flap_window; further restarts are held
+// A heal is the return of many members at once, as at the end of a partition. Those members are
+// held only for heal_hold.
 inline constexpr Duration heal_window = std::chrono::seconds(5);
 inline constexpr Duration heal_hold = std::chrono::seconds(2);
 
-//     min(longest_hold, first * 2^(rises - 1)),   rises at least 1
+// Returns min(max_hold_time, base_hold * 2^(rises - 1)). Zero rises count as one.
 Duration hold_time(Duration first, std::size_t rises);
 
-// How many members must return within heal_window, that it is a heal: max(3, 20 %).
+// Returns how many members must return within heal_window to count as a heal: 20% of `members`, and
+// at least 3.
 std::size_t heal_size(std::size_t members);
 
-// The members that returned within heal_window, each once.
+// The set of members that returned within the last heal_window.
 class RecentReturns {
 public:
     void note(TimePoint now, BytesView name);
     void expire(TimePoint now);
     std::size_t size() const { return last_.size(); }
-    // By name.
+    // Returns the latest return time of each member.
     const std::map<Bytes, TimePoint, std::less<>>& all() const { return last_; }
 
 private:
@@ -59,71 +63,73 @@ private:
 
 class Holds {
 public:
-    // `first`: how long a member is held that has failed once. At most longest_hold.
+    // `base_hold` is the hold time after a single failure. It must be at most max_hold_time.
     explicit Holds(Duration first) : first_(first) {}
 
-    // ---- what happens to members ----
+    // ---- member changes ----
 
-    // Our own wire table has it dead, and we report it failed. Ends a hold: it is failed indeed.
-    // `heard`: the latest time of any intent so far. Not of its own last one: who missed that, and
-    // has it later by an exchange of state, would take it for a new life.
+    // Records that SWIM declared the member dead, which ends any hold. `latest_intent` is the
+    // highest time of any intent received so far. The member's own last intent is not enough: if
+    // this node missed one and learned it later by push/pull, it would look like a restart.
     void failed(BytesView name, LamportTime heard);
 
     struct Return {
-        LamportTime status_ltime = 0;  // now
-        bool rose = false;             // to a higher incarnation, with the tags that it had
-        std::size_t members = 0;       // that we report, those who left not counted
-        bool moved = false;            // to another address than where it failed
+        LamportTime status_ltime = 0;  // the member's current status time
+        bool rose = false;             // higher incarnation with unchanged tags
+        std::size_t members = 0;       // known members that have not left
+        bool moved = false;            // its address differs from the one where it failed
     };
-    // It is alive on the wire, and was not. True: it is held, and reported failed as before.
+    // Records that SWIM reports the member alive again. Returns true if it is now held.
     bool returned(TimePoint now, BytesView name, const Return& how);
 
-    // Whether so many have returned, since this was last asked, that it is a heal.
+    // Returns true if a heal was detected since the last call.
     bool take_heal() { return std::exchange(healed_, false); }
 
-    // Its incarnation has risen while it was on the wire. `members`: as above. Where most had to
-    // refute of late, that does not prolong a hold beyond its first length.
+    // Records that a live member's incarnation rose, which restarts its hold timer. `members` is as
+    // in Return. While the whole network is lossy, a rise does not extend a hold beyond
+    // `base_hold`.
     void rose(TimePoint now, BytesView name, bool tags_changed, std::size_t members);
     void suspected(BytesView name);
-    // It is on the wire, and half broken. True: it is held from now on. Not if so many are that it
-    // is the network's fault, not theirs. `heard`: as above.
+    // Starts a hold for a live member that refutes too often, and returns true. Returns false if it
+    // is already held, or if so many members are affected that the network is the likely cause.
+    // `latest_intent` is as in failed().
     bool relapsed(TimePoint now, BytesView name, LamportTime heard, std::size_t members);
-    // A join intent of it was applied, after which its status time is this. True: a new life that
-    // is believed; it is not held any more, and alive.
+    // Records that a join intent set the member's status time to `status_ltime`. Returns true if
+    // that counts as a trusted restart and ends a hold.
     bool joined(TimePoint now, BytesView name, LamportTime status_ltime);
 
-    // It has left, or was erased: nothing of it counts any more.
+    // Discards the history of a member that left or was erased.
     void forget(BytesView name);
 
-    // In our own join our partner said, or our journal from before a restart says, that it is held
-    // for so long yet: it will be when it appears, if that is soon. Nothing for one that is known
-    // here to be alive, which the caller sees to. `life`: the time of its last join that they know
-    // of; a new life has a greater one.
+    // Records that the peer in a local join holds the member for another `remaining`. The member is
+    // held if it appears within max_hold_time. `run_ltime` is the member's status time at the peer.
+    // A restart has a greater one. REQUIRES: the member is not known to be alive locally.
     void expect(TimePoint now, BytesView name, Duration left, LamportTime life);
 
     // ---- time ----
 
-    // Ends the holds whose time has come: these are alive now.
+    // Ends the holds that have expired and appends the members' names to `released`.
     void tick(TimePoint now, std::vector<Bytes>& released);
     TimePoint next_deadline() const { return releases_.empty() ? never : releases_.begin()->first; }
-    // Drops what does not count any more. Now and then; nothing waits for it.
+    // Frees records that are no longer relevant. Call periodically. The timing is not critical.
     void sweep(TimePoint now);
 
-    // ---- questions ----
+    // ---- accessors ----
 
     bool held(BytesView name) const;
     struct Hold {
         BytesView name;
-        Duration left{};  // if nothing happens to it
+        Duration left{};  // assuming that the timer is not restarted
     };
-    // All that are held, by name. The views live until the next input.
+    // Returns all holds, sorted by name. The views are valid until the next non-const call.
     std::vector<Hold> list(TimePoint now) const;
-    // All that are held, as they are told to who joins.
+    // Returns all holds in the form that is sent to a joining member.
     std::vector<HeldTime> told(TimePoint now) const;
-    // When it is released if nothing happens to it: `never` while it is suspected, none if it is
-    // not held.
+    // Returns when the member's hold expires, `never` while the member is suspected, or nullopt if
+    // it is not held.
     std::optional<TimePoint> release_of(BytesView name) const;
-    // How long it is held yet if nothing happens to it; none if it is not held.
+    // Returns the remaining hold time if the timer is not restarted, or nullopt if the member is
+    // not held.
     std::optional<Duration> left(TimePoint now, BytesView name) const;
     std::size_t remembered() const { return records_.size(); }
     // Asserts the invariants. For tests.
@@ -131,18 +137,18 @@ public:
 
 private:
     struct Record {
-        bool failed = false;           // not believed when it returns
-        LamportTime life = 0;          // a new life has a greater status time
-        std::vector<TimePoint> rises;  // the latest, oldest first: no more than change hold_time()
-        std::vector<TimePoint> lives;  // the same, of new lives after a failure
+        bool failed = false;           // failed and has not returned yet
+        LamportTime life = 0;          // a greater status time indicates a restart
+        std::vector<TimePoint> rises;  // recent incarnation rises, oldest first
+        std::vector<TimePoint> lives;  // recent restarts after a failure, oldest first
         bool held = false;
-        bool relapsed = false;  // held though it has not failed
-        bool healed = false;    // held for heal_hold, whatever is still said of it
+        bool relapsed = false;  // held for refuting too often, not for failing
+        bool healed = false;    // returned in a heal, so the hold time stays heal_hold
         TimePoint held_since;
         Unrest::Share unrest;
-        TimePoint clean_since = never;  // never: it is suspected, so that no time is clean
+        TimePoint clean_since = never;  // start of the timer; `never` while suspected
         TimePoint release = never;
-        Duration expected{};  // the rest of a hold that we were told of; zero: none
+        Duration expected{};  // remaining time of a hold imported from a peer, or zero
         TimePoint expected_at;
     };
     using Records = std::map<Bytes, Record, std::less<>>;
@@ -163,17 +169,5 @@ private:
     bool healed_ = false;
     std::size_t heal_size_ = std::numeric_limits<std::size_t>::max();  // as of the last return
 };
-
-// ---- on the wire: the key MusterHeld of a push/pull's record, a map from names to milliseconds
-// ----
-
-inline constexpr const char* held_key = "MusterHeld";
-inline constexpr std::size_t max_held = 65536;  // entries that are read, and written
-
-// Appends the value.
-void write_held(const std::vector<HeldTime>& holds, Bytes& out);
-// Reads the value: false, with the reason in `fault` or the reader, if it is none. None is longer
-// than longest_hold, whatever was said.
-bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTime>& held);
 
 }  // namespace muster::cluster

@@ -5,7 +5,7 @@
 namespace muster::cluster {
 namespace {
 
-// What an entry costs beside its name: the tree's node, with the allocator's share.
+// Bytes per entry in addition to the name: the map node and the allocator's overhead.
 constexpr std::size_t entry_overhead = 128;
 
 std::size_t cost(BytesView name) {

@@ -1,9 +1,9 @@
-// Intents: a member's announced wish to be in or out, ordered by Lamport time
+// An intent announces that a member is joining or leaving. Intents are ordered by Lamport time
 // (docs/protocol/serf.md section 10.3).
 //
-// What an intent does to a known member is one rule, in one function: judge(). An intent about a
-// name that is not known yet waits in RecentIntents, since gossip can outrun the member's own
-// appearance. Neither knows the member table.
+// evaluate_intent() defines the effect of an intent on a known member. An intent can arrive before
+// SWIM reports the member, so RecentIntents buffers intents about unknown names. Neither depends on
+// the member table.
 #pragma once
 
 #include <cstdint>
@@ -21,32 +21,33 @@ struct Intent {
     Kind kind = Kind::Join;
     LamportTime ltime = 0;
     bool prune = false;  // Leave only
-    // A leave that a push/pull tells of: it is later than `ltime`, which is that of the leave
-    // itself or of the join before it.
+    // True for a leave inferred from a push/pull. `ltime` is then the time of the leave or of the
+    // preceding join, and the intent ranks just after it.
     bool inferred = false;
 
-    // What it is compared by.
+    // Returns the time by which this intent is ordered.
     LamportTime precedence() const { return inferred ? after(ltime) : ltime; }
 };
 
-// What an intent does to a known member.
+// The effect of an intent on a known member.
 struct Verdict {
     bool applied = false;          // the member's status time becomes the intent's
-    Status status = Status::None;  // the member's status afterwards
+    Status status = Status::None;  // the member's new status
     bool rebroadcast = false;
-    bool erase = false;  // forget the member; from Leaving only after a while
-    // NOLINTNEXTLINE(modernize-use-nullptr): of its zero
+    bool erase = false;  // erase the member; after a delay if the new status is Leaving
+    // NOLINTNEXTLINE(modernize-use-nullptr): false positive on the implicit comparison with 0
     auto operator<=>(const Verdict&) const = default;
 };
 
-// The precedence rule. An intent applies only if it is newer than `status_ltime`; a join never
-// revives a member that left or failed (only the wire does), a leave turns failed into left.
+// Returns the effect of `intent` on a member. The intent applies only if it is newer than
+// `status_ltime`. A leave turns Failed into Left. A join never revives a left or failed member,
+// because only SWIM can do that.
 Verdict judge(Status status, LamportTime status_ltime, const Intent& intent);
 
-// The newest intent about each name that is not known as a member.
+// Buffers the newest intent about each name that is not a known member.
 //
-// Bounded by the memory that it takes: beyond that new names are refused, never old ones dropped,
-// because an intent that was forgotten would be news again and circulate for ever.
+// Memory use is limited to `max_size` bytes. When the buffer is full, it rejects new names and
+// keeps the old ones. An evicted intent would look new again and be rebroadcast indefinitely.
 class RecentIntents {
 public:
     struct Entry {
@@ -56,18 +57,18 @@ public:
 
     explicit RecentIntents(std::size_t max_size) : max_size_(max_size) {}
 
-    // True if the intent was news: it is kept, and worth a broadcast. Type does not matter for
-    // precedence: at equal times the earlier arrival stays.
+    // Stores the intent and returns true if it is new and should be rebroadcast. Only the time
+    // decides precedence, not the kind. On a tie the stored intent wins.
     bool add(TimePoint now, BytesView name, const Intent& intent);
 
-    // The intent kept for `name`, or null. It stays: entries go by expire() only.
+    // Returns the intent stored for `name`, or null. Only expire() removes entries.
     const Intent* find(BytesView name) const;
 
-    // Drops what was heard longer than `timeout` ago.
+    // Removes the intents received more than `timeout` ago.
     void expire(TimePoint now, Duration timeout);
 
     std::size_t count() const { return entries_.size(); }
-    std::size_t size() const { return size_; }  // bytes, about
+    std::size_t size() const { return size_; }  // approximate bytes
 
 private:
     std::map<Bytes, Entry, std::less<>> entries_;

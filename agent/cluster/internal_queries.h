@@ -1,10 +1,10 @@
-// Queries between musterds that no agent of Serf takes part in: it passes them on as all queries,
-// and neither acks, logs nor tells them (docs/protocol/serf.md section 8.7).
+// Internal queries between musterds. Serf agents rebroadcast them but do not ack, log or deliver
+// them (docs/protocol/serf.md section 8.7).
 //
-// Serf does all that only once a query's filters match. So these carry a filter on the mark of
-// muster. One that every mark matches is for all musterds. One that no mark matches is for those
-// that know the query by its name: for it they have the mark that matches. So an earlier release
-// passes on what it has never heard of, and runs no hooks for it. Pure.
+// Serf processes a query only if its filters match, so these queries filter on the muster tag. One
+// filter matches every musterd. The other matches no real value of the tag: a musterd that knows
+// the query by name substitutes a matching value. An older musterd therefore rebroadcasts a query
+// that it does not know without running hooks for it. Pure.
 #pragma once
 
 #include <utility>
@@ -15,12 +15,12 @@
 
 namespace muster::cluster {
 
-// Which way a message takes: agent/cluster/trace.h.
+// Traces the path of a gossip message. See agent/cluster/trace.h.
 inline constexpr BytesView trace_query = "muster:trace";
-// How far behind an agent is: agent/cluster/beacon.h.
+// Measures gossip lag. See agent/cluster/beacon.h.
 inline constexpr BytesView beacon_query = "muster:beacon";
 
-// For a query's filter_tags.
+// These return an entry for QueryRequest::filter_tags.
 inline std::pair<Bytes, Bytes> for_musterds() {
     return {Bytes(mark_tag), "."};
 }
@@ -28,7 +28,7 @@ inline std::pair<Bytes, Bytes> for_who_knows_it() {
     return {Bytes(mark_tag), "^-$"};
 }
 
-// The tags by which a musterd with these judges the filters of a query.
+// Returns the tags against which a musterd with tags `own` evaluates the filters of `query`.
 inline Tags tags_for(BytesView query, Tags own) {
     if (query == trace_query || query == beacon_query) {
         own[Bytes(mark_tag)] = "-";

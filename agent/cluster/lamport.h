@@ -1,7 +1,8 @@
-// A Lamport clock: orders what members say without a common time (docs/protocol/serf.md section 5).
+// A Lamport clock, which orders messages without synchronized time (docs/protocol/serf.md section
+// 5).
 //
-// Not a wall clock: it moves only when something is said or heard. It never goes back, and where
-// the reference would wrap around to 0 it stays at its end.
+// The clock advances only when a message is sent or received. It never goes back: it saturates at
+// the maximum value, where Serf's clock wraps around to 0.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +12,14 @@ namespace muster::cluster {
 
 using LamportTime = std::uint64_t;
 
-// No honest clock gets here. A stamp of this value cannot be superseded, so it is never accepted.
+// No clock reaches this value in normal operation. A timestamp with this value could never be
+// superseded, so it is always rejected.
 inline constexpr LamportTime lamport_end = std::numeric_limits<LamportTime>::max();
 
-// Whether a clock that stands at `clock` believes a stamp that it hears. No honest clock comes half
-// as far as the end within a thousand years; from there on stamps are heard only if they are near,
-// or one message could bring all clocks to their end, and with them events, queries and intents.
+// Returns true if a clock at `clock` should accept the received timestamp `seen`. In normal
+// operation a clock stays in the lower half of its range for over a thousand years. A timestamp in
+// the upper half is accepted only if it is not far ahead of the clock. Otherwise one message could
+// exhaust every clock in the cluster and block all further events, queries and intents.
 constexpr bool is_credible(LamportTime clock, LamportTime seen) {
     constexpr LamportTime far = lamport_end / 2;
     constexpr LamportTime near = LamportTime{1} << 32U;
@@ -27,7 +30,7 @@ constexpr LamportTime after(LamportTime time) {
     return time == lamport_end ? time : time + 1;
 }
 
-// What a clock that stands at `time`, the first that is not used up, has used up.
+// Returns the last used time of a clock whose next unused time is `time`.
 constexpr LamportTime before(LamportTime time) {
     return time == 0 ? time : time - 1;
 }
@@ -36,10 +39,11 @@ class LamportClock {
 public:
     LamportTime time() const { return time_; }
 
-    // Answers the new time.
+    // Advances the clock and returns the new time.
     LamportTime increment() { return time_ = after(time_); }
 
-    // `seen` was heard. Equality advances: a stamp that was heard is used up.
+    // Advances the clock past a received timestamp. An equal timestamp also advances it, because
+    // that time is now used.
     void witness(LamportTime seen) {
         if (seen >= time_) {
             time_ = after(seen);

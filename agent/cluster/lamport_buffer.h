@@ -1,6 +1,6 @@
-// What was heard recently, by Lamport time: a ring of fixed size that tells news from repetition,
-// and old from too old (docs/protocol/serf.md sections 7.2, 7.3 and 8.2). User events and queries
-// have one each.
+// LamportBuffer is a fixed-size ring of recently received items, indexed by Lamport time. It
+// classifies an item as new, duplicate or too old (docs/protocol/serf.md sections 7.2, 7.3 and
+// 8.2). User events and queries each have one.
 #pragma once
 
 #include <algorithm>
@@ -17,13 +17,13 @@ struct Weightless {
     }
 };
 
-// Item needs ==. Weight tells how many bytes one takes.
+// Item must be equality-comparable. Weight returns the size of an item in bytes.
 template <class Item, class Weight = Weightless>
 class RecentRing {
 public:
     struct Slot {
         LamportTime ltime = 0;
-        std::vector<Item> items;  // empty: the slot is unused
+        std::vector<Item> items;  // empty if the slot is unused
     };
 
     // REQUIRES: size >= 1
@@ -32,9 +32,9 @@ public:
 
     enum class Verdict : std::uint8_t { News, Known, TooOld };
 
-    // Judges, and remembers what is news. `now`: the clock, after it has witnessed `ltime`. Beyond
-    // `most` items at one time, or max_weight, a further one is taken for known: only a flood has
-    // so many.
+    // Classifies `item`, and stores it if it is new. `now` is the clock's time after witnessing
+    // `ltime`. An item that would exceed max_items_per_slot or `max_weight` is treated as a
+    // duplicate. Only a flood reaches these limits.
     Verdict hear(LamportTime now, LamportTime ltime, Item item) {
         if (ltime < minimum_ || (now > slots_.size() && ltime < now - slots_.size())) {
             return Verdict::TooOld;
@@ -56,7 +56,7 @@ public:
         return Verdict::News;
     }
 
-    // What happened before is too old from now on. Never lowered.
+    // Treats items before `ltime` as too old from now on. The minimum never decreases.
     void ignore_before(LamportTime ltime) { minimum_ = std::max(minimum_, ltime); }
 
     LamportTime minimum() const { return minimum_; }
@@ -75,7 +75,7 @@ private:
 
     std::vector<Slot> slots_;
     std::size_t max_weight_;
-    std::size_t weight_ = 0;  // of all items
+    std::size_t weight_ = 0;  // total of all items
     LamportTime minimum_ = 0;
 };
 

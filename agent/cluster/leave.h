@@ -1,9 +1,9 @@
-// Leaving, as a sequence of steps with a bound on each: our own graceful leave, and the forced
-// leave of another (docs/protocol/serf.md sections 10.5 and 10.6).
+// State machines for the local node's graceful leave and for the forced leave of other members
+// (docs/protocol/serf.md sections 10.5 and 10.6).
 //
-// They decide what comes next and when; the intents, the broadcasts and the wire are their owner's.
-// Unlike release 0.9.4 of the reference a graceful leave never gets stuck: a step that takes too
-// long is given up, and the next one begins.
+// They only track phases and deadlines. Cluster creates the intents and broadcasts. Every phase has
+// a timeout, after which the next phase starts. So a graceful leave cannot get stuck, as it can in
+// Serf 0.9.4.
 #pragma once
 
 #include <cstdint>
@@ -18,17 +18,17 @@
 
 namespace muster::cluster {
 
-// The end of a request to leave while an earlier one goes on, in the reference's words.
+// Serf's error text for a leave request during another leave.
 inline constexpr const char* leave_in_progress = "Leave already in progress";
 
-//     Running -> Telling -> LeavingWire -> Lingering -> Left
+// The phases run in the order in which they are declared.
 class GracefulLeave {
 public:
     enum class Phase : std::uint8_t {
         Running,
         Telling,      // the leave intent is being broadcast
         LeavingWire,  // the SWIM layer is leaving
-        Lingering,    // still answers probes, so that the news can spread; not when alone
+        Lingering,    // still answers probes while the leave spreads; skipped when alone
         Left,
     };
 
@@ -37,12 +37,13 @@ public:
     Phase phase() const { return phase_; }
     TimePoint next_deadline() const { return deadline_; }
 
-    // Starts. `told` is the intent's broadcast, none if there is nobody to tell.
+    // Starts the leave. `broadcast` identifies the leave intent, or is nullopt if no other member
+    // is alive.
     // REQUIRES: phase() == Running
     void start(TimePoint now, std::optional<BroadcastId> told);
-    // A broadcast has gone out as often as it should.
+    // Reports that a broadcast has completed.
     void transmitted(TimePoint now, BroadcastId id);
-    // The SWIM layer has left.
+    // Reports that the SWIM layer has left.
     void wire_left(TimePoint now);
     void tick(TimePoint now);
 
@@ -56,15 +57,15 @@ private:
     std::optional<BroadcastId> told_;
 };
 
-// A request has ended: done, or with an error.
+// Appends the completion of `request` to `done`. An empty `error` means success.
 void finish(RequestId request, std::string error, std::vector<RequestDone>& done);
 
-// The forced leaves that wait for their broadcast.
+// Tracks force-leave requests until their broadcasts complete.
 class ForcedLeaves {
 public:
     void add(RequestId request, BroadcastId id, TimePoint deadline);
     void transmitted(BroadcastId id, std::vector<RequestDone>& done);
-    // Those whose deadline has come end with the reference's error.
+    // Fails the requests that have timed out, with Serf's error text.
     void tick(TimePoint now, std::vector<RequestDone>& done);
     TimePoint next_deadline() const;
 
@@ -74,7 +75,7 @@ private:
         BroadcastId id;
         TimePoint deadline;
     };
-    std::vector<Waiting> waiting_;  // by deadline: all wait equally long
+    std::vector<Waiting> waiting_;  // sorted by deadline, because all have the same timeout
 };
 
 }  // namespace muster::cluster

@@ -1,7 +1,8 @@
-// Whether the network loses so much that refutations say nothing of who refutes: half of all
-// members had to do so twice or more within a minute (docs/detection.md, "Half broken").
+// LossDetector detects packet loss across the whole network. It reports loss when half of all
+// members have refuted at least twice within a minute (docs/detection.md, "Half broken"). Frequent
+// refutations then say nothing about an individual member.
 //
-// Counts by whole minutes, each member once. Pure.
+// It counts in fixed one-minute windows, and each member at most once per window. Pure.
 #pragma once
 
 #include <algorithm>
@@ -16,13 +17,13 @@ namespace muster::cluster {
 
 class Unrest {
 public:
-    // What a member has to do with it; kept with the member.
+    // Per-member state, which the caller stores.
     struct Share {
         std::int64_t minute = -1;
         bool counted = false;
     };
 
-    // The member has refuted.
+    // Records a refutation by the member that `entry` belongs to.
     void note(TimePoint now, Share& share) {
         turn(now);
         if (share.minute != minute_) {
@@ -32,7 +33,7 @@ public:
         }
     }
     bool is_general(TimePoint now, std::size_t members) {
-        constexpr std::size_t least = 3;  // in a small cluster a few say nothing
+        constexpr std::size_t least = 3;  // fewer prove nothing, even in a small cluster
         turn(now);
         return std::max(restless_, before_) >= std::max(least, (members + 1) / 2);
     }
@@ -48,8 +49,8 @@ private:
     }
 
     std::int64_t minute_ = -1;
-    std::size_t restless_ = 0;  // members in this minute, so far
-    std::size_t before_ = 0;    // in the minute before
+    std::size_t restless_ = 0;  // members counted in the current minute
+    std::size_t before_ = 0;    // members counted in the previous minute
 };
 
 }  // namespace muster::cluster

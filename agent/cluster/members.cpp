@@ -7,6 +7,8 @@
 namespace muster::cluster {
 namespace {
 
+// Sets `at` to `when` and updates the entry for `name` in `schedule`. A time of `never` means that
+// there is no entry.
 void mark(std::set<std::pair<TimePoint, BytesView>>& agenda, BytesView name, TimePoint& at,
           TimePoint then) {
     if (at != never) {
@@ -30,7 +32,7 @@ bool has_departed(Status status) {
 
 }  // namespace
 
-// ---- reports of the wire ----
+// ---- SWIM events ----
 
 void Members::joined(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                      const Intent* buffered, Events& events, bool held) {
@@ -126,7 +128,7 @@ void Members::left(TimePoint now, const swim::WireEvent& event, Events& events) 
             report(MemberEvent::Kind::Failed, *position, from, event.cause, events);
             return;
         }
-        // It was reported failed all the time.
+        // The member was already reported as failed, so no event is emitted.
         member.since = member.reported_since;
         touch(*position);
         ++index_;
@@ -267,7 +269,7 @@ std::size_t Members::count_reported(Status status) const {
     if (status == Status::Failed) {
         return count(status) + held_;
     }
-    if (count(Status::Leaving) == 0) {  // then all who are held are alive
+    if (count(Status::Leaving) == 0) {  // every held member is Alive
         return status == Status::Alive ? count(status) - held_ : 0;
     }
     return static_cast<std::size_t>(
@@ -297,8 +299,7 @@ Members::Table::iterator Members::insert(BytesView name, Events& events) {
     return position;
 }
 
-// A status that says that the member is there ends its departure; one that says that it stays ends
-// a prune that is due.
+// A status other than Failed or Left clears the departure time. Alive also cancels a pending prune.
 void Members::set_status(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
     if (!has_departed(status)) {
@@ -315,7 +316,7 @@ void Members::set_status(TimePoint now, Entry& entry, Status status) {
     }
 }
 
-// A failure that is turned into a leave keeps its time (section 10.7).
+// A member that goes from Failed to Left keeps its departure time (section 10.7).
 void Members::depart(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
     if (member.departed == never) {
@@ -344,7 +345,7 @@ void Members::report(MemberEvent::Kind kind, const Entry& entry, Status from,
     const auto& [name, member] = entry;
     touch(entry);
     if (member.held) {
-        ++index_;  // it is listed, with its new record
+        ++index_;  // no event, but its entry in the member list has changed
         return;
     }
     MemberEvent event;

@@ -1,12 +1,14 @@
-// The members as this agent reports them: Serf's member table (docs/protocol/serf.md section 10).
+// Members is the member table that this agent reports to users (docs/protocol/serf.md section 10).
 //
-// Not the wire table: that is swim's, and forgets a dead member after seconds, while a failed one
-// is reported here for a day. Nothing in here changes what is sent (docs/detection.md, "Two layers,
-// never mixed"). A member that is held (agent/cluster/flap_damper.h) has its true status in here,
-// and is reported failed: nothing is told of it until it is released, or leaves.
+// It is separate from SWIM's wire table, which forgets a dead member within seconds. This table
+// lists a failed member for a day. Nothing here affects what SWIM sends (docs/detection.md, "Two
+// layers, never mixed").
 //
-// Invariant: each member has one status; those failed or left, and only they, have a time of
-// departure. index() rises with every change of what is reported. Pure, single-threaded.
+// A held member (agent/cluster/flap_damper.h) keeps its true status here but is reported as failed.
+// No events are emitted for it until it is released or leaves.
+//
+// Invariants: a member has a departure time if and only if it is failed or left. index() increases
+// with every reported change. Pure and single-threaded.
 #pragma once
 
 #include <array>
@@ -30,31 +32,31 @@ namespace muster::cluster {
 
 struct Member {
     Endpoint endpoint;
-    Bytes meta;  // the encoded tags, as announced
+    Bytes meta;  // encoded tags
     swim::Versions versions;
     Status status = Status::None;
-    bool suspect = false;          // alive or leaving, but under suspicion on the wire
-    LamportTime status_ltime = 0;  // of the last intent that was applied
-    TimePoint since;               // of the status
-    bool held = false;             // reported failed until it is released
-    TimePoint reported_since;      // of that, while it is held
-    TimePoint departed = never;    // when it failed or left: a failure turned into a leave keeps it
-    TimePoint prune_at = never;    // when it is to be erased by a prune
-    std::uint32_t incarnation = 0;  // at the last report from the wire
-    bool recalled = false;          // known from an earlier life of ours, and not heard of since
+    bool suspect = false;           // suspected by SWIM; only while alive or leaving
+    LamportTime status_ltime = 0;   // time of the last applied intent
+    TimePoint since;                // when the status last changed
+    bool held = false;              // reported as failed until released
+    TimePoint reported_since;       // while held: since when it has been reported as failed
+    TimePoint departed = never;     // when it failed or left; kept if Failed becomes Left
+    TimePoint prune_at = never;     // when a pending prune erases it
+    std::uint32_t incarnation = 0;  // from the last SWIM event
+    bool recalled = false;          // loaded from the snapshot and not confirmed since
 };
 
-// What is said of it.
+// Returns the status that users see.
 inline Status reported(const Member& member) {
     return member.held ? Status::Failed : member.status;
 }
 
-// What the wire table holds about a member, beside its event.
+// A member's entry in the wire table, passed along with an event about it.
 struct WireRecord {
     Endpoint endpoint;
     BytesView meta;
     swim::Versions versions;
-    bool relapsing = false;  // half broken (swim/refutation_rate.h)
+    bool relapsing = false;  // refutes too often (swim/refutation_rate.h)
 };
 
 class Members {
@@ -62,82 +64,84 @@ public:
     using Events = std::vector<MemberEvent>;
     using Table = std::map<Bytes, Member, std::less<>>;
 
-    // Beyond `max_members` the failed or left member that departed first is erased for each new
-    // one; members on the wire are never refused (swim bounds those).
+    // Once the table has `max_members` entries, each new member evicts the failed or left member
+    // that departed first. A live member is never rejected, because SWIM already limits their
+    // number.
     explicit Members(std::size_t max_members, std::uint64_t first_index = 0)
         : index_(first_index), max_members_(max_members) {}
     Members(Members&&) = default;
     Members& operator=(Members&&) = default;
 
-    // ---- reports of the wire (section 10.2); each appends what changed to `events` ----
+    // ---- SWIM events (section 10.2); each appends the resulting events to `events` ----
 
-    // `buffered`: the intent that was heard before the member was known, or null. `held`: it is
-    // reported failed until release(), and nothing is told but that, if it was reported left.
+    // Adds a member or marks it alive. `buffered` is the intent that arrived before the member was
+    // known, or null. If `held` is true, the member is reported as failed until release(). No Join
+    // event is emitted then, and a member that was Left gets a Failed event.
     void joined(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                 const Intent* buffered, Events& events, bool held = false);
-    // Dead or left on the wire: left if it said so itself, there or by an intent before, else
-    // failed. (The reference asks only for the intent: a leave that overtakes it is a failure
-    // there.)
+    // Handles a member that SWIM declared dead or left. It becomes Left if it announced its leave,
+    // in SWIM or by an earlier intent, and Failed otherwise. Serf considers only the intent, so it
+    // reports a failure if the SWIM leave arrives first.
     void left(TimePoint now, const swim::WireEvent& event, Events& events);
     void updated(const swim::WireEvent& event, const WireRecord& record, Events& events);
     void suspected(const swim::WireEvent& event, Events& events);
     void cleared(const swim::WireEvent& event, Events& events);
-    // No event of ours: only the incarnation has changed.
+    // Records a new incarnation. Emits no event.
     void refreshed(const swim::WireEvent& event);
 
-    // One that an earlier life of ours knew: failed if it was there then, until it is heard; no
-    // event. Nothing is done if it is known already.
+    // Adds a member from the snapshot without emitting an event. Unless it had left, it is Failed
+    // until SWIM reports it. Does nothing if the member is known or the table is full.
     void recall(const Remembered& remembered);
 
-    // It is there, and reported failed from now on until release(). Nothing for one that is held.
+    // Reports a present member as failed until release(). Does nothing if it is already held.
     void hold(TimePoint now, BytesView name, const swim::Cause& cause, Events& events);
-    // The hold is over: it is reported as it is, and told as joining. Nothing for one that is not
-    // held.
+    // Ends a hold and emits a Join event. Does nothing if the member is not held.
     void release(TimePoint now, BytesView name, Events& events);
 
     // ---- intents (section 10.3) ----
 
-    // Applies an intent by judge(). A prune from Leaving is carried out by prune() after
-    // `prune_delay`, unless the member says before that it stays.
+    // Applies an intent according to evaluate_intent(). If the intent prunes a present member,
+    // prune() erases the member after `prune_delay`, unless it refutes the leave first.
     // REQUIRES: find(name) is not null.
     Verdict apply(TimePoint now, BytesView name, const Intent& intent, Duration prune_delay,
                   Events& events);
 
     // ---- time ----
 
-    // Erases what a prune has marked and whose time has come.
+    // Erases the members whose pending prune is due.
     void prune(TimePoint now, Events& events);
     TimePoint next_prune() const { return prunes_.empty() ? never : prunes_.begin()->first; }
-    // Erases those failed longer than `failed_for`, and those left longer than `left_for` (section
-    // 10.7).
+    // Erases members that have been failed for longer than `failed_for` or left for longer than
+    // `left_for` (section 10.7).
     void reap(TimePoint now, Duration failed_for, Duration left_for, Events& events);
-    // Those leaving for longer than `patience` are alive again. The reference waits for ever: a
-    // leave intent that its member never heard, or heard of at an older time, is never refuted, and
-    // the member's later failure would be told as a leave.
+    // Marks members as Alive if they have been Leaving for longer than `timeout`. Serf has no such
+    // timeout. There, a member never refutes a leave intent that it missed or discarded as old, and
+    // its later failure is reported as a leave.
     void unleave(TimePoint now, Duration patience);
 
-    // ---- questions ----
+    // ---- accessors ----
 
     const Member* find(BytesView name) const;
     const Table& table() const { return table_; }
-    // Of their true status, and of the reported one.
+    // count() uses the true status. count_reported() counts held members as failed.
     std::size_t count(Status status) const { return counts_[static_cast<std::size_t>(status)]; }
     std::size_t count_reported(Status status) const;
-    // All but those that left.
+    // Returns the number of members that have not left.
     std::size_t expected() const { return table().size() - count(Status::Left); }
-    // The members of which anything has changed since they were last taken, in order; some twice.
+    // Returns the names of the members that changed since the last call, in order of change. The
+    // list may contain duplicates.
     std::vector<Bytes> take_touched() { return std::exchange(touched_, {}); }
-    // What is kept of a member elsewhere has changed, though it may be in the table no longer.
+    // Adds `name` to the result of take_touched(). The member need not be in the table.
     void touch(BytesView name) { touched_.emplace_back(name); }
     std::uint64_t index() const { return index_; }
-    // Asserts the invariants. For tests: walks everything.
+    // Asserts the invariants. Walks the whole table, so use it only in tests.
     void check() const;
 
 private:
     using Entry = Table::value_type;
     using Agenda = std::set<std::pair<TimePoint, BytesView>>;  // views into the table's keys
 
-    Table::iterator locate(BytesView name);  // table_.end(): it is not there
+    Table::iterator locate(BytesView name);  // returns table_.end() if not found
     Table::iterator insert(BytesView name, Events& events);
     void set_suspect(const swim::WireEvent& event, bool suspect, MemberEvent::Kind kind,
                      Events& events);
@@ -151,8 +155,8 @@ private:
 
     Table table_;
     swim::NameIndex<Table::iterator> by_name_;
-    Agenda departures_;  // the failed and left ones, by when they departed
-    Agenda prunes_;      // those marked for a prune, by when it is carried out
+    Agenda departures_;  // failed and left members, by departure time
+    Agenda prunes_;      // pending prunes, by due time
     std::array<std::size_t, 5> counts_{};
     std::uint64_t index_;
     std::size_t max_members_;

@@ -5,7 +5,8 @@ namespace {
 
 constexpr char drained_end = 'd';
 
-// The mark of a candidate ends with its priority, in decimal: nothing of it is taken for the end.
+// Returns true if `text` ends like a value without the drained suffix. A candidate's value ends
+// with its priority in decimal, so its last character cannot be mistaken for the suffix.
 bool ends_a_mark(BytesView text) {
     if (text == plain_mark) {
         return true;

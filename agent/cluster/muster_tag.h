@@ -1,10 +1,9 @@
-// The mark of muster: the reserved tag `muster` of every musterd, by which the others tell it from
-// an agent of Serf.
+// Every musterd sets the reserved tag `muster`, which distinguishes it from a Serf agent. The
+// values are:
 //
-//     1                   a musterd
-//     1v... c... n... p.. one that stands for election (agent/election/gossip_hints.h), without
-//     spaces
-//     ...d                one that is drained: `d` at its end
+//     1                 a plain musterd
+//     1v..c..n..p..     an election candidate (agent/election/gossip_hints.h)
+//     either, then d    the member is drained
 //
 // Pure.
 #pragma once
@@ -15,19 +14,19 @@
 namespace muster::cluster {
 
 inline constexpr BytesView mark_tag = "muster";
-// What an agent that does not stand for election is marked with.
+// The value for an agent that is not an election candidate.
 inline constexpr BytesView plain_mark = "1";
 
-// The value of the tag. `mark`: plain_mark, or election::encode().
+// Returns the tag's value. `base_value` is plain_muster_tag or the result of election::encode().
 Bytes mark_text(BytesView mark, bool drained);
 
-// The metadata of an agent with these tags and this mark. The error of encode_tags(), which leaves
-// room for the drain: whoever fits can be drained.
+// Returns the local node's metadata: `tags` plus the muster tag. Returns the error of encode_tags()
+// if the metadata would be too large when drained, so that draining can never fail.
 Result<Bytes> encode_own(const Tags& tags, BytesView mark, bool drained);
 
-// Whether a member with these tags is a musterd. Of a version that we do not know, too.
+// Returns true if a member with these tags is a musterd, even of an unknown version.
 bool is_marked(const Tags& tags);
-// Whether it says that it is drained (`muster drain`). An agent of Serf never does.
+// Returns true if a member with these tags is drained (`muster drain`). A Serf agent never is.
 bool is_drained(const Tags& tags);
 
 }  // namespace muster::cluster

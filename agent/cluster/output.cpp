@@ -4,7 +4,8 @@ namespace muster::cluster {
 
 namespace {
 
-constexpr std::size_t usual = 64;  // events; what a join or a heal has made large is not kept
+// A join or a healed partition can produce many events. A larger buffer than this is freed.
+constexpr std::size_t usual = 64;
 
 }  // namespace
 

@@ -1,5 +1,5 @@
-// What the Serf layer wants done: the one shape in which it answers. Its owner (agent/node/node.h)
-// hands the broadcasts to swim's queue, and the rest to whoever asked.
+// Output collects the effects that the cluster layer requests. The owner (agent/node/node.h) passes
+// the broadcasts to SWIM's queue and dispatches the rest.
 #pragma once
 
 #include <cstdint>
@@ -14,22 +14,21 @@
 
 namespace muster::cluster {
 
-// Names a broadcast whose end is waited for.
+// Identifies a broadcast whose completion the cluster layer waits for.
 using BroadcastId = std::uint64_t;
-inline constexpr BroadcastId no_broadcast = 0;  // nobody waits
+inline constexpr BroadcastId no_broadcast = 0;  // completion is not tracked
 
-// The queue a broadcast goes to. A packet's free space is filled from the first with messages to
-// send, in this order.
+// Selects the broadcast queue. Free space in a packet is filled from the queues in this order.
 enum class Tier : std::uint8_t { Intent, Query, Event };
 
-// One message for everybody, to be sent as often as swim's transmit limit says.
+// A message to gossip to all members, up to SWIM's transmit limit.
 struct Broadcast {
     Tier tier = Tier::Intent;
-    BroadcastId id = no_broadcast;  // else: report its end with Cluster::transmitted()
+    BroadcastId id = no_broadcast;  // if set, call Cluster::transmitted() on completion
     Bytes message;
 };
 
-// One message for one member, as one packet: it may be lost.
+// A message to send to one member as a single packet. Delivery is not guaranteed.
 struct Direct {
     Endpoint to;
     Bytes message;
@@ -47,16 +46,16 @@ struct Output {
     std::vector<KeyReport> key_reports;
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    std::vector<swim::PacketFault> faults;  // messages that were refused: count and report them
-    std::vector<Bytes> pruned;  // erased while alive: if they still are, report their Join again
-    std::optional<Try>
-        attempt;  // ping this member by name; Cluster::try_acked() or try_timed_out()
-    bool resolve_seeds = false;  // look the seeds up, and join them
-    bool leave_wire = false;     // leave on the SWIM layer; report its end with wire_left()
+    std::vector<swim::PacketFault> faults;  // rejected messages, to count and log
+    std::vector<Bytes> pruned;  // pruned while alive; replay the Join of any that still is
+    // Ping this member by name, then call Cluster::reconnect_acked() or reconnect_timed_out().
+    std::optional<Try> attempt;
+    bool resolve_seeds = false;  // resolve the seeds and join them
+    bool leave_wire = false;     // leave at the SWIM layer, then call Cluster::wire_left()
     bool left = false;           // the graceful leave is complete
-    bool name_lost = false;      // the others hold our name to be another host's
+    bool name_lost = false;      // the other members assign our name to another host
 
-    // Empties everything and keeps the memory that is usually needed.
+    // Resets all fields. Keeps the vectors' capacity, unless `events` has grown unusually large.
     void clear();
 };
 

@@ -17,7 +17,8 @@ void AddressBook::recall(TimePoint now, BytesView name, const Endpoint& endpoint
                          TimePoint failed) {
     forget(name);
     while (!entries_.empty() && entries_.size() >= config_.max_remembered) {
-        // The one whose turn is farthest off: the longest tried in vain.
+        // Evict the member whose next attempt is furthest away. It has usually been down the
+        // longest.
         give_up(entries_.find(agenda_.rbegin()->second));
     }
     Entry entry;
@@ -64,8 +65,8 @@ void AddressBook::schedule(Entries::value_type& item) {
     agenda_.emplace(entry.due, name);
 }
 
-// Followed in coarse steps: a partition that takes away a thousand members one by one must not
-// cost a thousand reckonings of a thousand due times.
+// Reschedules only if the count changed by more than a quarter. Otherwise a partition that removes
+// n members one by one would cost O(n^2) updates.
 void AddressBook::count(std::size_t alive) {
     alive = std::max<std::size_t>(alive, 1);
     const std::size_t change = alive > alive_ ? alive - alive_ : alive_ - alive;

@@ -1,12 +1,14 @@
-// The members that failed without leaving, and when to try them again: for ever, at a falling rate,
-// so that a partition of any length heals by itself (docs/detection.md, "Retry for ever").
+// ReconnectList schedules reconnect attempts to members that failed without leaving. Attempts back
+// off but continue until forget_after, so that even a long partition heals by itself
+// (docs/detection.md, "Retry for ever").
 //
-// Not the wire table, which forgets a dead member after seconds: one kept there for long would
-// accuse that member's next life. A try is a ping that carries the member's name: an address may
-// belong to another cluster by now, and only the right name answers.
+// The list is separate from the wire table, which forgets a dead member within seconds. A dead
+// entry kept there would make peers suspect the member after it restarts. An attempt is a ping that
+// names the member. The address may belong to another cluster by now, and only a node with that
+// name responds.
 //
-// Invariant: at most one try is under way; each member is tried at least every retry_max, as far as
-// one at a time allows. Pure; its chance only spreads the agents' tries over time.
+// Invariants: at most one attempt is in flight. Subject to that, each member is tried at least
+// every retry_max. Pure. Randomness is used only for jitter.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +26,7 @@
 
 namespace muster::cluster {
 
-// Whom to ping, by name.
+// A member to ping by name.
 struct Try {
     Bytes name;
     Endpoint endpoint;
@@ -36,38 +38,41 @@ public:
     AddressBook(AddressBook&&) = default;
     AddressBook& operator=(AddressBook&&) = default;
 
-    // A member is reported failed. If it is known already, it starts over with this address.
+    // Adds a member that has just failed. If it is already listed, resets its address and backoff.
     void remember(TimePoint now, BytesView name, const Endpoint& endpoint);
-    // One that failed, or fell silent, at `failed`, in an earlier life of ours.
+    // Adds a member from the snapshot that failed, or was last seen, at time `failed`.
     void recall(TimePoint now, BytesView name, const Endpoint& endpoint, TimePoint failed);
-    // Many others are back at once, as after a partition: who is not within a second is tried in
-    // the next one. Its return was told to all, but the news of so many misses somebody.
+    // Schedules an attempt for every listed member within one to two seconds. Call when many
+    // members return at once, as after a partition, because gossip may lose some of their alive
+    // messages.
     void hasten(TimePoint now);
-    // It is alive again, has left, or was pruned.
+    // Removes a member that is alive again, has left or was pruned.
     void forget(BytesView name);
-    // How many members are alive now, ourselves included: sets the pace.
+    // Sets the number of live members, including the local node. Retry intervals scale with it.
     void count(std::size_t alive);
 
-    // The try that is due, if any and if none is under way. Answer it with acked() or timed_out().
+    // Returns the attempt that is due, or nullopt if none is due or one is in flight. The caller
+    // must report the outcome with acked() or timed_out().
     std::optional<Try> next(TimePoint now);
-    // When next() is worth calling.
+    // Returns when to call next().
     TimePoint next_deadline() const;
 
-    // The try under way was answered. True if an exchange with the member is still wanted. It stays
-    // remembered until the wire reports it alive, since that exchange may fail.
+    // Reports that the attempt in flight was acked. Returns true if a push/pull with the member is
+    // still needed. The push/pull may fail, so the member stays listed until SWIM reports it alive.
     bool acked(BytesView name);
     void timed_out(BytesView name);
 
-    // Those that it has dropped by itself since this was last asked: failed for too long, or too
-    // many.
+    // Returns the members evicted since the last call, because forget_after passed or the list was
+    // full.
     std::vector<Bytes> take_given_up() { return std::exchange(given_up_, {}); }
 
     std::size_t size() const { return entries_.size(); }
     bool contains(BytesView name) const { return entries_.find(name) != entries_.end(); }
-    // How many of them failed within one day, on the worst: a cluster that is cut in two loses many
-    // at once, and one whose hosts are replaced loses a few each day.
+    // Returns the largest number of listed members that failed within any 24 hours. This
+    // distinguishes a partition, which loses many members at once, from the gradual replacement of
+    // hosts.
     std::size_t lost_together() const;
-    // Calls visit(name, endpoint, failed) for each.
+    // Calls visit(name, endpoint, failed) for each listed member.
     template <class Visit>
     void each(Visit visit) const {
         for (const auto& [name, entry] : entries_) {
@@ -78,11 +83,11 @@ public:
 private:
     struct Entry {
         Endpoint endpoint;
-        TimePoint failed;         // forgotten forget_after later
-        TimePoint last;           // when it failed, or was tried last
-        unsigned tries = 0;       // in vain
-        std::uint16_t early = 0;  // how much of the interval is waived by chance
-        TimePoint soon = never;   // hastened: the next try is not later
+        TimePoint failed;         // the entry is evicted forget_after later
+        TimePoint last;           // when it was added or last tried
+        unsigned tries = 0;       // attempts so far
+        std::uint16_t early = 0;  // see apply_jitter()
+        TimePoint soon = never;   // upper bound for `due`, set by expedite()
         TimePoint due;
     };
     using Entries = std::map<Bytes, Entry, std::less<>>;
@@ -97,7 +102,7 @@ private:
     std::set<std::pair<TimePoint, BytesView>> agenda_;  // by due time; views into the keys
     std::optional<Bytes> under_way_;
     std::vector<Bytes> given_up_;
-    std::size_t alive_ = 1;  // the count that the due times were reckoned with
+    std::size_t alive_ = 1;  // the live count used to compute the due times
 };
 
 }  // namespace muster::cluster

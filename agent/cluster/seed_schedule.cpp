@@ -13,8 +13,8 @@ bool SeedSchedule::wanted() const {
     return silent_ || (joined_ ? missing_ > 0 : alive_ < 2);
 }
 
-// What made the seeds wanted is news to all agents at about the same time: the interval counts from
-// it, so that they do not all ask at once.
+// All agents see the change that triggers a lookup at about the same time. Start a jittered
+// interval from it, so that they do not all contact the seeds at once.
 void SeedSchedule::update(TimePoint now, bool was_wanted) {
     if (wanted() && !was_wanted) {
         last_ = now;

@@ -1,11 +1,13 @@
-// When the configured seeds are to be looked up and joined (again): while fewer members are alive
-// than are remembered as not having left; before the first join, while fewer than two are alive;
-// and while one of the seeds was silent when they were tried last, or has left since: it may lead
-// to a cluster that knows nothing of ours, as when both began without a way between them, or when
-// its host was replaced by one that has only itself on its list.
+// SeedSchedule decides when to resolve and join the configured seeds. It retries with backoff while
+// any of these conditions holds:
+// - No join has succeeded yet, and fewer than two members are alive.
+// - A join has succeeded, and some members have failed without leaving.
+// - A seed was unreachable at the last attempt or has left since. It may lead to a separate
+//   cluster, for example if both sides started during a partition, or if its host was replaced by
+//   one that lists only itself as a seed.
 //
-// It decides only when. Looking names up and joining is for others; so is whether there are seeds.
-// Pure; its chance only spreads the agents' look-ups over time.
+// The caller performs the lookups and joins, and calls start() only if there are seeds. Pure.
+// Randomness is used only for jitter.
 #pragma once
 
 #include <cstddef>
@@ -20,16 +22,17 @@ class SeedSchedule {
 public:
     SeedSchedule(const Config& config, Random random) : config_(config), random_(random) {}
 
-    // The seeds are wanted at once, and then as long as members are missing.
+    // Starts the schedule. The first lookup is due immediately.
     void start(TimePoint now);
-    // A join of ours has reached another member.
+    // Reports that a local join reached another member.
     void joined(TimePoint now);
-    // All seeds were tried. `silent`: one of them has no address, or could not be joined.
+    // Reports that all seeds were tried, and whether any could not be resolved or joined.
     void tried(TimePoint now, bool silent);
-    // The members alive, ourselves included, and those remembered that failed without leaving.
+    // Sets the number of live members, including the local node, and the number of members that
+    // failed without leaving.
     void count(TimePoint now, std::size_t alive, std::size_t missing);
 
-    // True if the seeds are to be looked up now: from time to time, at a falling rate.
+    // Returns true if the seeds should be looked up now.
     bool tick(TimePoint now);
     TimePoint next_deadline() const;
 
@@ -44,9 +47,9 @@ private:
     bool silent_ = false;
     std::size_t alive_ = 0;
     std::size_t missing_ = 0;
-    unsigned tries_ = 0;       // since the seeds are wanted
-    TimePoint last_;           // when the seeds became wanted, or were looked up last
-    std::uint16_t early_ = 0;  // how much of the interval is waived by chance
+    unsigned tries_ = 0;       // lookups since needs_lookup() became true
+    TimePoint last_;           // time of the last lookup, or when needs_lookup() became true
+    std::uint16_t early_ = 0;  // see apply_jitter()
 };
 
 }  // namespace muster::cluster

@@ -1,5 +1,5 @@
-// What of the Serf layer outlives a process: the clocks, and the members as last reported. Plain
-// values; agent/node/snapshot.h says what becomes of them.
+// The cluster layer's state that survives a restart: the clocks and the members as last reported.
+// See agent/node/snapshot.h for how it is used.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,9 @@
 
 namespace muster::cluster {
 
-// Of each clock the last time that was used up: what is stamped with it, or earlier, is no news
-// (docs/protocol/serf.md section 12). Of events, none of then is still to be told.
+// The last used time of each clock. After a restart, events and queries up to these times are
+// ignored (docs/protocol/serf.md section 12). So `event` stays below the time of any event that is
+// still waiting for delivery.
 struct Clocks {
     LamportTime member = 0;
     LamportTime event = 0;
@@ -25,12 +26,12 @@ struct Clocks {
 struct Remembered {
     Bytes name;
     Endpoint endpoint;
-    Bytes meta;  // the encoded tags
+    Bytes meta;  // encoded tags
     swim::Versions versions;
     Status status = Status::None;
     LamportTime status_ltime = 0;
     std::uint32_t incarnation = 0;
-    TimePoint since;  // of the status, by the clock of whoever reads this
+    TimePoint since;  // when the status last changed, on the reading process's clock
     bool operator==(const Remembered&) const = default;
 };
 

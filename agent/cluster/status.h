@@ -1,5 +1,4 @@
-// What a member is said to be: Serf's words, as users see them (docs/protocol/serf.md
-// section 10.1).
+// The member status that users see, with Serf's names (docs/protocol/serf.md section 10.1).
 #pragma once
 
 #include <cstdint>
@@ -10,7 +9,7 @@ enum class Status : std::uint8_t { None = 0, Alive = 1, Leaving = 2, Left = 3, F
 
 const char* to_string(Status status);  // "none", "alive", "leaving", "left", "failed"
 
-// Alive, or leaving: it can be talked to.
+// Returns true if a member with this status can be contacted.
 constexpr bool is_here(Status status) {
     return status == Status::Alive || status == Status::Leaving;
 }

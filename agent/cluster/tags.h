@@ -1,4 +1,4 @@
-// Tags: a member's key/value pairs, and how they travel in memberlist's metadata
+// Tags are a member's key/value pairs. They are carried in memberlist's node metadata
 // (docs/protocol/serf.md section 3).
 #pragma once
 
@@ -9,17 +9,17 @@
 
 namespace muster::cluster {
 
-// Keys and values are bytes. Ordered, so that one set has one encoding here.
+// Keys and values are arbitrary bytes. The map is ordered, so the encoding is deterministic.
 using Tags = std::map<Bytes, Bytes, std::less<>>;
 
-inline constexpr std::size_t max_tags_size = 512;  // encoded, with the leading type byte
+inline constexpr std::size_t max_tags_size = 512;  // encoded, including the leading 0xff
 
-// The metadata for `tags`: 0xff and a map. An error that says how many bytes are over if it exceeds
-// max_tags_size.
+// Encodes `tags` as 0xff followed by a msgpack map. Returns an error that states the excess if the
+// result is larger than max_tags_size.
 Result<Bytes> encode_tags(const Tags& tags);
 
-// What a peer's metadata says. Metadata without the leading 0xff is the value of the tag `role`.
-// What cannot be read is left out: the tags before it are kept.
+// Decodes a peer's metadata. Metadata without the leading 0xff is the value of the tag `role`. On
+// malformed input, returns the tags decoded so far.
 Tags decode_tags(BytesView meta);
 
 }  // namespace muster::cluster

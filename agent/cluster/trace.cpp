@@ -28,7 +28,7 @@ Bytes encode_trace(const TraceAnswer& answer) {
 
 Result<TraceAnswer> decode_trace(BytesView payload) {
     constexpr std::uint64_t longest = microseconds(std::chrono::hours(24)).count();
-    swim::Scratch unused;  // names are never copied
+    swim::Scratch unused;  // decoding strings needs no scratch space
     swim::MsgpackReader reader(payload, unused);
     TraceAnswer answer;
     ReadFault fault;
@@ -75,8 +75,8 @@ void Trace::take(TimePoint now, BytesView from, BytesView payload) {
                           sendings_};
 }
 
-// Nobody has it later than those to whom it passed it on. From the earliest on, so that each way up
-// ends where an earlier one has been.
+// Lowers each agent's time to at most that of the agents that it forwarded the query to. Hops are
+// processed in order of time, so each walk towards the root stops where an earlier walk passed.
 void Trace::tighten(Hops& hops) {
     std::vector<Hop*> all;
     for (auto& [name, hop] : hops) {
@@ -112,12 +112,12 @@ Traced Trace::describe(const Hops& hops, const Bytes& member, std::size_t depth)
 std::vector<Traced> Trace::tree() const {
     Hops hops = hops_;
     tighten(hops);
-    Names rest = silent_;  // who is not in the tree yet
+    Names rest = silent_;  // agents not yet in the tree
     rest.insert(asker_);
     for (const auto& [name, hop] : hops) {
         rest.insert(name);
     }
-    // By who gave them the message; by nobody, if that one is not in the tree.
+    // Group agents by their source. The empty name collects those whose source is not in the tree.
     std::map<Bytes, std::vector<Bytes>> given;
     for (const auto& [name, hop] : hops) {
         given[rest.contains(hop.from) ? hop.from : Bytes()].push_back(name);
@@ -148,7 +148,7 @@ std::vector<Traced> Trace::tree() const {
     for (const Bytes& each : silent_) {
         add(each, 1);
     }
-    // Agents that say that they have it from each other.
+    // The remaining agents name each other as their source, in a cycle.
     while (!rest.empty()) {
         add(Bytes(*rest.begin()), 1);
     }

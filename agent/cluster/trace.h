@@ -1,15 +1,14 @@
-// `muster trace`: the answer to its query as bytes, and the tree that the answers make
-// (docs/protocol/serf.md section 8.7).
+// Support for `muster trace`: encodes the response to the trace query, and builds the propagation
+// tree from the responses (docs/protocol/serf.md section 8.7).
 //
-// Times. No clock is compared with another. An agent says for how long it had the message when it
-// answered, by its own clock; who asked knows how long after the message that answer came, by its
-// own. The difference is when the message was there at the latest:
+// No clocks are compared across hosts. Each agent reports how long it held the query before it
+// responded. The origin measures the time from sending the query to receiving that response. The
+// difference is an upper bound for when the query reached member m:
 //
-//     after(m) = answer(m) - sent - held(m),  and never more than after(n) of any n that has it by
-//     m
+//     after(m) = response(m) - sent - held(m)
 //
-// It is too large by the time for which that answer was under way, which no clock here can tell.
-// Pure.
+// The bound is then lowered to after(n) for any n that got the query from m. It overestimates by
+// the response's transit time, which cannot be measured. Pure.
 #pragma once
 
 #include <cstddef>
@@ -24,43 +23,45 @@
 
 namespace muster::cluster {
 
-// What an agent says of the message.
+// An agent's response to the trace query.
 struct TraceAnswer {
-    Bytes from;       // who gave it first: a member's name, or the address where none is known
-    Duration held{};  // since then; whole microseconds, rounded down
+    Bytes from;       // sender of the first copy: its name, or its address if unknown
+    Duration held{};  // time since that copy arrived, rounded down to microseconds
 
     bool operator==(const TraceAnswer&) const = default;
 };
 Bytes encode_trace(const TraceAnswer& answer);
-// The error names the field, what was expected and what was found.
+// On failure, the error names the field and the expected and actual values.
 Result<TraceAnswer> decode_trace(BytesView payload);
 
 // One agent in the tree.
 struct Traced {
     Bytes member;
-    std::optional<Bytes> from;      // none: it is who asked, or it did not answer
-    bool by_serf = false;           // `from` is an agent of Serf, which does not say from whom
-    std::optional<Duration> after;  // none: it did not answer
-    std::size_t depth = 0;          // below who asked
-    unsigned sending = 1;           // which of the messages it answered
+    std::optional<Bytes> from;      // nullopt for the origin and for agents that did not respond
+    bool by_serf = false;           // `from` is a Serf agent, which does not report its own source
+    std::optional<Duration> after;  // nullopt if it did not respond
+    std::size_t depth = 0;          // 0 for the origin
+    unsigned sending = 1;           // the attempt that it responded to, counted from 1
 
     bool operator==(const Traced&) const = default;
 };
 
-// Gathers the answers.
+// Collects the responses to one trace.
 class Trace {
 public:
     using Names = std::set<Bytes, std::less<>>;
-    // `musterds`: whose answers are awaited; `serfs`: members that give none.
+    // `musterds` are the members that are expected to respond. `serfs` never respond.
     Trace(Bytes asker, Names musterds, Names serfs);
 
-    // The message leaves now: first, and once more for those that did not answer.
+    // Records that the query is being sent. Call again when resending it to agents that did not
+    // respond.
     void send(TimePoint now);
-    // Also of somebody who was not awaited. Of a second answer of one member, and of one that
-    // cannot be read, nothing is taken.
+    // Records a response, even from an unexpected member. Duplicate and malformed responses are
+    // ignored.
     void take(TimePoint now, BytesView from, BytesView payload);
     const Names& silent() const { return silent_; }
-    // Each agent once, after the one that gave it the message where that is known; who asked first.
+    // Returns each agent once, in depth-first order from the origin. An agent whose source is not
+    // in the tree is listed at depth 1.
     std::vector<Traced> tree() const;
 
 private:

@@ -1,5 +1,5 @@
-// A user event of ours, composed within the limits of its size (docs/protocol/serf.md section 7.1).
-// Pure. Receivers hold nobody to these limits.
+// Encodes an outgoing user event and enforces its size limits (docs/protocol/serf.md section 7.1).
+// Receivers do not enforce the configured limit. Pure.
 #pragma once
 
 #include "agent/cluster/wire/query_messages.h"
@@ -8,8 +8,8 @@
 
 namespace muster::cluster {
 
-// The complete message. The error, in the reference's words, if name and payload, or the message,
-// have more bytes than `limit` or than user_event_size_ceiling.
+// Returns the encoded message. Returns Serf's error text if the name plus payload, or the encoded
+// message, is larger than `limit` or user_event_size_ceiling.
 Result<Bytes> compose(const UserEvent& event, std::size_t limit);
 
 }  // namespace muster::cluster

@@ -36,7 +36,7 @@ Direction scaled(const Direction& vec, double factor) {
     return result;
 }
 
-// The unit vector of a direction by chance; the first axis if that has next to no length.
+// Normalizes `direction`. Returns the first axis if its length is almost zero.
 Direction unit(const Direction& direction) {
     const double length = norm(direction);
     if (length > zero_threshold) {

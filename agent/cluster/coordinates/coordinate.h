@@ -1,9 +1,10 @@
-// Network coordinates: where a member stands in a space in which distances are round-trip times
+// A network coordinate is a member's position in a space where distance estimates round-trip time
 // (docs/protocol/serf.md section 11; Dabek et al., "Vivaldi", SIGCOMM 2004; Ledlie et al., NSDI
 // 2007).
 //
-// The value, its bytes as the ack of a probe carries them, and the distance of two. How one moves
-// is agent/cluster/coordinates/vivaldi.h. Units are seconds; Error has none.
+// This file defines the value, its encoding in probe acks, and the distance function. The update
+// algorithm is in agent/cluster/coordinates/vivaldi.h. All units are seconds, except that `error`
+// is dimensionless.
 #pragma once
 
 #include <array>
@@ -18,34 +19,34 @@ inline constexpr std::size_t coordinate_dimensions = 8;
 
 struct Coordinate {
     std::array<double, coordinate_dimensions> vec{};
-    double error = 1.5;     // how unsure: from 0 up to 1.5, where each starts
-    double adjustment = 0;  // what the space cannot express of this member's round trips
-    double height = 1e-5;   // its access link
+    double error = 1.5;     // uncertainty, from 0 to the initial value of 1.5
+    double adjustment = 0;  // correction for latency that the space cannot represent
+    double height = 1e-5;   // latency of the member's access link
 
-    bool is_valid() const;  // no component is infinite or no number
+    bool is_valid() const;  // true if all components are finite
     bool operator==(const Coordinate&) const = default;
 };
 
 struct NamedCoordinate {
-    Bytes name;  // of the member that stands there
+    Bytes name;  // the member's name
     Coordinate coordinate;
 };
 
-// The estimated round-trip time, in whole nanoseconds.
+// Returns the estimated round-trip time, truncated to nanoseconds.
 Duration distance(const Coordinate& a, const Coordinate& b);
-// The same without adjustments, in seconds.
+// Returns the distance in seconds, without the adjustments.
 double raw_distance(const Coordinate& a, const Coordinate& b);
 
-// Moves `coordinate` by `force` seconds away from `other`. `random_axis` gives a direction where
-// the two are at one place.
 using Direction = std::array<double, coordinate_dimensions>;
+// Moves `coordinate` away from `other` by `force` seconds. If the two coincide, moves it along
+// `random_direction`.
 void push(Coordinate& coordinate, double force, const Coordinate& other,
           const Direction& random_direction);
 
-// Appends an ack's payload: version byte and record.
+// Appends the payload of a probe ack: a version byte and a msgpack record.
 void encode_ack_payload(const Coordinate& coordinate, Bytes& out);
-// What a peer's payload says; none if it is of another version, of other dimensions, or does not
-// decode.
+// Decodes the payload of a peer's ack. Returns nullopt if it is malformed, or has a different
+// version or number of dimensions.
 std::optional<Coordinate> decode_ack_payload(BytesView payload);
 
 }  // namespace muster::cluster

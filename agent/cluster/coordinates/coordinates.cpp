@@ -4,7 +4,7 @@ namespace muster::cluster {
 
 bool Coordinates::observe(BytesView peer, BytesView payload, Duration round_trip) {
     if (payload.empty()) {
-        return true;  // it has none to tell
+        return true;  // the peer does not send coordinates
     }
     const std::optional<Coordinate> coordinate = decode_ack_payload(payload);
     if (!coordinate) {

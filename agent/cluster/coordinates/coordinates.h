@@ -1,8 +1,8 @@
-// The network coordinates that this agent knows: its own, which follows the round trips of its
-// probes, and those that the probed members told (docs/protocol/serf.md section 11.1).
+// Coordinates stores the local network coordinate, which follows the round-trip times of probes,
+// and the coordinates that probed members returned (docs/protocol/serf.md section 11.1).
 //
-// A member's is kept while it is reported. The rules of movement are
-// agent/cluster/coordinates/vivaldi.h. Pure. Steady state: no allocation.
+// A member's coordinate is kept until the member is erased. The update algorithm is in
+// agent/cluster/coordinates/vivaldi.h. Pure. Does not allocate in steady state.
 #pragma once
 
 #include <cstdint>
@@ -23,19 +23,20 @@ class Coordinates {
 public:
     Coordinates(Bytes name, Random random) : name_(std::move(name)), vivaldi_(random) {}
 
-    // Appends the payload of an ack: where we stand.
+    // Appends the local coordinate as the payload of a probe ack.
     void append_payload(Bytes& out) const { encode_ack_payload(vivaldi_.own(), out); }
-    // A direct probe of `peer` took `round_trip`, and its ack carried `payload`. What cannot be
-    // used changes nothing. False if there is a payload that cannot be read.
+    // Records that a direct probe of `peer` took `round_trip` and that its ack carried `payload`.
+    // Unusable samples are ignored. Returns false only if the payload is non-empty and malformed.
     bool observe(BytesView peer, BytesView payload, Duration round_trip);
-    // Where an earlier life of ours stood: we begin there. An invalid one is not taken.
+    // Restores the local coordinate from the previous run. Ignores an invalid coordinate.
     void recall(const Coordinate& own);
-    // The member was erased.
+    // Discards the data of an erased member.
     void forget(BytesView peer);
 
-    // Our own for our name; none for whom no probe of ours has reached yet.
+    // Returns the coordinate of a peer or of the local node, or nullopt if the peer has not
+    // returned one yet.
     std::optional<Coordinate> find(BytesView name) const;
-    // All of them, ours among them, by name.
+    // Returns all coordinates, including the local one, sorted by name.
     std::vector<NamedCoordinate> all() const;
     std::uint64_t resets() const { return vivaldi_.resets(); }
     std::size_t size() const { return peers_.size(); }

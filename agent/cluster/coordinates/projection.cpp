@@ -9,7 +9,7 @@ namespace muster::cluster {
 namespace {
 
 using Axis = std::array<double, coordinate_dimensions>;
-using Spread = std::array<Axis, coordinate_dimensions>;  // the matrix of covariances
+using Spread = std::array<Axis, coordinate_dimensions>;
 
 double dot(const Axis& a, const Axis& b) {
     return std::inner_product(a.begin(), a.end(), b.begin(), 0.0);
@@ -26,8 +26,9 @@ Axis minus(const Axis& a, const Axis& b) {
     return difference;
 }
 
-// Power iteration, from a direction that is at right angles to none that is likely. All zeros:
-// there is no spread. The sign is always the same one, so that a map does not turn over.
+// Returns the dominant eigenvector, or all zeros if there is no variance. Uses power iteration from
+// a start vector that is unlikely to be orthogonal to the result. The sign is normalized so that
+// the map does not flip between calls.
 Axis longest(const Spread& spread) {
     constexpr int steps = 100;
     Axis axis{1, 0.9, 0.81, 0.73, 0.66, 0.59, 0.53, 0.48};
@@ -49,7 +50,7 @@ Axis longest(const Spread& spread) {
     return axis;
 }
 
-// What is left once nothing is spread along `axis` any more.
+// Returns `covariance` with the variance along `axis` removed.
 Spread without(Spread spread, const Axis& axis) {
     double along = 0;
     for (std::size_t row = 0; row < axis.size(); ++row)

@@ -1,5 +1,5 @@
-// Coordinates on a plane, as a map shows them: the two directions in which members are spread most,
-// of the eight that there are. Pure.
+// Projects network coordinates onto a plane for display as a map. The axes are the first two
+// principal components, that is, the directions in which the members are spread most. Pure.
 #pragma once
 
 #include <optional>
@@ -9,16 +9,18 @@
 
 namespace muster::cluster {
 
-// In seconds, as coordinates are; the members' middle is at 0, 0.
+// A point on the plane, in seconds. The members' centroid is at (0, 0).
 struct Place {
     double x = 0;
     double y = 0;
 };
 
-// Farther than that from the origin nobody is: memberlist drops round trips of more than 10 s.
+// The largest plausible component of a coordinate, in seconds. Vivaldi ignores round trips longer
+// than 10 s.
 inline constexpr double farthest = 10;
 
-// The place of each. None: its coordinate is nonsense, and moves nobody else's place.
+// Returns the position of each coordinate. An implausible coordinate yields nullopt and does not
+// affect the other positions.
 std::vector<std::optional<Place>> on_plane(const std::vector<NamedCoordinate>& all);
 
 }  // namespace muster::cluster

@@ -37,7 +37,7 @@ bool Vivaldi::observe(BytesView peer, const Coordinate& other, Duration round_tr
     return true;
 }
 
-// The median of the last three, or the larger of two.
+// Adds a sample and returns the median of the peer's last three, or the larger if there are two.
 double Vivaldi::filter(BytesView peer, double seconds) {
     auto found = samples_.find(peer);
     if (found == samples_.end()) {
@@ -50,7 +50,7 @@ double Vivaldi::filter(BytesView peer, double seconds) {
     }
     samples.seconds[samples.count++] = seconds;
     auto sorted = samples.seconds;
-    // What is not there yet sorts behind: the whole array is of a size that g++ knows.
+    // Pad with infinity and sort the whole array, so that g++ knows the size of the sorted range.
     std::fill(sorted.begin() + static_cast<std::ptrdiff_t>(samples.count), sorted.end(),
               std::numeric_limits<double>::infinity());
     std::sort(sorted.begin(), sorted.end());
@@ -74,7 +74,7 @@ void Vivaldi::adjust(const Coordinate& other, double seconds) {
     own_.adjustment = std::accumulate(window_.begin(), window_.end(), 0.0) / (2.0 * window_size);
 }
 
-// Keeps the whole space from drifting away.
+// Applies gravity, which keeps the coordinates from drifting away from the origin.
 void Vivaldi::pull_to_origin() {
     const Coordinate origin;
     const double ratio = seconds_of(distance(origin, own_)) / gravity_rho;

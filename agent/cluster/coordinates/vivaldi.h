@@ -1,8 +1,8 @@
-// How our own network coordinate follows the round-trip times of our probes
-// (docs/protocol/serf.md section 11.3): latency filter, Vivaldi's spring, adjustment window,
-// gravity.
+// Vivaldi updates the local network coordinate from the round-trip times of probes
+// (docs/protocol/serf.md section 11.3). Each sample passes through a latency filter, the spring
+// model, the adjustment window and gravity.
 //
-// Pure; its chance only picks a direction where two members stand at one place.
+// Pure. Randomness is used only to pick a direction when two coordinates coincide.
 #pragma once
 
 #include <array>
@@ -18,16 +18,18 @@ class Vivaldi {
 public:
     explicit Vivaldi(Random random, Coordinate start = {}) : random_(random), own_(start) {}
 
-    // A direct probe of `peer`, who stands at `other`, took `round_trip`. False if that cannot be
-    // used: the coordinate is invalid, or the time is negative or above 10 s; then nothing changes.
+    // Records that a direct probe of `peer`, whose coordinate is `other`, took `round_trip`.
+    // Returns false and changes nothing if `other` is invalid or the time is negative or above 10
+    // s.
     bool observe(BytesView peer, const Coordinate& other, Duration round_trip);
-    // Begins anew at `start`. REQUIRES: it is valid.
+    // Sets the local coordinate.
+    // REQUIRES: start.is_valid()
     void start_at(const Coordinate& start) { own_ = start; }
-    // The peer's samples go with the member.
+    // Discards the peer's latency samples.
     void forget(BytesView peer);
 
     const Coordinate& own() const { return own_; }
-    // How often our coordinate had become invalid and started anew.
+    // Returns how often the local coordinate became invalid and was reset.
     std::uint64_t resets() const { return resets_; }
 
 private:
@@ -39,7 +41,7 @@ private:
 
     static constexpr std::size_t window_size = 20;
     static constexpr std::size_t filter_size = 3;
-    // The last few of one peer, the oldest first.
+    // The latest round-trip times to one peer, oldest first.
     struct Samples {
         std::array<double, filter_size> seconds{};
         std::size_t count = 0;

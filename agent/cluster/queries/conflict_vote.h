@@ -1,9 +1,11 @@
-// Whose our name is, when another host claims it too (docs/protocol/serf.md section 9.3): what the
-// other members' records of it say. Pure.
+// ConflictVote decides whether this node keeps its name when another host claims it. Each member
+// votes with the address that it has for the name (docs/protocol/serf.md section 9.3). Pure.
 //
-// Unlike the reference, who gets no answer at all stays: silence is no majority, and two hosts that
-// share a name, alone or cut off, would both end. Nor does a record count that says that the name's
-// holder has failed or left: it speaks of an earlier life of ours, at another address.
+// It differs from Serf in two ways:
+// - A node that gets no responses keeps its name. Otherwise two isolated hosts with the same name
+//   would both exit.
+// - A record with status Failed or Left is not counted. It describes a previous run of this node,
+//   possibly at another address.
 #pragma once
 
 #include <cstddef>
@@ -14,14 +16,14 @@
 namespace muster::cluster {
 
 struct ConflictVote {
-    Endpoint ours;              // as advertised when the vote began
-    Endpoint other;             // who claims the name
-    std::size_t responses = 0;  // that count: those who do not know the name, too
-    std::size_t matching = 0;   // that hold it to be at `ours`
+    Endpoint ours;              // the advertised address when the vote began
+    Endpoint other;             // the other host's address
+    std::size_t responses = 0;  // votes, including from members that do not know the name
+    std::size_t matching = 0;   // votes for `ours`
 
-    // One member's answer. One that cannot be read counts for nobody.
+    // Counts one member's response. A malformed response is ignored.
     void take(BytesView payload);
-    //     responses > 0  and  matching < responses / 2 + 1
+    // Returns true if there are votes and `ours` has no strict majority.
     bool lost() const;
 };
 

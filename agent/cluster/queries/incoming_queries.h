@@ -1,8 +1,8 @@
-// The queries that this agent may still answer: who asked, until when, and whether it did
-// (docs/protocol/serf.md section 8.4). One answer each, none after the deadline.
+// IncomingQueries tracks the queries that this agent may still respond to (docs/protocol/serf.md
+// section 8.4). Each query allows one response, before its deadline.
 //
-// Bounded: beyond its limit the one that may be answered longest is forgotten, so that a flood of
-// patient queries pushes itself out. Pure.
+// When the table is full, it evicts the query with the latest deadline. A flood of queries with
+// long timeouts therefore evicts its own entries. Pure.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +19,11 @@
 
 namespace muster::cluster {
 
-// Where an answer goes.
+// The destination of a response.
 struct Asker {
-    bool ours = false;  // the query is: nothing is sent
+    bool ours = false;  // the query is local, so the response bypasses the network
     Endpoint endpoint;
-    Bytes name;  // empty from old releases
+    Bytes name;  // empty from old Serf releases
     LamportTime ltime = 0;
     std::uint32_t id = 0;
     std::uint8_t relay_factor = 0;
@@ -32,7 +32,7 @@ struct Asker {
 struct HeardQueryState {
     Asker asker;
     TimePoint deadline;
-    std::optional<KeyAction> key_action;  // a key query: Node::key_answer() answers it
+    std::optional<KeyAction> key_action;  // set for a key query, which gets a KeyResult
     bool answered = false;
 };
 
@@ -41,9 +41,9 @@ public:
     explicit HeardQueries(std::size_t most) : most_(most) {}
 
     QueryHandle add(HeardQueryState query);
-    // Null if it was never known, or is no longer.
+    // Returns null if the handle is unknown, expired or evicted.
     HeardQueryState* find(QueryHandle handle);
-    // Forgets those whose deadline has come.
+    // Removes the queries whose deadline has passed.
     void expire(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t size() const { return queries_.size(); }

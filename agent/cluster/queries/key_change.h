@@ -1,6 +1,5 @@
-// What a KeyRequest makes of one agent's keyring, and the answer that its asker is given
-// (docs/protocol/serf.md section 9.4). Pure: whoever keeps the ring performs it, the agent with a
-// file behind it (agent/keys.h), the simulator without.
+// Applies a KeyRequest to one agent's keyring (docs/protocol/serf.md section 9.4). Pure. The agent
+// also writes the result to its keyring file, and the simulator does not.
 #pragma once
 
 #include "agent/cluster/messaging.h"
@@ -8,8 +7,9 @@
 
 namespace muster::cluster {
 
-// Changes `ring` if the answer is done, and then only. An empty ring means that this agent does not
-// encrypt: it is never changed by request, since one agent that began alone would lose the others.
+// Performs `request` on `ring`, which is unchanged on failure. An empty keyring means that
+// encryption is off. It is never modified, because an agent that enabled encryption on its own
+// would be cut off from the cluster.
 KeyAnswer change_keys(swim::Keyring& ring, const KeyRequest& request);
 
 }  // namespace muster::cluster

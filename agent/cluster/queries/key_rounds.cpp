@@ -19,7 +19,7 @@ constexpr std::array<std::pair<KeyAction, const char*>, 4> query_names{{
     {KeyAction::List, "_serf_list-keys"},
 }};
 
-// The reference's guess of how many keys a response holds: one takes 44 bytes and more.
+// Serf's lower estimate of a key's size in a response. A 32-byte key takes 44 bytes in base64.
 constexpr std::size_t bytes_per_key = 25;
 
 Bytes encoded(const KeyAnswer& answer, bool list) {

@@ -1,9 +1,8 @@
-// Changes of the keys of the whole cluster: what the members' answers add up to
-// (docs/protocol/serf.md section 9.4).
+// Aggregates the responses to cluster-wide key operations (docs/protocol/serf.md section 9.4).
 //
-// A round is a query; its end is a report. It is over when everybody who was alive has answered, or
-// when its query's time is. (The reference stops at as many answers as there were members alive,
-// whoever gave them: one from a member that is just leaving would hide one that is missing.) Pure.
+// A round is one key query and produces one KeyReport. It ends when every member that was alive at
+// the start has responded, or when the query times out. Serf only counts the responses, so there a
+// response from a leaving member can hide a missing one. Pure.
 #pragma once
 
 #include <cstddef>
@@ -22,18 +21,21 @@
 namespace muster::cluster {
 
 const char* query_name(KeyAction action);                   // "_serf_install-key", ...
-std::optional<KeyAction> key_action(BytesView query_name);  // none if it is no key query
+std::optional<KeyAction> key_action(BytesView query_name);  // nullopt if not a key query
 
-// Why no member would take such a key; in the reference's words.
+// Returns an error if `key` is invalid for `action`. The error for a wrong size uses Serf's
+// wording.
 std::optional<Error> refuse_key(KeyAction action, BytesView key);
 
 class KeyRounds {
 public:
-    // `alive`: the names of the members alive, ourselves included.
+    // Starts a round. `alive` lists the live members, including the local node.
     void add(LamportTime ltime, RequestId request, const std::vector<Bytes>& alive);
-    // A member's answer to the query of that time, its first. True if the round is complete.
+    // Records a member's first response to the query with time `ltime`. Returns true if the round
+    // is complete.
     bool take(LamportTime ltime, BytesView from, BytesView payload);
-    // REQUIRES: the round was added and not finished.
+    // Ends the round and returns its report.
+    // REQUIRES: the round was added and is not finished.
     KeyReport finish(LamportTime ltime);
 
 private:
@@ -44,9 +46,9 @@ private:
     std::map<LamportTime, Round> rounds_;
 };
 
-// The payload of our answer to a key query. A list that would make the response too large is cut to
-// the keys that fit, and says so; any other message is cut as far as it must be. `fits`: whether a
-// response with such a payload is within its limit, which is `limit` bytes.
+// Encodes the local response to a key query. If it is too large, truncates the key list and notes
+// that in the message, or else truncates the message. `fits` returns whether a response with a
+// given payload is within the size limit of `limit` bytes.
 Bytes fit_key_answer(KeyAnswer answer, bool list, std::size_t limit,
                      const std::function<bool(BytesView)>& fits);
 

@@ -8,7 +8,7 @@ namespace muster::cluster {
 
 namespace {
 
-// Members may join while a query runs, and answer it.
+// Leaves room for responses from members that join while the query is open.
 std::size_t most_answers(const OpenQuery& query) {
     constexpr std::size_t newcomers = 64;
     return 2 * query.members + newcomers;

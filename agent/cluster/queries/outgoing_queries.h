@@ -1,9 +1,9 @@
-// The queries of ours that are under way, and what counts as an answer to one
-// (docs/protocol/serf.md section 8.4).
+// OutgoingQueries tracks this agent's open queries and decides which responses to accept
+// (docs/protocol/serf.md section 8.4). Queries processes the accepted ones.
 //
-// A query is known by its Lamport time, and meant by its id. Of each member one ack and one
-// response count. Bounded: in queries, and in the members that may answer one, since names cost an
-// attacker nothing. What is made of an answer is decided in agent/cluster/queries/queries.h. Pure.
+// A response is matched by Lamport time and must also carry the query's id. Each member can send
+// one ack and one response. The number of queries is limited. So is the number of responders per
+// query, because an attacker can invent names. Pure.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +19,17 @@
 
 namespace muster::cluster {
 
-// Whose a query is.
+// Why a query was started.
 enum class Purpose : std::uint8_t { Program, Keys, Conflict, Beacon };
 
 struct OpenQuery {
     LamportTime ltime = 0;
     std::uint32_t id = 0;
     Purpose purpose = Purpose::Program;
-    RequestId request = 0;  // the program's
+    RequestId request = 0;  // the client's request, if any
     bool wants_acks = false;
     TimePoint deadline;
-    std::size_t members = 0;  // known when it was asked: sets how many answers are taken
+    std::size_t members = 0;  // members known at the start; determines the response limit
 };
 
 class OpenQueries {
@@ -37,27 +37,27 @@ public:
     explicit OpenQueries(std::size_t most) : most_(most) {}
 
     bool full() const { return queries_.size() >= most_; }
-    // REQUIRES: !full(), and no open one has this time.
+    // REQUIRES: !full(), and no open query has the same Lamport time.
     void add(const OpenQuery& query);
-    // Ends one before its deadline.
+    // Removes a query before its deadline.
     void close(LamportTime ltime);
 
     enum class Verdict : std::uint8_t {
         Counts,
         Repeated,  // normal with relays
         Unknown,   // no query has this time, or it has ended
-        Mismatch,  // another query has
-        Unwanted,  // an ack that nobody asked for
+        Mismatch,  // the query with this time has a different id
+        Unwanted,  // the query did not request acks
         TooMany,
     };
     struct Judgement {
         Verdict verdict = Verdict::Unknown;
-        const OpenQuery* query = nullptr;  // with Counts, until the next change
+        const OpenQuery* query = nullptr;  // set if Accepted; valid until the next change
     };
     Judgement take(TimePoint now, const QueryResponse& response);
 
     bool holds(LamportTime ltime, std::uint32_t id) const;
-    // Removes those whose deadline has come, the earliest asked first.
+    // Removes and returns the queries whose deadline has passed, in order of deadline.
     std::vector<OpenQuery> expire(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t size() const { return queries_.size(); }

@@ -36,7 +36,7 @@ Duration default_query_timeout(Duration gossip_interval, unsigned mult, std::siz
     return gossip_interval * mult * static_cast<Duration::rep>(scale);
 }
 
-// ---- asking ----
+// ---- starting queries ----
 
 std::optional<Error> Queries::ask(TimePoint now, RequestId request, const QueryRequest& wanted,
                                   const Members& members, Rumours& rumours, Output& out) {
@@ -75,7 +75,7 @@ void Queries::dispute(TimePoint now, const Endpoint& other, const Members& membe
     }
 }
 
-// What cannot be sent now is left out: the next one follows.
+// A beacon that cannot be sent is skipped, because another follows after the interval.
 void Queries::send_beacon(TimePoint now, Duration interval, const Members& members,
                           Rumours& rumours, Output& out) {
     QueryRequest wanted;
@@ -150,7 +150,7 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
     return std::nullopt;
 }
 
-// ---- collecting ----
+// ---- collecting responses ----
 
 void Queries::take(TimePoint now, const QueryResponse& response, Output& out) {
     using Why = OpenQueries::Verdict;
@@ -237,14 +237,15 @@ void Queries::end_dispute(Output& out) {
              ", so this agent stays; give the other host a name of its own (--node)"});
 }
 
-// The answering side of queries: what is heard here, and what goes back to who asked.
+// ---- incoming queries ----
 
 namespace {
 
 constexpr BytesView internal_prefix = "_serf_";
 constexpr BytesView ping_query = "_serf_ping";
 
-// Copies of an answer by way of others, whatever was asked for: one query is heard by all.
+// Caps the relay factor of an incoming query. Every member responds, so a large factor would
+// amplify traffic.
 constexpr std::uint8_t most_relays = 5;
 
 TimePoint deadline_of(TimePoint now, const Query& query) {
@@ -257,7 +258,7 @@ std::string limit_text(const char* what, std::size_t limit) {
 
 }  // namespace
 
-// A query without an address is for nobody: no honest agent sends one.
+// A query without a valid return address is dropped. A well-behaved agent never sends one.
 void Queries::hear(TimePoint now, const Endpoint& from, const Query& query, const Members& members,
                    Output& out) {
     const Member* self = members.find(name_);
@@ -276,7 +277,7 @@ void Queries::hear(TimePoint now, const Endpoint& from, const Query& query, cons
         return hear_internal(now, query, asker, members, out);
     }
     const TimePoint deadline = deadline_of(now, query);
-    const QueryHandle handle = heard_.add({asker, deadline, std::nullopt, /*answered=*/false});
+    const QueryHandle handle = heard_.add({asker, deadline, std::nullopt, /*responded=*/false});
     out.queries.push_back({handle, query.ltime, Bytes(query.name),
                            Bytes(query.payload.value_or(BytesView())), asker.name, deadline, from});
 }
@@ -316,7 +317,7 @@ void Queries::hear_internal(TimePoint now, const Query& query, const Asker& aske
                                    "answered"});
 }
 
-// Whose name it is does not answer.
+// A node does not vote on its own name.
 void Queries::answer_conflict(TimePoint now, const Query& query, const Asker& asker,
                               const Members& members, Output& out) {
     const BytesView name = query.payload.value_or(BytesView());
@@ -347,7 +348,7 @@ void Queries::hear_key_query(TimePoint now, const Query& query, const Asker& ask
         key = *request;
     }
     const QueryHandle handle =
-        heard_.add({asker, deadline_of(now, query), action, /*answered=*/false});
+        heard_.add({asker, deadline_of(now, query), action, /*responded=*/false});
     out.key_requests.push_back({handle, action, std::move(key)});
 }
 
@@ -379,7 +380,7 @@ void Queries::answer_keys(TimePoint now, const Asker& asker, KeyAction action,
 
 std::optional<Error> Queries::respond(TimePoint now, QueryHandle handle, BytesView payload,
                                       const Members& members, Output& out) {
-    // The reference's words, also for what is no key query.
+    // Serf uses this prefix for all queries, not only for key queries.
     const auto refuse = [](const std::string& why) {
         return Error{"failed to respond to key query: " + why};
     };
@@ -400,8 +401,8 @@ QueryResponse Queries::response_to(const Asker& asker, std::uint32_t flags, Payl
     return {flags, name_, asker.id, asker.ltime, payload};
 }
 
-// The reference reports copies that are too large as a failure of the whole, although its answer is
-// on its way. Ours is no failure: the log is told.
+// If only the relayed copies are too large, this logs a warning and succeeds. Serf returns an error
+// in that case, although it has sent the direct response.
 std::optional<std::string> Queries::send(TimePoint now, const Asker& asker,
                                          const QueryResponse& response, const Members& members,
                                          Output& out) {

@@ -1,11 +1,13 @@
-// Queries: asked, heard, answered, collected (docs/protocol/serf.md sections 8 and 9).
+// Queries starts queries, collects their responses, and responds to incoming queries
+// (docs/protocol/serf.md sections 8 and 9). It coordinates these parts:
+// - query_filters: whether a query applies to this node.
+// - incoming_queries: the queries that this node may still respond to.
+// - outgoing_queries: which responses are accepted.
+// - query_relays: which members relay a response.
+// - key_rounds and conflict_vote: the results of internal queries.
 //
-// Routes between its parts, each with a rule of its own: query_filters (whom one is for),
-// heard_queries (what may be answered), open_queries (what counts as an answer), query_relays (by
-// way of whom), key_rounds and conflict_vote (what the answers to our own internal queries add up
-// to). That a query is news, and its passing on, is decided before, by Rumours.
-//
-// A query of ours is heard here as by everybody else, but our own answer needs no network. Pure.
+// Cluster deduplicates and rebroadcasts incoming queries before they get here. An outgoing query is
+// also processed locally, and the local response bypasses the network. Pure.
 #pragma once
 
 #include <cstdint>
@@ -29,15 +31,16 @@
 
 namespace muster::cluster {
 
-// Longer ones are refused when asked, and cut when heard.
+// A longer timeout is rejected in an outgoing query and clamped in an incoming one.
 inline constexpr Duration max_query_timeout = std::chrono::hours(24);
 
-//     gossip_interval * mult * ceil(log10(n + 1));   n: members on the wire, ourselves included
+// Returns gossip_interval * mult * ceil(log10(n + 1)). `n` is the number of alive and leaving
+// members, including the local node.
 Duration default_query_timeout(Duration gossip_interval, unsigned mult, std::size_t n);
 
 class Queries {
 public:
-    // `name` is our own.
+    // `name` is the local node's name.
     Queries(const Config& config, Bytes name, Random random)
         : config_(config),
           name_(std::move(name)),
@@ -45,27 +48,30 @@ public:
           open_(config.max_queries),
           heard_(config.max_queries) {}
 
-    // ---- ours. An error: nothing happened ----
+    // ---- outgoing queries; a call that returns an error sends nothing ----
 
-    // A program's: done at once with its time, in Output::done; answers follow.
+    // Starts a client's query. The request completes immediately in Output::done, with the query's
+    // Lamport time. Responses follow in Output::replies.
     std::optional<Error> ask(TimePoint now, RequestId request, const QueryRequest& wanted,
                              const Members& members, Rumours& rumours, Output& out);
-    // A change of the keys of everybody: ends with an Output::key_reports.
+    // Starts a cluster-wide key operation. Its result appears in Output::key_reports.
     std::optional<Error> change_keys(TimePoint now, RequestId request, KeyAction action,
                                      BytesView key, const Members& members, Rumours& rumours,
                                      Output& out);
-    // `other` claims our name: asks whose it is. Nothing while that is being asked already.
+    // Starts a vote on the local name, which `other` also claims. Does nothing if a vote is in
+    // progress.
     void dispute(TimePoint now, const Endpoint& other, const Members& members, Rumours& rumours,
                  Output& out);
-    // For everybody, and no question. `interval`: until the next one.
+    // Broadcasts a beacon. `interval` is the time until the next one.
     void send_beacon(TimePoint now, Duration interval, const Members& members, Rumours& rumours,
                      Output& out);
-    // What a member sent in answer.
+    // Handles an ack or a response to an outgoing query.
     void take(TimePoint now, const QueryResponse& response, Output& out);
 
-    // ---- everybody's ----
+    // ---- incoming queries ----
 
-    // A query that is news: acked, and answered or told, if it is for us.
+    // Handles a query that was not seen before. If its filters match, acks it if requested, and
+    // then either responds (internal queries) or delivers it.
     void hear(TimePoint now, const Endpoint& from, const Query& query, const Members& members,
               Output& out);
     std::optional<Error> respond(TimePoint now, QueryHandle handle, BytesView payload,
@@ -90,7 +96,7 @@ private:
                         const Members& members, Output& out);
     void answer_conflict(TimePoint now, const Query& query, const Asker& asker,
                          const Members& members, Output& out);
-    // Sends an answer, or an ack, to who asked. Why it was not sent, in the reference's words.
+    // Sends a response or an ack to the querier. Returns Serf's error text if it was not sent.
     std::optional<std::string> send(TimePoint now, const Asker& asker,
                                     const QueryResponse& response, const Members& members,
                                     Output& out);

@@ -1,5 +1,5 @@
-// Whom a query is for (docs/protocol/serf.md section 8.3): its filters, written by who asks and
-// judged by who hears. Pure.
+// Encodes and evaluates the filters that select which members a query applies to
+// (docs/protocol/serf.md section 8.3). Pure.
 #pragma once
 
 #include <algorithm>
@@ -14,21 +14,22 @@
 
 namespace muster::cluster {
 
-// Each costs a compilation: a query with more is for nobody.
+// Each tag filter requires compiling a regex. A query with more than this matches no member.
 inline constexpr std::size_t max_tag_filters = 16;
 
-// At most one node filter, first, then one for each tag. The error names the expression that nobody
-// could match, and says why; or says that there are too many.
+// Encodes the node filter, if any, followed by one filter per tag. Returns an error if a regex is
+// invalid or there are too many tag filters.
 Result<std::vector<Bytes>> encode_filters(const QueryRequest& wanted);
 
-// Whether all filters match a member of this name with these tags. A filter that does not decode,
-// is of an unknown kind, or has an invalid expression does not. An absent tag counts as empty.
-// Adds to `effort` what compiling them took: instructions of their programs.
+// Returns true if all filters match a member with this name and these tags. A filter does not match
+// if it is malformed, is of an unknown kind or has an invalid regex. A missing tag counts as empty.
+// Adds the size of the compiled regexes, in instructions, to `cost`.
 bool filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
                    std::uint64_t& effort);
 
-// How much of that strangers may cause: each instruction stands for 5 us, some ten times what it
-// takes, and there is a second of them in each second. Most expressions have less than 50.
+// Limits the CPU time that incoming queries can spend on compiling regexes. Each instruction is
+// charged 5 us, about ten times its real cost. The budget refills in real time and holds at most
+// one second. Most regexes have fewer than 50 instructions.
 class FilterEffort {
 public:
     bool is_left(TimePoint now) const { return spent_until_ <= now; }

@@ -4,12 +4,12 @@ namespace muster::cluster {
 
 namespace {
 
-// With its headers, the largest datagram that there is.
+// The largest UDP datagram, minus room for headers.
 constexpr std::size_t max_carried = 65000;
 
 }  // namespace
 
-// Each of the members met so far is among the chosen with equal probability (Vitter 1985,
+// Uses reservoir sampling, so every eligible member is equally likely to be chosen (Vitter 1985,
 // "Random sampling with a reservoir", algorithm R).
 std::vector<Endpoint> choose_relays(const Members& members, BytesView self, std::size_t count,
                                     Random& random) {

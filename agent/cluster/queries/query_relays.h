@@ -1,5 +1,5 @@
-// Answers by way of others (docs/protocol/serf.md section 8.5): who carries a copy of an answer of
-// ours, and where a copy that we carry goes. Pure; its chance only picks the members.
+// Relays query responses through other members (docs/protocol/serf.md section 8.5). Pure.
+// Randomness is used only to choose the relays.
 #pragma once
 
 #include <cstddef>
@@ -13,16 +13,16 @@
 
 namespace muster::cluster {
 
-// Who advertises less does not know relays.
+// The lowest advertised protocol_max that supports relaying.
 inline constexpr std::uint8_t version_with_relay = 5;
 
-// Up to `count` distinct members that are alive, are not `self`, and know relays. None if fewer
-// than count + 1 members are known, of any status.
+// Returns up to `count` distinct live members, other than `self`, that support relaying. Returns
+// none if fewer than count + 1 members of any status are known.
 std::vector<Endpoint> choose_relays(const Members& members, BytesView self, std::size_t count,
                                     Random& random);
 
-// A relay message as the packet that it asks us for; none if no address is meant, or nothing is to
-// be carried, or more than fits into a packet.
+// Returns the packet to forward for a relay message, or nullopt if the address is invalid or the
+// inner message is empty or too large for a packet.
 std::optional<Direct> carry(const Relay& relay);
 
 }  // namespace muster::cluster

@@ -94,7 +94,7 @@ Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload) 
     if (!has_type(payload, MessageType::ConflictResponse)) {
         return type_error("conflict response", payload);
     }
-    swim::Scratch unused;  // addresses are sent as strings
+    swim::Scratch unused;  // addresses are encoded as strings
     MsgpackReader reader(payload.substr(1), unused);
     if (reader.next_is_nil()) {
         return std::optional<MemberRecord>();
@@ -129,7 +129,7 @@ Result<BytesView> decode_key_request(BytesView payload) {
     if (payload.empty()) {
         return Error{"key request message: expected its type byte, found nothing"};
     }
-    swim::Scratch unused;  // a key of small integers is refused like one of a wrong size
+    swim::Scratch unused;  // a key encoded as an array of integers is rejected
     MsgpackReader reader(payload.substr(1), unused);
     BytesView key;
     ReadFault fault;
@@ -147,7 +147,7 @@ Result<KeyResponse> decode_key_response(BytesView payload) {
         return Error{"Invalid key query response type: " +
                      (payload.empty() ? "none" : std::to_string(octet(payload.front())))};
     }
-    swim::Scratch unused;  // keys are strings
+    swim::Scratch unused;  // keys are encoded as strings
     MsgpackReader reader(payload.substr(1), unused);
     KeyResponse response;
     ReadFault fault;

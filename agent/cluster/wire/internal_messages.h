@@ -1,8 +1,8 @@
-// What stands in the payloads of Serf's own queries and of their answers, as values and as bytes
-// (docs/protocol/serf.md sections 2 and 9): who holds a name, and the keys.
+// Encodes and decodes the payloads of Serf's internal queries for name conflicts and key operations
+// (docs/protocol/serf.md sections 2 and 9).
 //
-// Written exactly as the reference writes them, read as leniently as it reads them. Decoded values
-// are views into the payload, and die with it.
+// Encoding matches Serf byte for byte, and decoding is as lenient as Serf's. Decoded views point
+// into the payload and must not outlive it.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace muster::cluster {
 
 inline constexpr BytesView conflict_query = "_serf_conflict";
 
-// One member as the answer to `_serf_conflict` gives it.
+// A member, as described in the response to `_serf_conflict`.
 struct MemberRecord {
     BytesView ip;
     std::uint16_t port = 0;
@@ -32,25 +32,27 @@ struct MemberRecord {
     swim::Versions versions;
 };
 
-// Each appends a whole payload, type byte included. No record: the member is not known.
+// Each function appends a complete payload, including the type byte. A `record` of nullopt means
+// that the member is unknown.
 void encode_conflict_response(const std::optional<MemberRecord>& record, Bytes& out);
 void encode_key_request(BytesView key, Bytes& out);
-// `list`: the answer has keys, the first of which is the primary one.
+// If `list` is true, the response includes the keys. The first is the primary key.
 void encode_key_response(const KeyAnswer& answer, bool list, Bytes& out);
 
-// Of a record only address and status are read: nothing else is asked of it.
+// Decodes only the record's address, port and status, because no other field is needed.
 Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload);
-// Its first byte is passed over, as the reference does; an empty payload is an error.
+// Returns the key. Skips the type byte without checking it, as Serf does. An empty payload is an
+// error.
 Result<BytesView> decode_key_request(BytesView payload);
 
 struct KeyResponse {
     bool result = false;
     std::string message;
     std::vector<std::string> keys;
-    std::string primary;  // empty from older releases
+    std::string primary;  // empty from old Serf releases
 };
-inline constexpr std::size_t max_keys = 4096;  // in one response
-// The errors are worded as the reference reports them.
+inline constexpr std::size_t max_keys = 4096;  // per response
+// Errors use Serf's wording.
 Result<KeyResponse> decode_key_response(BytesView payload);
 
 }  // namespace muster::cluster

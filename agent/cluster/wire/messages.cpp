@@ -1,9 +1,10 @@
 #include "agent/cluster/wire/messages.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 
-#include "agent/cluster/flap_damper.h"
+#include "agent/cluster/config.h"
 #include "agent/cluster/wire/record_reader.h"
 #include "swim/wire/msgpack.h"
 
@@ -11,6 +12,8 @@ namespace muster::cluster {
 namespace {
 
 using swim::MsgpackReader;
+
+constexpr const char* held_key = "MusterHeld";
 
 bool read_event(MsgpackReader& reader, ReadFault& fault, PushPull::Event& event) {
     return read_record(reader, [&](BytesView key) {
@@ -95,7 +98,7 @@ bool read_names(MsgpackReader& reader, ReadFault& fault, std::vector<BytesView>&
     return true;
 }
 
-// Of equal names the last one counts, as in the reference's map.
+// Sorts by name and removes duplicates. The last duplicate wins, as in Serf's map.
 void sort_by_name(std::vector<PushPull::StatusTime>& times) {
     std::stable_sort(times.begin(), times.end(),
                      [](const auto& a, const auto& b) { return a.name < b.name; });
@@ -187,6 +190,35 @@ LamportTime status_ltime(const PushPull& state, BytesView name) {
     return entry != state.status_ltimes.end() && entry->name == name ? entry->ltime : 0;
 }
 
+void write_held(const std::vector<HeldTime>& holds, Bytes& out) {
+    const std::size_t count = std::min(holds.size(), max_held);
+    swim::write_map(count, out);
+    for (std::size_t i = 0; i < count; ++i) {
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(holds[i].left);
+        write_field(holds[i].name, static_cast<std::uint64_t>(left.count()), out);
+    }
+}
+
+bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTime>& held) {
+    std::size_t count = 0;
+    if (!reader.read_map(count) || !within(fault, held_key, count, max_held)) {
+        return false;
+    }
+    held.clear();
+    for (std::size_t i = 0; i < count; ++i) {
+        HeldTime each;
+        std::uint64_t milliseconds = 0;
+        if (!reader.read_string(each.name) || !reader.read_uint(milliseconds, any_u64)) {
+            return false;
+        }
+        const auto most = static_cast<std::uint64_t>(
+            std::chrono::duration_cast<std::chrono::milliseconds>(longest_hold).count());
+        each.left = std::chrono::milliseconds(std::min(milliseconds, most));
+        held.push_back(each);
+    }
+    return true;
+}
+
 void encode(const Leave& leave, Bytes& out) {
     write_type(MessageType::Leave, out);
     swim::write_map(3, out);
@@ -233,7 +265,7 @@ Result<Leave> decode_leave(BytesView message) {
     if (!has_type(message, MessageType::Leave)) {
         return type_error("leave", message);
     }
-    swim::Scratch unused;  // names are never copied
+    swim::Scratch unused;  // decoding strings needs no scratch space
     MsgpackReader reader(message.substr(1), unused);
     Leave leave;
     ReadFault fault;
@@ -259,7 +291,7 @@ Result<Join> decode_join(BytesView message) {
     if (!has_type(message, MessageType::Join)) {
         return type_error("join", message);
     }
-    swim::Scratch unused;  // names are never copied
+    swim::Scratch unused;  // decoding strings needs no scratch space
     MsgpackReader reader(message.substr(1), unused);
     Join join;
     ReadFault fault;

@@ -1,55 +1,45 @@
-// Serf's gossip messages as values and as bytes: a type byte and a msgpack record
-// (docs/protocol/serf.md sections 1, 2 and 6).
+// Encodes and decodes Serf's intents and push/pull state. Each message is a type byte followed by a
+// msgpack record (docs/protocol/serf.md sections 1, 2 and 6).
 //
-// Written exactly as the reference writes them, read as leniently as it reads them. Decoded
-// messages are views into the bytes they came from (or into the scratch space), and die with them.
-// Only form is checked here; what a message means is decided in cluster.h.
+// Encoding matches Serf byte for byte, and decoding is as lenient as Serf's. Decoded messages point
+// into the input or the scratch space and must not outlive them. Only syntax is checked here.
+// Cluster interprets the messages.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
 #include "agent/cluster/lamport.h"
+#include "agent/cluster/wire/record_reader.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 #include "swim/wire/codec.h"
+#include "swim/wire/msgpack.h"
 
 namespace muster::cluster {
 
-enum class MessageType : std::uint8_t {
-    Leave = 0,
-    Join = 1,
-    PushPull = 2,  // only as the user state of a push/pull exchange
-    UserEvent = 3,
-    Query = 4,
-    QueryResponse = 5,
-    ConflictResponse = 6,  // only inside a query response
-    KeyRequest = 7,        // only inside a query
-    KeyResponse = 8,       // only inside a query response
-    Relay = 9,
-};
-
-// `node` leaves. With prune it is to be erased as well (absent before release 0.8.4).
+// A leave intent. With `prune`, receivers also erase `node`. Serf before 0.8.4 omits that field.
 struct Leave {
     LamportTime ltime = 0;
     BytesView node;
     bool prune = false;
 };
 
-// `node` has joined: a new life of it, or the refutation of a leave.
+// A join intent. It announces a new run of `node` or refutes a leave intent.
 struct Join {
     LamportTime ltime = 0;
     BytesView node;
 };
 
-// A member that the sender holds out, and for how long yet: ours, and skipped by Serf.
+// A member that the sender holds out, with the remaining hold time. This is a muster extension,
+// which Serf ignores.
 struct HeldTime {
     BytesView name;
     Duration left{};
 };
 
-// What two agents tell each other of their clocks, members and recent events.
+// The state that agents exchange in a push/pull: clocks, status times and recent events.
 struct PushPull {
     struct StatusTime {
         BytesView name;
@@ -59,9 +49,9 @@ struct PushPull {
         BytesView name;
         BytesView payload;
     };
-    // One used slot of the sender's ring of recent events: all that happened at one time.
+    // A used slot of the sender's event buffer. It contains all events with one Lamport time.
     struct Slot {
-        std::size_t position = 0;  // in the ring; without meaning to the receiver
+        std::size_t position = 0;  // index in the buffer; ignored by the receiver
         LamportTime ltime = 0;
         std::vector<Event> events;
     };
@@ -69,30 +59,38 @@ struct PushPull {
     LamportTime ltime = 0;
     LamportTime event_ltime = 0;
     LamportTime query_ltime = 0;
-    std::vector<StatusTime> status_ltimes;  // decoded: sorted by name, each name once
+    std::vector<StatusTime> status_ltimes;  // after decoding: sorted by name, no duplicates
     std::vector<BytesView> left_members;
-    std::vector<HeldTime> held;  // not written if it is empty
-    std::size_t slots = 0;       // in the ring, used or not
-    std::vector<Slot> events;    // the used ones, by position
+    std::vector<HeldTime> held;  // omitted from the encoding if empty
+    std::size_t slots = 0;       // size of the event buffer, including unused slots
+    std::vector<Slot> events;    // the used slots, sorted by position
 };
 
-// The time of what `state`, which was decoded, says of this member's status; 0 if it says nothing.
+// Returns the member's status time in `state`, or 0 if it is not listed.
+// REQUIRES: state.status_ltimes is sorted by name, as it is after decoding.
 LamportTime status_ltime(const PushPull& state, BytesView name);
 
-// Limits on what is decoded, so that a small message cannot claim much memory.
+// Decoding limits, so that a small message cannot cause a large allocation.
 inline constexpr std::size_t max_status_times = 262144;
 inline constexpr std::size_t max_event_slots = 65536;
-inline constexpr std::size_t max_events = 65536;  // in all slots together
+inline constexpr std::size_t max_events = 65536;  // total over all slots
+inline constexpr std::size_t max_held = 65536;    // also applied when encoding
 
-// Each appends one complete message, type byte included.
+// Each function appends one complete message, including the type byte.
 void encode(const Leave& leave, Bytes& out);
 void encode(const Join& join, Bytes& out);
 void encode(const PushPull& state, Bytes& out);
 
-// Each decodes one complete message, type byte first; bytes after its record are ignored. Errors
-// name the message and the field, what was expected and what was found.
+// Each function decodes one complete message, starting at the type byte. Trailing bytes are
+// ignored. Errors name the message, the field, and the expected and actual values.
 Result<Leave> decode_leave(BytesView message);
 Result<Join> decode_join(BytesView message);
 Result<PushPull> decode_push_pull(BytesView message, swim::Scratch& scratch);
+
+// These encode and decode PushPull::held as the value of the field MusterHeld, a map from names to
+// milliseconds. read_held() clamps each time to max_hold_time. On failure it returns false and
+// leaves the reason in `error` or `reader`.
+void write_held(const std::vector<HeldTime>& holds, Bytes& out);
+bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTime>& held);
 
 }  // namespace muster::cluster

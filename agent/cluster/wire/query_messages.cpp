@@ -299,7 +299,7 @@ Filter decode_filter(BytesView filter) {
     if (filter.empty()) {
         return result;
     }
-    swim::Scratch unused;  // names are never copied
+    swim::Scratch unused;  // decoding strings needs no scratch space
     MsgpackReader reader(filter.substr(1), unused);
     ReadFault fault;
     if (filter.front() == node_filter) {

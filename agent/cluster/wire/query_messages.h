@@ -1,9 +1,8 @@
-// User events, queries and their answers as values and as bytes (docs/protocol/serf.md sections 2,
-// 8 and 9).
+// Encodes and decodes user events, queries and query responses (docs/protocol/serf.md sections 2, 8
+// and 9).
 //
-// Written exactly as the reference writes them, read as leniently as it reads them. Decoded
-// messages are views into the bytes they came from (or into the scratch space), and die with them.
-// Only form is checked here.
+// Encoding matches Serf byte for byte, and decoding is as lenient as Serf's. Decoded messages point
+// into the input or the scratch space and must not outlive them. Only syntax is checked here.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +20,11 @@
 
 namespace muster::cluster {
 
-// Bytes that may be absent: nil and empty differ on the wire, and mean the same.
+// An optional payload. Nil and empty are encoded differently but have the same meaning.
 using Payload = std::optional<BytesView>;
 
 struct UserEvent {
-    bool coalesce = false;  // receivers may
+    bool coalesce = false;  // receivers may coalesce this event
     LamportTime ltime = 0;
     BytesView name;
     Payload payload;
@@ -35,16 +34,16 @@ inline constexpr std::uint32_t query_wants_ack = 1;
 inline constexpr std::uint32_t query_is_not_rebroadcast = 2;
 
 struct Query {
-    BytesView ip;  // the querier's advertised one, 4 or 16 bytes
+    BytesView ip;  // the querier's advertised address, 4 or 16 bytes
     std::uint16_t port = 0;
-    std::vector<BytesView> filters;  // each a kind byte and an object; empty: sent as nil
+    std::vector<BytesView> filters;  // each is a kind byte and an object; nil if empty
     std::uint32_t flags = 0;
     std::uint32_t id = 0;
     LamportTime ltime = 0;
     BytesView name;
     Payload payload;
     std::uint8_t relay_factor = 0;
-    BytesView source;  // the querier's name; empty from old releases
+    BytesView source;  // the querier's name; empty from old Serf releases
     Duration timeout{};
 };
 
@@ -58,7 +57,7 @@ struct QueryResponse {
     Payload payload;
 };
 
-// A response that is to be passed on: `inner` is a complete message.
+// A request to forward `inner`, a complete message, to the given address.
 struct Relay {
     BytesView ip;
     std::uint16_t port = 0;
@@ -66,24 +65,24 @@ struct Relay {
     BytesView inner;
 };
 
-// One condition of a query's.
+// The two kinds of query filter.
 struct NodeFilter {
     std::vector<BytesView> names;
 };
 struct TagFilter {
     BytesView tag;
-    BytesView expression;  // RE2 syntax, searched anywhere in the value
+    BytesView expression;  // RE2 syntax, unanchored
 };
 
 inline constexpr std::size_t max_filters = 1024;
 inline constexpr std::size_t max_filter_names = 65536;
 
-// Each appends one complete message, type byte included.
+// Each function appends one complete message, including the type byte.
 void encode(const UserEvent& event, Bytes& out);
 void encode(const Query& query, Bytes& out);
 void encode(const QueryResponse& response, Bytes& out);
 void encode(const Relay& relay, Bytes& out);
-// Each appends one filter, kind byte included.
+// Each function appends one filter, including the kind byte.
 void encode(const NodeFilter& filter, Bytes& out);
 void encode(const TagFilter& filter, Bytes& out);
 
@@ -92,7 +91,7 @@ Result<Query> decode_query(BytesView message, swim::Scratch& scratch);
 Result<QueryResponse> decode_query_response(BytesView message, swim::Scratch& scratch);
 Result<Relay> decode_relay(BytesView message, swim::Scratch& scratch);
 
-// What a filter asks for; nothing if it does not decode or is of an unknown kind.
+// A decoded filter. Both fields are nullopt if the filter is malformed or of an unknown kind.
 struct Filter {
     std::optional<NodeFilter> node;
     std::optional<TagFilter> tag;

@@ -1,30 +1,42 @@
-// Reading a msgpack record leniently, with an error that names message and field: what the codecs
-// of Serf's messages share (docs/protocol/serf.md section 1.3). Not for others.
+// Helpers shared by the codecs of Serf's messages and query payloads. They read a msgpack record
+// leniently and produce errors that name the message and the field (docs/protocol/serf.md section
+// 1.3).
 #pragma once
 
 #include <cstdint>
 #include <limits>
 #include <string>
 
-#include "agent/cluster/wire/messages.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 #include "swim/wire/msgpack.h"
 
 namespace muster::cluster {
 
-enum class MessageType : std::uint8_t;
+// The first byte of every Serf message (section 2).
+enum class MessageType : std::uint8_t {
+    Leave = 0,
+    Join = 1,
+    PushPull = 2,  // only as the user state of a push/pull
+    UserEvent = 3,
+    Query = 4,
+    QueryResponse = 5,
+    ConflictResponse = 6,  // only inside a query response
+    KeyRequest = 7,        // only inside a query
+    KeyResponse = 8,       // only inside a query response
+    Relay = 9,
+};
 
 inline constexpr std::uint64_t any_u64 = std::numeric_limits<std::uint64_t>::max();
 
-// The first thing that went wrong while a message was read.
+// The first error found while decoding a message.
 struct ReadFault {
     BytesView field;
-    std::string reason;  // empty: the reader knows
+    std::string reason;  // if empty, MsgpackReader::reason() applies
 };
 
-// Reads a map as a record: `read_field(key)` reads the value of a key, or skips it. Field names are
-// matched exactly, and the last of duplicates wins. A nil is a record without fields.
+// Reads a map as a record. `read_field(key)` must read or skip the value of each key. Field names
+// are matched exactly, and the last duplicate wins. A nil is read as an empty record.
 template <class ReadField>
 bool read_record(swim::MsgpackReader& reader, ReadField read_field) {
     std::size_t fields = 0;
@@ -40,9 +52,9 @@ bool read_record(swim::MsgpackReader& reader, ReadField read_field) {
     return true;
 }
 
-// Notes which field is being read, so that an error can name it.
+// Returns `read`. If it is false and no field is recorded yet, records `field` in `error`.
 bool in_field(ReadFault& fault, const char* field, bool read);
-// Whether a count is within its limit; notes it if not.
+// Returns true if `count` is at most `limit`. Otherwise records the violation in `error`.
 bool within(ReadFault& fault, const char* field, std::size_t count, std::size_t limit);
 
 Error message_error(const char* message, const ReadFault& fault, const swim::MsgpackReader& reader);
