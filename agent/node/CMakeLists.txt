@@ -1,20 +1,19 @@
-# One member, made of the SWIM, cluster, election and ring layers. Inputs in, effects out. Pure.
+# One cluster member: SWIM, the cluster layer, the election and the rings. Pure.
 add_library(muster_node STATIC
+    churn_counters.cpp
+    drain_timer.cpp
     effects.cpp
     election_driver.cpp
     internal_responder.cpp
+    join_coordinator.cpp
     joins.cpp
+    leader_requests.cpp
     local_metadata.cpp
     node.cpp
-    node_election_requests.cpp
-    node_glue.cpp
-    node_memory.cpp
-    node_questions.cpp
     node_rename.cpp
-    node_ring.cpp
-    node_view.cpp
     reconnects.cpp
     rejoin.cpp
+    ring_updater.cpp
     snapshot.cpp
     snapshot_tracker.cpp)
 target_link_libraries(muster_node PUBLIC muster_cluster muster_election muster_ring muster_swim)

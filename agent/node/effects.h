@@ -1,7 +1,7 @@
-// Everything that a node wants done: the one answer of each of its inputs.
+// Effects is the result of one input to a Node: everything that the node's owner must now do.
 //
-// The agent performs it, the simulator delivers it; neither decides anything. The buffers belong to
-// the node: give them back with Node::recycle() when done.
+// The agent performs the effects and the simulator delivers them. Return the buffers with
+// Node::recycle() afterwards.
 #pragma once
 
 #include <cstdint>
@@ -21,26 +21,26 @@
 namespace muster {
 
 struct [[nodiscard]] Effects {
-    swim::Output wire;  // datagrams, opens, replies; its other lists were consumed by the node
+    swim::Output wire;  // only datagrams and streams; the node has consumed the other lists
     std::vector<MemberEvent> events;
     std::vector<NameConflict> conflicts;
-    std::vector<cluster::HeardEvent> user_events;   // for programs and hooks
-    std::vector<cluster::HeardQuery> queries;       // that they may answer: Node::respond()
-    std::vector<cluster::QueryAnswer> answers;      // to queries of ours
-    std::vector<cluster::KeyRequest> key_requests;  // do them, then Node::key_answer()
-    std::vector<cluster::KeyReport> key_reports;    // ends of Node::keys()
-    std::vector<ring::Adoption> adoptions;          // what our rings use from now on
-    // For the election's file; then Node::stored(), or store_failed(). At most one is ever running.
+    std::vector<cluster::HeardEvent> user_events;   // for clients and hooks
+    std::vector<cluster::HeardQuery> queries;       // clients may answer with Node::respond()
+    std::vector<cluster::QueryAnswer> answers;      // to this node's queries
+    std::vector<cluster::KeyRequest> key_requests;  // then call Node::respond_to_key_query()
+    std::vector<cluster::KeyReport> key_reports;    // outcomes of Node::keys()
+    std::vector<ring::Adoption> adoptions;          // changes that the rings have applied
+    // Write this to the election's file, then call Node::stored() or Node::store_failed(). At most
+    // one write is outstanding.
     std::optional<election::Write> election_write;
-    std::vector<election::Event> leadership;           // for programs and hooks
-    std::vector<election::Answer> leadership_answers;  // ends of Node::lead()
+    std::vector<election::Event> leadership;           // for clients and hooks
+    std::vector<election::Answer> leadership_answers;  // replies to Node::leader_request()
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    bool resolve_seeds =
-        false;  // look the configured seeds up and hand them in with Node::seeds_resolved()
-    bool remember = false;   // Node::remember() has something to keep
-    bool left = false;       // the graceful leave is complete: the process may end
-    bool name_lost = false;  // the majority holds our name to be another host's: end, without leave
+    bool resolve_seeds = false;  // resolve the seeds, then call Node::seeds_resolved()
+    bool remember = false;       // Node::take_snapshot() has changes to save
+    bool left = false;           // the graceful leave is complete, so the process may exit
+    bool name_lost = false;      // a majority gives our name to another host; exit without leaving
 
     void clear();
 };

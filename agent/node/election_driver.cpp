@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/cluster/muster_tag.h"
 #include "agent/cluster/tags.h"
 #include "agent/election/election.h"
 #include "agent/election/messages.h"
@@ -18,35 +19,35 @@ using election::Seen;
 namespace {
 
 constexpr BytesView zone_tag = "zone";
-// A voter that leaves for good waits so long to be out of the set.
-constexpr Duration for_good_patience = std::chrono::seconds(5);
-// Beyond what a tenure's last lease allows.
-constexpr Duration depart_grace = std::chrono::milliseconds(200);
-// While it drains, and has handed over.
+// How long a voter that leaves permanently waits to be removed from the voter set.
+constexpr Duration replacement_timeout = std::chrono::seconds(5);
+// How long a leaving leader waits for its resignation after its lease has expired.
+constexpr Duration resign_grace = std::chrono::milliseconds(200);
+// How long a drained node does not campaign after it has transferred its leadership.
 constexpr Duration draining_hold_off = std::chrono::seconds(10);
 
-std::optional<Mark> mark_of(const cluster::Tags& tags) {
+std::optional<Mark> candidate_tag_of(const cluster::Tags& tags) {
     const auto found = tags.find(cluster::mark_tag);
     return found == tags.end() ? std::nullopt : election::decode_mark(found->second);
 }
 
 }  // namespace
 
-NodeElection::NodeElection(std::optional<election::Setup> setup, const Bytes& name,
-                           swim::Swim& swim, cluster::Cluster& cluster, Random random)
+ElectionDriver::ElectionDriver(std::optional<election::Setup> setup, const Bytes& name,
+                               swim::Swim& swim, cluster::Cluster& cluster, Random random)
     : setup_(std::move(setup)), name_(name), swim_(swim), cluster_(cluster), random_(random) {
     if (setup_) {
         setup_->config.name = name;
     }
 }
 
-NodeElection::~NodeElection() = default;
+ElectionDriver::~ElectionDriver() = default;
 
-Bytes NodeElection::mark() const {
+Bytes ElectionDriver::muster_tag() const {
     return election_ ? election::encode(election_->mark()) : Bytes(cluster::plain_mark);
 }
 
-Bytes NodeElection::longest_mark() const {
+Bytes ElectionDriver::longest_muster_tag() const {
     if (!setup_) {
         return Bytes(cluster::plain_mark);
     }
@@ -54,31 +55,32 @@ Bytes NodeElection::longest_mark() const {
     return election::longest_mark(setup_->config.candidate || (slot && slot->state.is_bound()));
 }
 
-// ---- the election, and when there is one ----
+// ---- creating the election, and membership hints ----
 
-bool NodeElection::wanted() const {
+bool ElectionDriver::needs_election() const {
     const Mode mode = setup_->config.mode;
     return mode == Mode::Quorum ||
            (mode == Mode::Auto &&
-            (setup_->config.candidate || setup_->found.slot || remembers_candidates()));
+            (setup_->config.candidate || setup_->found.slot || knows_candidates()));
 }
 
-// From an earlier life: they may all have failed, and will not be announced again (F20).
-bool NodeElection::remembers_candidates() const {
+// Candidates restored from the snapshot may all have failed, and then no member event will report
+// them (schedule F20 in docs/election.md).
+bool ElectionDriver::knows_candidates() const {
     const auto& table = cluster_.members().table();
     return std::any_of(table.begin(), table.end(), [](const auto& each) {
-        const auto mark = mark_of(cluster::decode_tags(each.second.meta));
-        return mark && mark->candidate;
+        const auto tag = candidate_tag_of(cluster::decode_tags(each.second.meta));
+        return tag && tag->candidate;
     });
 }
 
-void NodeElection::start(TimePoint now, Effects& effects) {
-    if (setup_ && wanted()) {
-        make(now, effects);
+void ElectionDriver::start(TimePoint now, Effects& effects) {
+    if (setup_ && needs_election()) {
+        create_election(now, effects);
     }
 }
 
-void NodeElection::make(TimePoint now, Effects& effects) {
+void ElectionDriver::create_election(TimePoint now, Effects& effects) {
     election_ = std::make_unique<Election>(setup_->config, setup_->found, now, random_.split());
     election_->set_wall(wall_);
     if (!setup_->found.complaint.empty()) {
@@ -86,46 +88,48 @@ void NodeElection::make(TimePoint now, Effects& effects) {
     }
     election_->start(now, out_);
     for (const auto& [name, member] : cluster_.members().table()) {
-        if (const auto mark = mark_of(cluster::decode_tags(member.meta))) {
-            election_->saw(now, seen(name, member, *mark), out_);
+        if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
+            election_->saw(now, make_hint(name, member, *tag), out_);
         }
     }
     if (joined_) {
         election_->joined(now, out_);
     }
     if (!election_->voter()) {
-        ask(now);
+        look_up_leader(now);
     }
     flush(now, effects);
 }
 
-Seen NodeElection::seen(const Bytes& name, const cluster::Member& member, const Mark& mark) const {
+Seen ElectionDriver::make_hint(const Bytes& name, const cluster::Member& member,
+                               const Mark& tag) const {
     using cluster::Status;
-    Seen seen;
-    seen.name = name;
-    seen.mark = mark;
+    Seen hint;
+    hint.name = name;
+    hint.mark = tag;
     const Status status = cluster::reported(member);
-    seen.alive = status == Status::Alive || status == Status::Leaving;
-    seen.leaving = status == Status::Leaving || status == Status::Left;
-    seen.forced_out = forced_out_.count(name) != 0;
+    hint.alive = status == Status::Alive || status == Status::Leaving;
+    hint.leaving = status == Status::Leaving || status == Status::Left;
+    hint.forced_out = forced_out_.count(name) != 0;
     const cluster::Tags tags = cluster::decode_tags(member.meta);
     if (const auto zone = tags.find(zone_tag); zone != tags.end()) {
-        seen.zone = zone->second;
+        hint.zone = zone->second;
     }
-    seen.drained = cluster::is_drained(tags);
-    return seen;
+    hint.drained = cluster::is_drained(tags);
+    return hint;
 }
 
-void NodeElection::saw(TimePoint now, const MemberEvent& event, Effects& effects) {
+void ElectionDriver::on_member_event(TimePoint now, const MemberEvent& event, Effects& effects) {
     if (!setup_ || setup_->config.mode == Mode::Off || setup_->config.mode == Mode::View) {
         return;
     }
     using Kind = MemberEvent::Kind;
     if (event.kind == Kind::Join && event.name != name_) {
-        joined(now, effects);
+        on_joined(now, effects);
     }
-    // Who was held out and left by itself was reported failed, too; and of whom an exchange of
-    // state says that he has left, nobody knows how.
+    // A change from failed to left usually means force-leave, with two exceptions. A held-out
+    // member is reported as failed even when it leaves by itself. A leave that is learned from a
+    // push/pull does not say how the member left.
     const swim::Member* member = swim_.table().find(event.name);
     const bool left_itself = event.cause.kind == swim::CauseKind::PushPull ||
                              (member != nullptr && member->state == swim::State::Left);
@@ -135,59 +139,65 @@ void NodeElection::saw(TimePoint now, const MemberEvent& event, Effects& effects
         forced_out_.erase(event.name);
     }
     if (event.kind != Kind::Suspect && event.kind != Kind::Cleared) {
-        show(now, event.name, effects);
+        report_member(now, event.name, effects);
     }
     if (event.kind == Kind::Reap) {
         forced_out_.erase(event.name);
     }
 }
 
-// A cluster that has candidates anywhere, failed ones too, has its leader by their vote, for all of
-// its members (F20).
-void NodeElection::show(TimePoint now, const Bytes& name, Effects& effects) {
+// Passes a member's state to the election, or creates the election if the member is a candidate.
+// Once a cluster has any candidate, even a failed one, all members use the elected leader instead
+// of view mode (schedule F20).
+void ElectionDriver::report_member(TimePoint now, const Bytes& name, Effects& effects) {
     const cluster::Member* member = cluster_.members().find(name);
-    std::optional<Mark> mark;
+    std::optional<Mark> tag;
     if (member != nullptr) {
-        mark = mark_of(cluster::decode_tags(member->meta));
+        tag = candidate_tag_of(cluster::decode_tags(member->meta));
     }
     if (!election_) {
-        if (mark && mark->candidate) {
-            make(now, effects);
+        if (tag && tag->candidate) {
+            create_election(now, effects);
         }
         return;
     }
-    if (mark) {
-        election_->saw(now, seen(name, *member, *mark), out_);
+    if (tag) {
+        election_->saw(now, make_hint(name, *member, *tag), out_);
     } else {
         election_->gone(now, name, forced_out_.count(name) != 0, out_);
     }
     flush(now, effects);
 }
 
+// Queries three voters for the leader.
+void ElectionDriver::look_up_leader(TimePoint now) {
+    (void)election_->ask_leader(now, election::Asked::Three, out_);
+}
+
 // ---- inputs ----
 
-bool NodeElection::receive(TimePoint now, const swim::UserMessage& message, Effects& effects) {
+bool ElectionDriver::receive(TimePoint now, const swim::UserMessage& message, Effects& effects) {
     if (message.payload.empty() || message.payload.front() != election::message_type) {
         return false;
     }
-    if (!election_) {
-        ++refused_;
-        return true;
+    if (election_) {
+        election_->receive(now, message.from, message.payload, out_);
+        flush(now, effects);
     }
-    election_->receive(now, message.from, message.payload, out_);
-    flush(now, effects);
     return true;
 }
 
-// It only makes us ask: anyone can send that event (F17).
-void NodeElection::heard(TimePoint now, const cluster::HeardEvent& event, Effects& effects) {
+// Any member can send new_leader_event, so it is not trusted and only triggers a lookup (schedule
+// F17).
+void ElectionDriver::on_user_event(TimePoint now, const cluster::HeardEvent& event,
+                                   Effects& effects) {
     if (event.name == new_leader_event && election_) {
-        election_->voter() ? election_->ask_strangers(out_) : ask(now);
+        election_->voter() ? election_->ask_strangers(out_) : look_up_leader(now);
         flush(now, effects);
     }
 }
 
-void NodeElection::joined(TimePoint now, Effects& effects) {
+void ElectionDriver::on_joined(TimePoint now, Effects& effects) {
     if (std::exchange(joined_, true) || !election_) {
         return;
     }
@@ -195,11 +205,12 @@ void NodeElection::joined(TimePoint now, Effects& effects) {
     flush(now, effects);
 }
 
-void NodeElection::stored(TimePoint now, std::uint64_t ticket, bool done, Effects& effects) {
+void ElectionDriver::on_write_done(TimePoint now, std::uint64_t ticket, bool succeeded,
+                                   Effects& effects) {
     if (!election_) {
         return;
     }
-    if (done) {
+    if (succeeded) {
         election_->stored(now, ticket, out_);
     } else {
         election_->store_failed(now, ticket, out_);
@@ -207,34 +218,47 @@ void NodeElection::stored(TimePoint now, std::uint64_t ticket, bool done, Effect
     flush(now, effects);
 }
 
-void NodeElection::tick(TimePoint now, Effects& effects) {
+void ElectionDriver::tick(TimePoint now, Effects& effects) {
     if (!election_) {
         return;
     }
-    election_->set_wants(now < wants_until_);
+    election_->set_wants(requests_.wants_leadership(now));
     election_->tick(now, out_);
     set_draining(now, draining_, effects);
     flush(now, effects);
 }
 
-TimePoint NodeElection::next_deadline() const {
-    TimePoint next = election_ ? election_->next_deadline() : never;
-    for (const Pending& pending : pending_) {
-        next = std::min(next, pending.deadline);
-    }
-    return next;
+TimePoint ElectionDriver::next_deadline() const {
+    return election_ ? std::min(election_->next_deadline(), requests_.next_deadline()) : never;
 }
 
-void NodeElection::set_wall(std::uint64_t seconds) {
+void ElectionDriver::set_wall(std::uint64_t seconds) {
     wall_ = seconds;
     if (election_) {
         election_->set_wall(seconds);
     }
 }
 
-// ---- what comes of them ----
+void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request& request,
+                            Effects& effects) {
+    const LeaderView current = leader(now);
+    const LeaderRequests::Context context{.now = now,
+                                          .election = election_.get(),
+                                          .out = out_,
+                                          .members = cluster_.members(),
+                                          .leader = current,
+                                          .is_candidate = setup_ && setup_->config.candidate};
+    requests_.submit(context, id, request, effects.leadership_answers);
+    if (election_) {
+        flush(now, effects);
+    }
+}
 
-void NodeElection::flush(TimePoint now, Effects& effects) {
+// ---- the election's output ----
+
+// Turns the election's output into effects, and replies to the requests that have finished.
+// REQUIRES: the election exists.
+void ElectionDriver::flush(TimePoint now, Effects& effects) {
     for (const election::Outgoing& message : out_.messages) {
         send(message, effects);
     }
@@ -244,31 +268,25 @@ void NodeElection::flush(TimePoint now, Effects& effects) {
     effects.leadership.insert(effects.leadership.end(), out_.events.begin(), out_.events.end());
     for (const election::Event& event : out_.events) {
         if (event.kind == election::Event::Kind::NewLeader) {
-            told_cluster_ = event.cluster;
-            told_term_ = event.term;
+            reported_cluster_ = event.cluster;
+            reported_term_ = event.term;
         }
     }
     if (out_.announce) {
         announcement_ = std::move(out_.announce);
     }
     for (const RequestDone& done : out_.done) {
-        for (Pending& pending : pending_) {
-            if (pending.until == Pending::Until::Told && pending.answer.request == done.request) {
-                pending.answer.error = done.error;
-                pending.deadline = TimePoint::min();
-            }
-        }
+        requests_.on_done(done);
     }
     effects.notices.insert(effects.notices.end(), out_.notices.begin(), out_.notices.end());
-    refused_ += out_.refused;
     out_.clear();
-    note_leader(now, effects);
-    conclude(now, effects);
+    report_new_leader(now, effects);
+    requests_.poll(now, *election_, effects.leadership_answers);
 }
 
-// To where the voter spoke from last, and to where gossip has it, in any state: one of them may be
-// out of date, or have been said by somebody who has sent again what the voter said once.
-void NodeElection::send(const election::Outgoing& message, Effects& effects) {
+// Sends to the address that the voter last sent from, and also to its address in the member list,
+// whatever its status. Either may be out of date, and the first may come from a replayed message.
+void ElectionDriver::send(const election::Outgoing& message, Effects& effects) {
     if (message.address) {
         swim_.send(*message.address, message.bytes, effects.wire);
     }
@@ -279,46 +297,51 @@ void NodeElection::send(const election::Outgoing& message, Effects& effects) {
     }
 }
 
-// Who does not vote learns of a leader by asking.
-void NodeElection::note_leader(TimePoint now, Effects& effects) {
-    if (!election_ || election_->voter()) {
+// Emits a NewLeader event on a non-voter, which learns of a new leader only through lookups.
+void ElectionDriver::report_new_leader(TimePoint now, Effects& effects) {
+    if (election_->voter()) {
         return;
     }
     const LeaderView view = election_->leader(now);
-    if (!view.leader || !view.term || (view.cluster == told_cluster_ && *view.term <= told_term_)) {
+    if (!view.leader || !view.term ||
+        (view.cluster == reported_cluster_ && *view.term <= reported_term_)) {
         return;
     }
-    told_cluster_ = view.cluster;
-    told_term_ = *view.term;
+    reported_cluster_ = view.cluster;
+    reported_term_ = *view.term;
     effects.leadership.push_back(
         {election::Event::Kind::NewLeader, view.cluster, *view.term, *view.leader});
 }
 
-void NodeElection::talk(TimePoint now, cluster::Output& up) {
+void ElectionDriver::send_announcement(TimePoint now, cluster::Output& cluster_out) {
     if (!announcement_) {
         return;
     }
-    const election::Announcement said = *std::exchange(announcement_, std::nullopt);
-    const Bytes payload = hex16(static_cast<std::uint64_t>(said.cluster)) + " " +
-                          std::to_string(said.term) + " " + swim_.here().plain().to_string() + " " +
-                          said.leader;
-    // One that is too large (a long name) is not told; nobody waits for its end.
-    constexpr RequestId nobody = 0;
-    (void)cluster_.user_event(now, nobody, new_leader_event, payload, /*coalesce=*/false, up);
-    std::erase_if(up.done, [](const RequestDone& done) { return done.request == nobody; });
+    const election::Announcement announcement = *std::exchange(announcement_, std::nullopt);
+    const Bytes payload = hex16(static_cast<std::uint64_t>(announcement.cluster)) + " " +
+                          std::to_string(announcement.term) + " " +
+                          swim_.here().plain().to_string() + " " + announcement.leader;
+    // The event is dropped if a long name makes it too large. No client waits for its completion.
+    constexpr RequestId no_request = 0;
+    (void)cluster_.user_event(now, no_request, new_leader_event, payload, /*coalesce=*/false,
+                              cluster_out);
+    std::erase_if(cluster_out.done,
+                  [](const RequestDone& done) { return done.request == no_request; });
 }
 
-// ---- going ----
+// ---- leaving and draining ----
 
-void NodeElection::depart(TimePoint now, bool for_good, Effects& effects) {
+void ElectionDriver::prepare_leave(TimePoint now, bool for_good, Effects& effects) {
     if (!election_) {
-        leaves_by_ = now;
+        leave_deadline_ = now;
         return;
     }
-    leaves_by_ = now + (for_good && election_->voter() ? for_good_patience : Duration::zero());
+    leave_deadline_ =
+        now + (for_good && election_->voter() ? replacement_timeout : Duration::zero());
     if (election_->tenure()) {
-        // Times, and no difference: who was just elected has no lease yet, which ends at min().
-        leaves_by_ = std::max(leaves_by_, election_->lease_end() + depart_grace);
+        // Compare time points instead of subtracting them. A newly elected leader has no lease
+        // yet, so lease_end() is TimePoint::min().
+        leave_deadline_ = std::max(leave_deadline_, election_->lease_end() + resign_grace);
         (void)election_->give_up(now, {}, out_);
     }
     for_good_ = for_good;
@@ -326,32 +349,32 @@ void NodeElection::depart(TimePoint now, bool for_good, Effects& effects) {
     flush(now, effects);
 }
 
-bool NodeElection::may_leave(TimePoint now) const {
-    if (!election_ || now >= leaves_by_) {
+bool ElectionDriver::may_leave(TimePoint now) const {
+    if (!election_ || now >= leave_deadline_) {
         return true;
     }
     return !election_->tenure() && !(for_good_ && election_->voter());
 }
 
-void NodeElection::set_draining(TimePoint now, bool draining, Effects& effects) {
+void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects) {
     draining_ = draining;
     if (election_) {
         election_->set_drained(draining);
     }
-    const auto heir = draining && election_ ? election_->replacement(now) : std::nullopt;
-    if (heir) {
-        // Told by name: it may hold off since it was drained itself.
-        election::Departure departure;
-        departure.target = *heir;
-        departure.hold_off = draining_hold_off;
-        (void)election_->give_up(now, departure, out_);
+    const auto target = draining && election_ ? election_->replacement(now) : std::nullopt;
+    if (target) {
+        // Name the target explicitly, because it may be holding off after a drain of its own.
+        election::Departure resignation;
+        resignation.target = *target;
+        resignation.hold_off = draining_hold_off;
+        (void)election_->give_up(now, resignation, out_);
         flush(now, effects);
     }
 }
 
-// ---- questions ----
+// ---- accessors ----
 
-LeaderView NodeElection::leader(TimePoint now) const {
+LeaderView ElectionDriver::leader(TimePoint now) const {
     if (election_ || (setup_ && setup_->config.mode != Mode::Off)) {
         LeaderView view = election_ ? election_->leader(now) : view_mode_leader();
         if (const cluster::Member* leader =
@@ -366,39 +389,30 @@ LeaderView NodeElection::leader(TimePoint now) const {
     return off;
 }
 
-const LeaderView& NodeElection::view_mode_leader() const {
+const LeaderView& ElectionDriver::view_mode_leader() const {
     const std::uint64_t index = cluster_.members().index();
-    if (!by_view_ || by_view_->index != index) {
-        by_view_ = ByView{index, find_view_mode_leader()};
+    if (!view_mode_cache_ || view_mode_cache_->index != index) {
+        view_mode_cache_ = ViewModeCache{index, find_view_mode_leader()};
     }
-    return by_view_->view;
+    return view_mode_cache_->leader;
 }
 
-LeaderView NodeElection::find_view_mode_leader() const {
+LeaderView ElectionDriver::find_view_mode_leader() const {
     election::View view;
     for (const auto& [name, member] : cluster_.members().table()) {
-        if (const auto mark = mark_of(cluster::decode_tags(member.meta))) {
-            view.saw(seen(name, member, *mark));
+        if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
+            view.saw(make_hint(name, member, *tag));
         }
     }
-    LeaderView answer;
-    answer.mode = Mode::View;
+    LeaderView result;
+    result.mode = Mode::View;
     if (const Seen* best = view.bully()) {
-        answer.leader = best->name;
-        answer.self = best->name == name_;
+        result.leader = best->name;
+        result.self = best->name == name_;
     } else {
-        answer.reason = "no member that this agent sees may lead";
+        result.reason = "no member that this agent sees may lead";
     }
-    return answer;
-}
-
-bool NodeElection::must_ask(TimePoint now) const {
-    return election_ && !election_->voter() && election_->mode() == Mode::Quorum &&
-           !election_->leader(now).leader;
-}
-
-void NodeElection::ask(TimePoint now) {
-    (void)election_->ask_leader(now, election::Asked::Three, out_);
+    return result;
 }
 
 }  // namespace muster

@@ -1,31 +1,24 @@
-// The node's part in electing a leader: what gossip says goes to the election as hints, what the
-// election says goes out, and requests are kept until they have ended (agent/election/election.h
-// has the rules).
+// ElectionDriver connects the election (agent/election/election.h) to the gossip layers. It passes
+// membership changes to the election as hints, and turns the election's output into Effects.
 //
-// An election is made only where one is needed: for a candidate, and from when a member is seen
-// that is one. Without, who leads is the bully rule over the members (view mode), looked at when it
-// is asked, and costs nothing in between.
-//
-// INVARIANT: every request ends exactly once. Pure; part of the node (agent/node/node.h).
+// The Election is created only when it is needed: at start on a candidate, and otherwise when a
+// candidate is first seen. Until then the node is in view mode. The bully rule then picks the
+// leader from the member list on demand, which costs nothing in between. Pure.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
-#include <vector>
 
 #include "agent/cluster/cluster.h"
-#include "agent/cluster/muster_tag.h"
-#include "agent/election/config.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/election/leader_status.h"
 #include "agent/election/output.h"
 #include "agent/election/request.h"
 #include "agent/election/setup.h"
-#include "agent/election/voter_change.h"
 #include "agent/node/effects.h"
+#include "agent/node/leader_requests.h"
 #include "swim/base/random.h"
 #include "swim/swim.h"
 
@@ -35,138 +28,101 @@ class Election;
 
 namespace muster {
 
-// The user event that tells everybody of a new leader. Its payload: cluster id, term, address and
-// name, with a space between each two.
+// The user event that announces a new leader. Its payload is the cluster ID, term, address and
+// name, separated by spaces.
 inline constexpr BytesView new_leader_event = "muster:new-leader";
 
-class NodeElection {
+class ElectionDriver {
 public:
-    // Without `setup` there is no election.
-    NodeElection(std::optional<election::Setup> setup, const Bytes& name, swim::Swim& swim,
-                 cluster::Cluster& cluster, Random random);
-    ~NodeElection();
-    NodeElection(const NodeElection&) = delete;
-    NodeElection& operator=(const NodeElection&) = delete;
+    // If `setup` is nullopt, the election is off.
+    ElectionDriver(std::optional<election::Setup> setup, const Bytes& name, swim::Swim& swim,
+                   cluster::Cluster& cluster, Random random);
+    ~ElectionDriver();
+    ElectionDriver(const ElectionDriver&) = delete;
+    ElectionDriver& operator=(const ElectionDriver&) = delete;
 
-    // The mark of this node as a candidate (agent/cluster/muster_tag.h), or the plain one.
-    Bytes mark() const;
-    // The longest that it may ever be, for who must leave room for it.
-    Bytes longest_mark() const;
+    // Returns the value that this node's muster tag should have (agent/cluster/muster_tag.h).
+    Bytes muster_tag() const;
+    // Returns the longest value that muster_tag() can have, so that the tags can leave room for it.
+    Bytes longest_muster_tag() const;
 
     // ---- inputs ----
 
     void start(TimePoint now, Effects& effects);
-    // True: the message was for the election.
+    // Handles an election message. Returns false if `message` is of another type.
     bool receive(TimePoint now, const swim::UserMessage& message, Effects& effects);
-    void saw(TimePoint now, const MemberEvent& event, Effects& effects);
-    void heard(TimePoint now, const cluster::HeardEvent& event, Effects& effects);
-    void joined(TimePoint now, Effects& effects);
-    void stored(TimePoint now, std::uint64_t ticket, bool done, Effects& effects);
+    void on_member_event(TimePoint now, const MemberEvent& event, Effects& effects);
+    void on_user_event(TimePoint now, const cluster::HeardEvent& event, Effects& effects);
+    // Reports that the node has reached another member, or has no seeds to join.
+    void on_joined(TimePoint now, Effects& effects);
+    // Reports the outcome of Effects::election_write.
+    void on_write_done(TimePoint now, std::uint64_t ticket, bool succeeded, Effects& effects);
     void tick(TimePoint now, Effects& effects);
     TimePoint next_deadline() const;
+    // Sets the wall time, in seconds since 1970.
     void set_wall(std::uint64_t seconds);
-    // Refused, with the reason, while there is no election that could take it.
-    void request(TimePoint now, RequestId id, const election::Request& wanted, Effects& effects);
-    // What it has to say to everybody goes to the Serf layer.
-    void talk(TimePoint now, cluster::Output& up);
-    bool talks() const { return announcement_.has_value(); }
+    // See Node::leader_request().
+    void submit(TimePoint now, RequestId id, const election::Request& request, Effects& effects);
 
-    // ---- going ----
+    // Broadcasts new_leader_event through the cluster layer, if an announcement is waiting.
+    void send_announcement(TimePoint now, cluster::Output& cluster_out);
+    bool has_announcement() const { return announcement_.has_value(); }
 
-    // Gives up what it leads; `for_good`: asks to be replaced, too.
-    void depart(TimePoint now, bool for_good, Effects& effects);
-    // Whether all that was done, or has taken long enough.
+    // ---- leaving and draining ----
+
+    // Resigns if this node is the leader. With `for_good`, a voter also asks to be replaced.
+    void prepare_leave(TimePoint now, bool for_good, Effects& effects);
+    // Returns true once the work of prepare_leave() has finished or timed out.
     bool may_leave(TimePoint now) const;
-    TimePoint leave_deadline() const { return leaves_by_; }
-    // A host that drains hands its leadership over, and does not take it up while others can.
+    TimePoint leave_deadline() const { return leave_deadline_; }
+    // A drained node transfers its leadership, and does not campaign while another voter can lead.
     void set_draining(TimePoint now, bool draining, Effects& effects);
 
-    // ---- questions ----
+    // ---- accessors ----
 
     election::LeaderView leader(TimePoint now) const;
+    // Returns null if no election has been created.
     const election::Election* election() const { return election_.get(); }
-    std::uint64_t refused() const { return refused_; }
 
 private:
-    struct Pending;
+    // The leader in view mode, cached because the hooks ask for it on every loop iteration.
+    struct ViewModeCache {
+        std::uint64_t index = 0;  // of the member list that `leader` was computed from
+        election::LeaderView leader;
+    };
 
-    bool wanted() const;
-    bool remembers_candidates() const;
-    void make(TimePoint now, Effects& effects);
-    election::Seen seen(const Bytes& name, const cluster::Member& member,
-                        const election::Mark& mark) const;
-    void show(TimePoint now, const Bytes& name, Effects& effects);
-    const election::LeaderView& view_mode_leader() const;
-    election::LeaderView find_view_mode_leader() const;
-    bool must_ask(TimePoint now) const;
-    void ask(TimePoint now);
-    // Everything that an input of the election has led to.
+    bool needs_election() const;
+    bool knows_candidates() const;
+    void create_election(TimePoint now, Effects& effects);
+    election::Seen make_hint(const Bytes& name, const cluster::Member& member,
+                             const election::Mark& tag) const;
+    void report_member(TimePoint now, const Bytes& name, Effects& effects);
+    void look_up_leader(TimePoint now);
     void flush(TimePoint now, Effects& effects);
     void send(const election::Outgoing& message, Effects& effects);
-    void conclude(TimePoint now, Effects& effects);
-    bool conclude(TimePoint now, Pending& pending) const;
-    void note_leader(TimePoint now, Effects& effects);
-
-    using Answer = election::Answer;
-    void handle(TimePoint now, Answer& answer, const election::AskLeader& wanted, Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::CheckToken& wanted,
-                Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::Hold& wanted, Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::Released& wanted, Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::GiveUp& wanted, Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::ChangeVoters& wanted,
-                Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::UseOnce& wanted, Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::Recover& wanted, Effects& effects);
-    void handle(TimePoint now, Answer& answer, const election::Reset& wanted, Effects& effects);
-    void hold_unfenced(TimePoint now, Answer& answer, const election::Hold& wanted) const;
-    std::string change_of(const election::ChangeVoters& wanted, election::Change& change) const;
-    std::optional<election::Voter> candidate(BytesView name) const;
-    void await(const Pending& pending);
-
-    // How a request that has not ended is to end.
-    struct Pending {
-        enum class Until : std::uint8_t {
-            LeaderKnown,
-            TokenChecked,
-            Told,     // the election says that it is done
-            Settled,  // a founding has ended, one way or the other
-            Reset,    // it is another voter, and the disk says so
-        };
-        Until until = Until::Told;
-        Answer answer;
-        TimePoint deadline = never;
-        election::Term token = 0;
-        std::uint64_t question = 0;
-        election::ClusterId attempt = election::no_cluster;
-    };
+    void report_new_leader(TimePoint now, Effects& effects);
+    const election::LeaderView& view_mode_leader() const;
+    election::LeaderView find_view_mode_leader() const;
 
     std::optional<election::Setup> setup_;
     const Bytes name_;
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
-    // Of the view with this index: asked for at each turn of the hooks.
-    struct ByView {
-        std::uint64_t index = 0;
-        election::LeaderView view;
-    };
-    mutable std::optional<ByView> by_view_;
     Random random_;
     std::unique_ptr<election::Election> election_;
     election::Output out_;
+    LeaderRequests requests_;
+    mutable std::optional<ViewModeCache> view_mode_cache_;
     std::optional<election::Announcement> announcement_;
-    std::set<Bytes, std::less<>> forced_out_;  // left, since somebody has made them
-    std::vector<Pending> pending_;
+    std::set<Bytes, std::less<>> forced_out_;  // members that were removed by force-leave
     bool joined_ = false;
     bool draining_ = false;
-    bool ending_ = false;  // this request is to be kept: it has not ended
-    TimePoint wants_until_ = TimePoint::min();
-    TimePoint leaves_by_ = never;
+    TimePoint leave_deadline_ = never;
     bool for_good_ = false;
     std::uint64_t wall_ = 0;
-    std::uint64_t refused_ = 0;
-    election::ClusterId told_cluster_ = election::no_cluster;
-    election::Term told_term_ = 0;  // of the newest leader that was told
+    // The cluster and term of the last NewLeader event.
+    election::ClusterId reported_cluster_ = election::no_cluster;
+    election::Term reported_term_ = 0;
 };
 
 }  // namespace muster

@@ -3,9 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/cluster/internal_queries.h"
+#include "agent/cluster/trace.h"
 #include "agent/ring/status.h"
 
 namespace muster {
+
+namespace {
+
+// The maximum size of a query response, excluding this node's name and the payload.
+constexpr std::size_t response_overhead = 96;
+
+}  // namespace
 
 void OwedAnswers::add(TimePoint now, const cluster::HeardQuery& query, std::size_t members) {
     if (waiting_.size() < most && query.deadline >= now + std::chrono::milliseconds(1)) {
@@ -30,6 +39,61 @@ TimePoint OwedAnswers::next_deadline() const {
         next = std::min(next, each.at);
     }
     return next;
+}
+
+InternalResponder::InternalResponder(std::size_t response_size_limit, const swim::Swim& swim,
+                                     cluster::Cluster& cluster, Random random)
+    : response_size_limit_(response_size_limit), swim_(swim), cluster_(cluster), pending_(random) {}
+
+void InternalResponder::intercept(TimePoint now, std::vector<cluster::HeardQuery>& queries) {
+    const auto is_internal = [](const cluster::HeardQuery& query) {
+        return query.name == ring::status_query || query.name == cluster::trace_query;
+    };
+    for (const cluster::HeardQuery& query : queries) {
+        // The node that started a trace has no sender to report.
+        const bool began_here = query.name == cluster::trace_query && query.from.is_unspecified();
+        if (is_internal(query) && !began_here) {
+            pending_.add(now, query, cluster_.members().count(cluster::Status::Alive));
+        }
+    }
+    std::erase_if(queries, is_internal);
+}
+
+void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
+                             cluster::Output& cluster_out) {
+    if (now < pending_.next_deadline()) {
+        return;
+    }
+    for (const OwedAnswers::Due& due : pending_.take(now)) {
+        const Bytes payload = due.query.name == cluster::trace_query
+                                  ? trace_response(now, due)
+                                  : ring_response(now, rings, due.query.payload);
+        if (const auto error = cluster_.respond(now, due.query.handle, payload, cluster_out)) {
+            cluster_out.notices.push_back(
+                {Notice::Level::Debug, "the question " + due.query.name + " of " +
+                                           due.query.source + " was not answered: " + error->text});
+        }
+    }
+}
+
+Bytes InternalResponder::ring_response(TimePoint now, const ring::Rings& rings,
+                                       BytesView request) const {
+    std::vector<Bytes> held;
+    for (const cluster::Holds::Hold& hold : cluster_.holds().list(now)) {
+        held.emplace_back(hold.name);
+    }
+    const std::size_t overhead = response_overhead + swim_.self().name.size();
+    return ring::encode_status(
+        ring::answer_status(now, rings, request, std::move(held)),
+        response_size_limit_ > overhead ? response_size_limit_ - overhead : 0);
+}
+
+// A packet carries only its source address, so the sender's name is looked up by that address.
+Bytes InternalResponder::trace_response(TimePoint now, const OwedAnswers::Due& due) const {
+    const Endpoint& from = due.query.from;
+    const swim::Member* const sender = swim_.table().resident(from, swim_.self().name);
+    return cluster::encode_trace(
+        {sender != nullptr ? sender->name : from.plain().to_string(), now - due.heard});
 }
 
 }  // namespace muster

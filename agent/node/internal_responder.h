@@ -1,31 +1,38 @@
-// The answers that this agent owes to questions of other musterds, which no program is asked: each
-// waits a random time, so that those of a thousand agents do not meet (docs/ring.md, "The question
-// between agents"). Pure; part of the node.
+// InternalResponder answers the queries that agents send to each other and that clients never see.
+// The ring status query returns the rings that this agent uses. The trace query returns the member
+// from which this agent received it.
+//
+// Each response is delayed by a random time, so that the responses of a thousand agents do not
+// arrive at once (docs/ring.md, "The question between agents"). Pure.
 #pragma once
 
 #include <cstddef>
 #include <vector>
 
+#include "agent/cluster/cluster.h"
 #include "agent/cluster/messaging.h"
+#include "agent/ring/rings.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
+#include "swim/swim.h"
 
 namespace muster {
 
+// The queries that are waiting out their random delay.
 class OwedAnswers {
 public:
     explicit OwedAnswers(Random random) : random_(random) {}
 
-    // A query has been heard. `members` that are expected to answer it. Beyond `most` that wait, it
-    // is left unanswered: a flood of questions costs nothing more.
+    // Schedules a response. `members` is the number of members that are expected to respond. Drops
+    // the query if it is about to expire or if max_pending are waiting, which bounds a flood.
     void add(TimePoint now, const cluster::HeardQuery& query, std::size_t members);
 
     struct Due {
-        TimePoint at;
+        TimePoint at;  // when to respond
         TimePoint heard;
         cluster::HeardQuery query;
     };
-    // Those whose time has come, in the order in which it came.
+    // Removes and returns the entries that are due, earliest first.
     std::vector<Due> take(TimePoint now);
     TimePoint next_deadline() const;
 
@@ -34,6 +41,27 @@ public:
 private:
     Random random_;
     std::vector<Due> waiting_;
+};
+
+class InternalResponder {
+public:
+    InternalResponder(std::size_t response_size_limit, const swim::Swim& swim,
+                      cluster::Cluster& cluster, Random random);
+
+    // Removes the internal queries from `queries` and schedules their responses.
+    void intercept(TimePoint now, std::vector<cluster::HeardQuery>& queries);
+    // Sends the responses that are due.
+    void tick(TimePoint now, const ring::Rings& rings, cluster::Output& cluster_out);
+    TimePoint next_deadline() const { return pending_.next_deadline(); }
+
+private:
+    Bytes ring_response(TimePoint now, const ring::Rings& rings, BytesView request) const;
+    Bytes trace_response(TimePoint now, const OwedAnswers::Due& due) const;
+
+    const std::size_t response_size_limit_;
+    const swim::Swim& swim_;
+    cluster::Cluster& cluster_;
+    OwedAnswers pending_;
 };
 
 }  // namespace muster

@@ -7,7 +7,7 @@ namespace muster {
 
 namespace {
 
-// Addresses that one join asks at a time.
+// The maximum number of concurrent push/pulls in one join.
 constexpr std::size_t width = 8;
 
 }  // namespace
@@ -41,7 +41,7 @@ void Joins::left(TimePoint now, const Endpoint& endpoint) {
         return seed.plain() == endpoint.plain();
     });
     if (is_seed) {
-        cluster_.seeds_tried(now, /*silent=*/true);
+        cluster_.seeds_tried(now, /*any_unreachable=*/true);
     }
 }
 

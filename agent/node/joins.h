@@ -1,8 +1,8 @@
-// The joins under way: each a set of addresses, a bounded number of which is asked at a time, and
-// one outcome (docs/protocol/serf.md section 10.4).
+// Joins runs the joins that are in progress (docs/protocol/serf.md section 10.4). A join does a
+// push/pull with each of its addresses, a limited number at a time, and has one outcome.
 //
-// Asked for by somebody, or of the configured seeds. Several at once do not disturb each other.
-// Pure; part of the node (agent/node/node.h).
+// A join is either requested by a client or made to the configured seeds. Concurrent joins are
+// independent. Pure.
 #pragma once
 
 #include <cstdint>
@@ -22,31 +22,33 @@ public:
     Joins(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
 
     struct Purpose {
-        // None: it is of the seeds, and its failures become notices instead of an outcome.
+        // For a join of the seeds this is nullopt, and failures are logged instead of returned.
         std::optional<RequestId> request;
-        bool replay = false;      // events from before the join are wanted too: to who is in a
-                                  // cluster already, what the others have heard is news
-        bool unresolved = false;  // one of the seeds has no address
+        // Also deliver the user events from before the join. A node that is already in a cluster
+        // wants them, because it has missed them.
+        bool replay = false;
+        bool unresolved = false;  // some seed did not resolve
     };
-    // Begins one. Our own address, and an address given twice, are passed over.
+    // Starts a join. Skips this node's own address and duplicates.
     void start(TimePoint now, Purpose purpose, std::span<const Endpoint> peers, Effects& effects);
-    // Whether the exchange is of a join that wants them. REQUIRES: it has not ended.
+    // Returns true if the push/pull belongs to a join with `replay`. REQUIRES: it has not ended.
     bool replays(swim::StreamId id) const;
-    // Whether one has ended since the start that reached somebody, or had nobody to reach.
+    // Returns true once any join has ended that reached a member or had no address to contact.
     bool has_ended() const { return has_ended_; }
-    // The seeds that could not be joined when they were tried last, and why.
+    // Returns the seeds that could not be joined on the last attempt, with their errors.
     const std::vector<RequestDone::Failure>& silent_seeds() const { return silent_seeds_; }
-    // A member has left `endpoint`. If that is a seed's, whoever comes up there next may know
-    // nobody but itself, and be on all lists: it is looked for until it is there.
+    // Reports that a member has left `endpoint`. If that is a seed's address, the seeds are retried
+    // until it responds. The next agent there may have only itself as a seed, and then cannot find
+    // the cluster.
     void left(TimePoint now, const Endpoint& endpoint);
-    // An exchange has ended. False if it was none of ours.
+    // Handles the result of a push/pull. Returns false if it does not belong to a join.
     bool exchanged(TimePoint now, const swim::ExchangeResult& result, cluster::Output& up,
                    Effects& effects);
 
 private:
     struct Join {
         Purpose purpose;
-        bool announce = false;  // it marks a new life: a start, or a person's wish
+        bool announce = false;  // broadcast a join intent; true for the first join and for requests
         std::deque<Endpoint> waiting;
         std::size_t open = 0;
         RequestDone done;
@@ -60,10 +62,10 @@ private:
     cluster::Cluster& cluster_;
     Running running_;
     std::uint64_t last_key_ = 0;
-    std::map<swim::StreamId, std::uint64_t> streams_;  // to the join's key
+    std::map<swim::StreamId, std::uint64_t> streams_;  // values are keys of running_
     bool has_joined_ = false;
     bool has_ended_ = false;
-    std::vector<Endpoint> seeds_;  // as they were tried last
+    std::vector<Endpoint> seeds_;  // as of the last attempt
     std::vector<RequestDone::Failure> silent_seeds_;
 };
 

@@ -3,39 +3,141 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/assert.h"
+
 namespace muster {
 
-namespace {
+LocalMetadata::LocalMetadata(const cluster::Tags& configured, const Memory& snapshot,
+                             Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
+                             Remembering& snapshot_tracker)
+    : swim_(swim),
+      snapshot_tracker_(snapshot_tracker),
+      longest_muster_tag_(std::move(longest_muster_tag)),
+      broadcast_timeout_(broadcast_timeout),
+      configured_tags_(configured),
+      tags_(tags_at_start(configured, snapshot.live_tags, longest_muster_tag_)),
+      drain_(snapshot.drained_until) {}
 
-// A host's own time begins with its boot.
-constexpr TimePoint clock_is_set{std::chrono::minutes(2)};
-
-}  // namespace
-
-bool Draining::set(std::optional<TimePoint> until) {
-    is_of_this_life_ = true;
-    return std::exchange(until_, until).has_value() != until.has_value();
+Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {
+    drain_.tick(now);
+    muster_tag_ = std::move(muster_tag);
+    return encode();
 }
 
-bool Draining::tick(TimePoint now) {
-    if (!until_ || now < next_deadline()) {
+void LocalMetadata::warn_of_dropped_tags(const Memory& snapshot, Effects& effects) const {
+    cluster::Tags all = configured_tags_;
+    all.insert(snapshot.live_tags.begin(), snapshot.live_tags.end());
+    if (tags_.size() < all.size()) {
+        effects.notices.push_back(
+            {Notice::Level::Warning,
+             "the tags that were set while it ran do not fit beside those of the configuration: "
+             "left out (set them again, or take some out of the configuration)"});
+    }
+}
+
+std::optional<Error> LocalMetadata::validate(const cluster::Tags& tags) const {
+    if (tags.find(cluster::mark_tag) != tags.end()) {
+        return Error{"the tag 'muster' is reserved for musterd itself: leave it out"};
+    }
+    const auto longest = cluster::encode_own(tags, longest_muster_tag_, /*drained=*/false);
+    if (!longest) {
+        return longest.error();
+    }
+    return std::nullopt;
+}
+
+void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
+                             Effects& effects) {
+    tags_ = tags;
+    announce(now, request, effects);
+}
+
+bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects) {
+    if (muster_tag == muster_tag_) {
         return false;
     }
-    until_.reset();
+    muster_tag_ = std::move(muster_tag);
+    announce(now, std::nullopt, effects);
     return true;
 }
 
-TimePoint Draining::next_deadline() const {
-    if (!until_ || is_of_this_life_) {
-        return until_.value_or(never);
+bool LocalMetadata::set_drain(TimePoint now, RequestId request, std::optional<TimePoint> until,
+                              Effects& effects) {
+    snapshot_tracker_.note_own();
+    if (!drain_.set(until)) {
+        effects.done.push_back({request, 0, {}, {}});
+        return false;
     }
-    return std::max(*until_, clock_is_set);
+    announce(now, request, effects);
+    return true;
 }
 
-void Draining::set_wall(Duration offset) {
-    const Duration before = std::exchange(wall_offset_, offset).value_or(offset);
-    if (!is_of_this_life_ && until_ && *until_ != never) {
-        *until_ -= offset - before;
+bool LocalMetadata::on_broadcast_finished(std::uint64_t ticket, Effects& effects) {
+    const auto update = std::find_if(updates_.begin(), updates_.end(),
+                                     [&](const auto& each) { return each.ticket == ticket; });
+    if (update == updates_.end()) {
+        return false;
+    }
+    effects.done.push_back({update->request, 0, {}, {}});
+    updates_.erase(update);
+    return true;
+}
+
+bool LocalMetadata::expire_drain(TimePoint now, Effects& effects) {
+    if (!drain_.tick(now)) {
+        return false;
+    }
+    announce(now, std::nullopt, effects);
+    return true;
+}
+
+void LocalMetadata::expire_updates(TimePoint now, Effects& effects) {
+    std::erase_if(updates_, [&](const PendingUpdate& update) {
+        if (now < update.deadline) {
+            return false;
+        }
+        // The request still succeeds, because the update stays queued for later packets.
+        effects.done.push_back({update.request, 0, {}, {}});
+        return true;
+    });
+}
+
+TimePoint LocalMetadata::next_deadline() const {
+    TimePoint next = drain_.next_deadline();
+    for (const PendingUpdate& update : updates_) {
+        next = std::min(next, update.deadline);
+    }
+    return next;
+}
+
+// This cannot fail, because the tags leave room for the longest muster tag and the drain flag.
+Bytes LocalMetadata::encode() const {
+    Result<Bytes> meta = cluster::encode_own(tags_, muster_tag_, drain_.active());
+    MUSTER_ASSERT(meta.has_value());
+    return *std::move(meta);
+}
+
+// Broadcasts the current metadata. `request` completes when the broadcast has finished.
+void LocalMetadata::announce(TimePoint now, std::optional<RequestId> request, Effects& effects) {
+    const Bytes meta = encode();
+    snapshot_tracker_.note_own();
+    // Skip the alive broadcast in two cases. After a leave, peers would mark this node alive again
+    // and then detect it as failed. If the metadata is unchanged, peers would mistake the new
+    // incarnation for a refutation.
+    if (has_left_ || meta == swim_.self().meta) {
+        if (request) {
+            effects.done.push_back({*request, 0, {}, {}});
+        }
+        return;
+    }
+    const std::uint64_t ticket = ++last_ticket_;
+    if (request) {
+        updates_.push_back({ticket, *request, now + broadcast_timeout_});
+    }
+    const bool alone = swim_.table().live() <= 1;
+    swim_.update(now, meta, ticket, effects.wire);
+    if (alone) {
+        effects.wire.finished.push_back(ticket);
     }
 }
 

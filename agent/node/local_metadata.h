@@ -1,35 +1,93 @@
-// Whether this agent is drained, and until when (docs/ring.md, "Drain"). A value and its deadline;
-// what follows from it (the mark, the memory, the election) is its owner's. Pure; part of the node.
+// LocalMetadata owns the metadata that this node gossips about itself: its tags, the reserved
+// muster tag and the drain flag inside that tag. It broadcasts each change and completes the
+// request that caused it. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <vector>
 
-#include "swim/base/time.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags.h"
+#include "agent/node/drain_timer.h"
+#include "agent/node/effects.h"
+#include "agent/node/snapshot.h"
+#include "agent/node/snapshot_tracker.h"
+#include "swim/base/result.h"
+#include "swim/swim.h"
 
 namespace muster {
 
-class Draining {
+class LocalMetadata {
 public:
-    // `until`: when it ends by itself; `never`: when somebody ends it. None: it is not drained.
-    // That is what an earlier life left: it ends by the calendar, which may be corrected after a
-    // boot, and so not in the first minutes after that.
-    explicit Draining(std::optional<TimePoint> until) : until_(until) {}
+    // Starts with the configured tags and with the live tags and drain saved in `snapshot`. The
+    // tags always leave room for `longest_muster_tag`. A request completes when its broadcast has
+    // been sent, or after `broadcast_timeout`.
+    LocalMetadata(const cluster::Tags& configured, const Memory& snapshot, Bytes longest_muster_tag,
+                  Duration broadcast_timeout, swim::Swim& swim, Remembering& snapshot_tracker);
 
-    // True if it was not drained before, or is not from now on: the others are to be told.
-    bool set(std::optional<TimePoint> until);
-    // True if it ends now.
-    bool tick(TimePoint now);
-    // Wall time = TimePoint + this.
-    void set_wall(Duration offset);
+    // Returns the encoded metadata for the node's first alive message. Broadcasts nothing.
+    Bytes start(TimePoint now, Bytes muster_tag);
+    // Logs a warning if the live tags in `snapshot` were dropped because they did not fit.
+    void warn_of_dropped_tags(const Memory& snapshot, Effects& effects) const;
+
+    // Returns an error if `tags` are too large or contain the reserved muster tag.
+    std::optional<Error> validate(const cluster::Tags& tags) const;
+    // Replaces the tags. REQUIRES: validate(tags) returns no error.
+    void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
+    // Records the tags of a reloaded configuration. The current tags do not change.
+    void set_configured_tags(const cluster::Tags& tags) { configured_tags_ = tags; }
+    // Replaces the value of the muster tag. Returns true if it changed.
+    bool set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects);
+    // Drains the node until `until`, or ends the drain if that is nullopt. Returns true if
+    // draining() changed.
+    bool set_drain(TimePoint now, RequestId request, std::optional<TimePoint> until,
+                   Effects& effects);
+    // Stops broadcasting changes because the node is leaving. Later changes are still saved in
+    // the snapshot, for the next run.
+    void stop_announcing() { has_left_ = true; }
+
+    // Completes the request that waits for this broadcast. Returns false if there is none.
+    bool on_broadcast_finished(std::uint64_t ticket, Effects& effects);
+    // Ends the drain if its deadline has passed, and returns true if so.
+    bool expire_drain(TimePoint now, Effects& effects);
+    // Completes the requests whose broadcast has timed out.
+    void expire_updates(TimePoint now, Effects& effects);
     TimePoint next_deadline() const;
+    // Sets the offset from TimePoint to wall time.
+    void set_wall(Duration offset) { drain_.set_wall(offset); }
 
-    bool active() const { return until_.has_value(); }
-    const std::optional<TimePoint>& until() const { return until_; }
+    // Returns the current tags, without the muster tag.
+    const cluster::Tags& tags() const { return tags_; }
+    const cluster::Tags& configured_tags() const { return configured_tags_; }
+    bool draining() const { return drain_.active(); }
+    const std::optional<TimePoint>& drained_until() const { return drain_.until(); }
 
 private:
-    std::optional<TimePoint> until_;
-    bool is_of_this_life_ = false;
-    std::optional<Duration> wall_offset_;
+    // A request that waits for its metadata broadcast to finish.
+    struct PendingUpdate {
+        std::uint64_t ticket = 0;
+        RequestId request = 0;
+        TimePoint deadline{};
+    };
+
+    // Keeps these tickets apart from the others (see leave_ticket in node.cpp).
+    static constexpr std::uint64_t ticket_base = std::uint64_t{1} << 61U;
+
+    Bytes encode() const;
+    void announce(TimePoint now, std::optional<RequestId> request, Effects& effects);
+
+    swim::Swim& swim_;
+    Remembering& snapshot_tracker_;
+    const Bytes longest_muster_tag_;
+    const Duration broadcast_timeout_;
+    cluster::Tags configured_tags_;
+    cluster::Tags tags_;
+    Bytes muster_tag_{cluster::plain_mark};  // without the drain flag
+    Draining drain_;
+    bool has_left_ = false;
+    std::vector<PendingUpdate> updates_;
+    std::uint64_t last_ticket_ = ticket_base;
 };
 
 }  // namespace muster

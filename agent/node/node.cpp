@@ -1,147 +1,678 @@
 #include "agent/node/node.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
-#include "agent/node/node_parts.h"
+#include "agent/cluster/cluster.h"
+#include "agent/cluster/coordinates/coordinates.h"
+#include "agent/election/messages.h"
+#include "agent/node/churn_counters.h"
+#include "agent/node/election_driver.h"
+#include "agent/node/internal_responder.h"
+#include "agent/node/join_coordinator.h"
+#include "agent/node/local_metadata.h"
+#include "agent/node/ring_updater.h"
+#include "agent/node/snapshot_tracker.h"
+#include "agent/ring/hash.h"
 #include "swim/base/assert.h"
+#include "swim/swim.h"
 
 namespace muster {
 
-Node::Node(NodeConfig config) : parts_(std::make_unique<Parts>(std::move(config))) {}
+namespace {
+
+// Identifies the broadcast of this node's SWIM leave. All layers share one range of tickets: the
+// cluster layer counts up from 1, LocalMetadata uses bit 61 and SWIM uses bit 63.
+constexpr std::uint64_t leave_ticket = std::uint64_t{1} << 62U;
+// Gives InternalResponder an RNG of its own, so that its delays do not affect any other draw.
+constexpr std::uint64_t responder_salt = 0x72696E67;
+
+swim::Config make_swim_config(const NodeConfig& config) {
+    swim::Config result = config.swim;
+    result.former = former_life(config.memory, result.name);
+    return result;
+}
+
+cluster::Config make_cluster_config(const NodeConfig& config) {
+    cluster::Config result = config.cluster;
+    result.gossip_interval = config.swim.gossip_interval;
+    return result;
+}
+
+// Returns true for an election message of another version, most likely from a newer musterd.
+bool has_unknown_election_version(BytesView payload) {
+    return payload.size() > 1 && payload[0] == election::message_type &&
+           octet(payload[1]) != election::message_version;
+}
+
+template <class T>
+void move_append(std::vector<T>& from, std::vector<T>& to) {
+    to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+}
+
+MemberView make_member_view(const Bytes& name, const cluster::Member& member,
+                            const cluster::Holds& damper, BytesView self) {
+    MemberView view{name,
+                    member.endpoint,
+                    member.meta,
+                    member.versions,
+                    cluster::reported(member),
+                    member.suspect,
+                    member.incarnation,
+                    member.since,
+                    name == self};
+    if (member.held) {
+        view.suspect = false;
+        view.since = member.reported_since;
+        view.held_until = damper.release_of(name);
+    }
+    return view;
+}
+
+}  // namespace
+
+// Owns the layers and moves the output of each one to the others.
+//
+// Every input of Node has the same three steps: acquire_effects(), a call into one layer, and
+// run_to_quiescence().
+struct Node::Impl final : swim::LocalState {
+    explicit Impl(NodeConfig initial);
+
+    // swim::LocalState
+    void append_user_state(bool join, Bytes& out) const override {
+        cluster.user_state(out, join ? std::optional(last_input) : std::nullopt);
+    }
+    void append_ack_payload(Bytes& out) const override { coordinates.append_payload(out); }
+
+    Effects acquire_effects();
+    Result<Effects> finish_request(TimePoint now, std::optional<Error> error);
+    void run_to_quiescence(TimePoint now, Effects& effects);
+
+    void drain_swim_output(TimePoint now, Effects& effects);
+    void deliver_wire_events(TimePoint now, swim::Output& wire);
+    void deliver_user_messages(TimePoint now, Effects& effects);
+    void update_coordinates(Effects& effects);
+    void log_swim_problems(Effects& effects) const;
+    void deliver_results(TimePoint now, Effects& effects);
+
+    void drain_cluster_output(TimePoint now, Effects& effects);
+    void report_again(TimePoint now, BytesView name);
+    void send_cluster_messages(TimePoint now, swim::Output& wire);
+    void observe_events(TimePoint now, Effects& effects);
+    void publish_cluster_output(Effects& effects);
+
+    void restore_snapshot(TimePoint now, Effects& effects);
+    Remembering::Own snapshot_counters() const;
+    MemoryChange take_snapshot(bool full);
+
+    std::optional<Error> check_event_backlog() const;
+    std::size_t count_absent(std::size_t failed) const;
+
+    NodeConfig config;  // `config.tags` is not updated by a reload; use `metadata`
+    // `swim`, `cluster`, `coordinates` and `election` are seeded from `random` in this order.
+    // Reordering them changes the outcome of every simulator seed.
+    Random random;
+    swim::Swim swim;
+    cluster::Cluster cluster;
+    cluster::Coordinates coordinates;
+    ElectionDriver election;
+    Remembering snapshot_tracker;
+    LocalMetadata metadata;
+    JoinCoordinator joins;
+    RingUpdater rings;
+    InternalResponder responder;
+    ChurnCounters churn;
+
+    cluster::Output cluster_out;  // empty between inputs
+    std::vector<Effects> spare_effects;
+    TimePoint last_input;
+    bool has_left = false;                   // set as soon as leave() is called
+    std::optional<RequestId> leave_request;  // waits here until election.may_leave()
+    std::uint64_t rejected_messages[swim::fault_count] = {};  // by the layers above SWIM
+
+    // The last result of ReconnectList::max_failures_per_day(), which sorts the whole list.
+    struct FailurePeak {
+        std::size_t list_size = 0;
+        std::size_t count = 0;
+    };
+    mutable std::optional<FailurePeak> failure_peak;
+};
+
+Node::Impl::Impl(NodeConfig initial)
+    : config(std::move(initial)),
+      random(config.seed),
+      swim(make_swim_config(config), *this, random.split()),
+      cluster(make_cluster_config(config), config.swim.name, config.has_seeds, random.split()),
+      coordinates(config.swim.name, random.split()),
+      election(config.election, config.swim.name, swim, cluster,
+               config.election ? random.split() : Random(config.seed)),
+      snapshot_tracker(config.remembers),
+      metadata(config.tags, config.memory, election.longest_muster_tag(),
+               config.cluster.broadcast_timeout, swim, snapshot_tracker),
+      joins(config.has_seeds, swim, cluster, snapshot_tracker),
+      rings(cluster.members()),
+      responder(config.cluster.query_response_size_limit, swim, cluster,
+                Random(config.seed ^ responder_salt)) {}
+
+// ---- running an input ----
+
+// Returns empty Effects, with recycled buffers if there are any.
+Effects Node::Impl::acquire_effects() {
+    if (spare_effects.empty()) {
+        return {};
+    }
+    Effects effects = std::move(spare_effects.back());
+    spare_effects.pop_back();
+    return effects;
+}
+
+// Finishes a request that was passed to the cluster layer. A rejected request has no effects.
+Result<Effects> Node::Impl::finish_request(TimePoint now, std::optional<Error> error) {
+    if (error) {
+        return *std::move(error);
+    }
+    Effects effects = acquire_effects();
+    run_to_quiescence(now, effects);
+    return effects;
+}
+
+// Moves output between the layers until none is left, then updates the rings and the snapshot.
+void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
+    if (leave_request && election.may_leave(now)) {
+        cluster.leave(now, *std::exchange(leave_request, std::nullopt), cluster_out);
+    }
+    bool again = true;
+    while (again) {
+        drain_swim_output(now, effects);
+        election.send_announcement(now, cluster_out);
+        const bool feeds_swim =
+            !cluster_out.broadcasts.empty() || cluster_out.attempt || cluster_out.leave_wire;
+        drain_cluster_output(now, effects);
+        const bool tag_changed = metadata.set_muster_tag(now, election.muster_tag(), effects);
+        again = feeds_swim || tag_changed || election.has_announcement();
+    }
+    for (const Bytes& name : cluster.take_touched()) {
+        snapshot_tracker.note(name);
+        rings.update_member(now, name);
+        failure_peak.reset();
+    }
+    rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.adoptions);
+    last_input = now;
+    swim.set_user_population(cluster.members().table().size());
+    effects.remember = snapshot_tracker.pending(snapshot_counters());
+}
+
+// ---- output of SWIM ----
+
+// Consumes everything in `effects.wire` except the datagrams and streams, which the caller sends.
+void Node::Impl::drain_swim_output(TimePoint now, Effects& effects) {
+    deliver_wire_events(now, effects.wire);
+    deliver_user_messages(now, effects);
+    joins.merge_user_states(now, effects.wire.user_states, cluster_out);
+    effects.wire.user_states.clear();
+    // Restore the order of user events. A packet has the longest first, and a push/pull may start
+    // anywhere in the sender's buffer.
+    std::stable_sort(cluster_out.user_events.begin(), cluster_out.user_events.end(),
+                     [](const auto& a, const auto& b) { return a.ltime < b.ltime; });
+    update_coordinates(effects);
+    log_swim_problems(effects);
+    deliver_results(now, effects);
+}
+
+void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
+    // The cluster layer must know which members the peer holds out before it sees them join.
+    for (const swim::UserState& state : wire.user_states) {
+        if (state.join && state.ours) {
+            cluster.expect_held(now, state.payload);
+        }
+    }
+    for (const swim::WireEvent& event : wire.events) {
+        cluster::WireRecord record;
+        if (const swim::Member* member = swim.table().find(event.name)) {
+            // During an address change, our own record may still have the old address.
+            const bool ours = member == &swim.self();
+            record = {ours ? swim.here() : member->endpoint, member->meta, member->versions,
+                      member->relapses.half_broken(now, config.swim.probe_interval)};
+        }
+        cluster.wire_event(now, event, record, cluster_out);
+    }
+    wire.events.clear();
+}
+
+void Node::Impl::deliver_user_messages(TimePoint now, Effects& effects) {
+    for (const swim::UserMessage& message : effects.wire.user_messages) {
+        if (has_unknown_election_version(message.payload)) {
+            ++rejected_messages[static_cast<std::size_t>(swim::Fault::UnknownType)];
+        }
+        if (!election.receive(now, message, effects)) {
+            cluster.user_message(now, message.from, message.payload, cluster_out);
+        }
+    }
+    effects.wire.user_messages.clear();
+}
+
+// Updates the network coordinates from the round-trip times of probes.
+void Node::Impl::update_coordinates(Effects& effects) {
+    swim::Output& wire = effects.wire;
+    for (const swim::RoundTrip& trip : wire.round_trips) {
+        const BytesView name = wire.name(trip);
+        if (cluster.members().find(name) != nullptr &&
+            !coordinates.observe(name, wire.payload(trip), trip.time)) {
+            effects.notices.push_back(
+                {Notice::Level::Info, "the coordinate that " + Bytes(name) +
+                                          " sent with an ack cannot be read: it is passed over"});
+        }
+    }
+    wire.round_trips.clear();
+}
+
+void Node::Impl::log_swim_problems(Effects& effects) const {
+    swim::Output& wire = effects.wire;
+    for (const swim::Refusal& rejected : wire.refusals) {
+        effects.notices.push_back(
+            {Notice::Level::Warning, "the state that " + rejected.peer.to_string() +
+                                         " sent was not merged: " + rejected.error});
+    }
+    wire.refusals.clear();
+    if (wire.lives_elsewhere) {
+        effects.notices.push_back(
+            {Notice::Level::Error,
+             "another agent answers to the name " + config.swim.name + " at " +
+                 wire.lives_elsewhere->to_string() +
+                 ", where this one believed itself to have been: its data directory is a copy of "
+                 "that one's (give it another --node and an empty --data-dir)"});
+        wire.lives_elsewhere.reset();
+    }
+}
+
+// Reports finished push/pulls, pings, address changes and broadcasts to whatever started them.
+void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
+    swim::Output& wire = effects.wire;
+    // Take the lists first, because the handlers below may append to them.
+    const auto push_pulls = std::exchange(wire.exchanges, {});
+    const auto pings = std::exchange(wire.pings, {});
+    const auto tickets = std::exchange(wire.finished, {});
+    for (const swim::ExchangeResult& result : push_pulls) {
+        if (result.error.empty()) {
+            election.on_joined(now, effects);
+        }
+        joins.on_push_pull_result(now, result, cluster_out, effects);
+    }
+    for (const swim::PingResult& ping : pings) {
+        joins.on_ping_result(now, ping, effects);
+    }
+    if (std::exchange(wire.arrived, false)) {
+        cluster.arrived(now, cluster_out);
+    }
+    joins.maybe_announce_rename(now, cluster_out, wire);
+    for (const std::uint64_t ticket : tickets) {
+        if (ticket == leave_ticket) {
+            cluster.wire_left(now, cluster_out);
+        } else if (!metadata.on_broadcast_finished(ticket, effects)) {
+            cluster.transmitted(now, ticket, cluster_out);
+        }
+    }
+}
+
+// ---- output of the cluster layer ----
+
+// Consumes `cluster_out`. Messages go to SWIM, and events and replies go to `effects`.
+void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
+    for (const Bytes& name : cluster_out.pruned) {
+        report_again(now, name);
+    }
+    send_cluster_messages(now, effects.wire);
+    observe_events(now, effects);
+    publish_cluster_output(effects);
+    if (cluster_out.left) {
+        swim.say_goodbye(effects.wire);
+        effects.left = true;
+    }
+    cluster_out.clear();
+}
+
+// Reports a pruned member to the cluster layer again if SWIM still considers it live.
+void Node::Impl::report_again(TimePoint now, BytesView name) {
+    using Kind = swim::WireEvent::Kind;
+    const swim::Member* member = swim.table().find(name);
+    if (member == nullptr || !member->is_live()) {
+        return;
+    }
+    swim::WireEvent event{Kind::Join,
+                          member->name,
+                          swim::State::Dead,
+                          swim::State::Alive,
+                          member->incarnation,
+                          {swim::CauseKind::Alive, {}, {}},
+                          {}};
+    cluster.wire_event(now, event, {member->endpoint, member->meta, member->versions}, cluster_out);
+    if (member->state == swim::State::Suspect) {
+        event.kind = Kind::Suspect;
+        event.from = swim::State::Alive;
+        event.to = swim::State::Suspect;
+        event.cause.kind = swim::CauseKind::Accused;
+        cluster.wire_event(now, event, {}, cluster_out);
+    }
+}
+
+void Node::Impl::send_cluster_messages(TimePoint now, swim::Output& wire) {
+    for (const cluster::Broadcast& broadcast : cluster_out.broadcasts) {
+        swim.broadcast(now, static_cast<swim::Tier>(broadcast.tier), broadcast.message,
+                       broadcast.id, wire);
+    }
+    for (const cluster::Direct& direct : cluster_out.directs) {
+        swim.send(direct.to, direct.message, wire);
+    }
+    if (cluster_out.attempt) {
+        swim.ping_by_name(now, cluster_out.attempt->name, cluster_out.attempt->endpoint, wire);
+    }
+    if (cluster_out.leave_wire) {
+        const bool alone = swim.table().live() <= 1;
+        swim.leave(now, leave_ticket, wire);
+        if (alone) {
+            wire.finished.push_back(leave_ticket);
+        }
+    }
+}
+
+// Passes the cluster layer's events and queries to the parts of the node that react to them.
+void Node::Impl::observe_events(TimePoint now, Effects& effects) {
+    for (const MemberEvent& event : cluster_out.events) {
+        election.on_member_event(now, event, effects);
+    }
+    for (const cluster::HeardEvent& event : cluster_out.user_events) {
+        election.on_user_event(now, event, effects);
+    }
+    responder.intercept(now, cluster_out.queries);
+    for (const MemberEvent& event : cluster_out.events) {
+        churn.count(last_input, event);
+        if (event.kind == MemberEvent::Kind::Reap) {
+            coordinates.forget(event.name);
+        } else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name) {
+            joins.on_member_left(now, event.endpoint);
+        }
+    }
+}
+
+// Moves the output that is meant for the node's owner into `effects`.
+void Node::Impl::publish_cluster_output(Effects& effects) {
+    move_append(cluster_out.events, effects.events);
+    move_append(cluster_out.conflicts, effects.conflicts);
+    move_append(cluster_out.user_events, effects.user_events);
+    move_append(cluster_out.queries, effects.queries);
+    move_append(cluster_out.answers, effects.answers);
+    move_append(cluster_out.key_requests, effects.key_requests);
+    for (cluster::KeyReport& report : cluster_out.key_reports) {
+        report.gone = cluster.gone();
+    }
+    move_append(cluster_out.key_reports, effects.key_reports);
+    move_append(cluster_out.done, effects.done);
+    move_append(cluster_out.notices, effects.notices);
+    for (const swim::PacketFault& error : cluster_out.faults) {
+        ++rejected_messages[static_cast<std::size_t>(error.fault)];
+    }
+    effects.resolve_seeds = effects.resolve_seeds || cluster_out.resolve_seeds;
+    effects.name_lost = effects.name_lost || cluster_out.name_lost;
+}
+
+// ---- snapshot ----
+
+// Restores the state of the previous run and starts to look for its members.
+void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
+    const Memory snapshot = std::exchange(config.memory, {});  // large, so do not keep it
+    if (snapshot.empty()) {
+        return;
+    }
+    metadata.warn_of_dropped_tags(snapshot, effects);
+    if (snapshot.name != config.swim.name && !snapshot.left) {
+        joins.retire_previous_name(now, snapshot, effects.wire);
+    }
+    if (snapshot.coordinate) {
+        coordinates.recall(*snapshot.coordinate);
+    }
+    Recalled restored = recall(now, snapshot, config.swim.name, config.cluster);
+    for (const Bytes& name : restored.forgotten) {
+        snapshot_tracker.note(name);
+    }
+    if (rejoins(snapshot, config.has_seeds, config.cluster.rejoin_after_leave)) {
+        cluster.recall(now, snapshot.clocks, snapshot.told, restored.members, /*reconnect=*/true);
+        joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
+    } else {
+        cluster.recall(now, snapshot.clocks, snapshot.told, {}, /*reconnect=*/false);
+        joins.skip_rejoin(std::move(restored.members), effects);
+    }
+}
+
+Remembering::Own Node::Impl::snapshot_counters() const {
+    return {cluster.clocks(), swim.self().incarnation};
+}
+
+MemoryChange Node::Impl::take_snapshot(bool full) {
+    const Remembering::Own counters = snapshot_counters();
+    const std::vector<cluster::Remembered>& left_behind = joins.left_behind();
+    MemoryChange delta;
+    delta.whole = full;
+    Memory& saved = delta.now;
+    saved.name = config.swim.name;
+    saved.advertise = swim.self().endpoint;
+    saved.incarnation = counters.incarnation;
+    saved.left = has_left || !left_behind.empty();
+    saved.clocks = counters.clocks;
+    saved.coordinate = coordinates.find(config.swim.name);
+    saved.live_tags = live_tags(metadata.configured_tags(), metadata.tags());
+    saved.drained_until = metadata.drained_until();
+    const auto& table = cluster.members().table();
+    const auto save = [&](const Bytes& name, const cluster::Member& member) {
+        saved.members.push_back({name, member.endpoint, member.meta, member.versions, member.status,
+                                 member.status_ltime, member.incarnation, member.since});
+    };
+    const auto changed = snapshot_tracker.take(counters);
+    if (full) {
+        for (const auto& [name, member] : table) {
+            if (name != config.swim.name) {
+                save(name, member);
+            }
+        }
+        // Failed members stay on the reconnect list after they are reaped from the table.
+        cluster.address_book().each(
+            [&](const Bytes& name, const Endpoint& endpoint, TimePoint failed) {
+                if (table.find(name) == table.end()) {
+                    saved.members.push_back(
+                        {name, endpoint, {}, {}, cluster::Status::Failed, 0, 0, failed});
+                }
+            });
+        saved.members.insert(saved.members.end(), left_behind.begin(), left_behind.end());
+        return delta;
+    }
+    for (const Bytes& name : changed) {
+        if (name == config.swim.name) {
+            continue;
+        }
+        const auto position = table.find(name);
+        if (position != table.end()) {
+            save(name, position->second);
+        } else if (!cluster.address_book().contains(name)) {
+            delta.forgotten.push_back(name);
+        }
+    }
+    return delta;
+}
+
+// ---- limits and counts ----
+
+// Returns an error if one more user event could cause a queued event to be lost.
+//
+// Members drop an event as too old once a full event buffer of newer ones has followed it. Only
+// half a buffer may be queued here, because an event is queued again at each member that forwards
+// it. Newer events are sent first, so the oldest is also limited to three quarters of a buffer
+// behind. Other members, and all Serf agents, may have only the default buffer size.
+std::optional<Error> Node::Impl::check_event_backlog() const {
+    const std::size_t buffer =
+        std::min(config.cluster.event_buffer, cluster::Config().event_buffer);
+    const std::size_t queued = swim.sender().queued(swim::Tier::Event);
+    const bool within_limits =
+        queued <= buffer / 2 && swim.sender().backlog(swim::Tier::Event) <= 3 * buffer / 4;
+    if (within_limits || swim.table().live() <= 1) {
+        return std::nullopt;
+    }
+    const auto pause =
+        std::chrono::ceil<std::chrono::milliseconds>(config.swim.gossip_interval).count();
+    return Error{
+        "too many user events: " + std::to_string(queued) +
+        " are still on their way to the others, and would be lost if more followed; wait " +
+        std::to_string(pause) + " ms"};
+}
+
+// Returns NodeStats::absent, given the number of members that are reported as failed.
+//
+// stats() may be called every second and the reconnect list can be long, so the result is cached.
+// Adding an entry touches its member, which resets the cache. Removing one changes the size.
+std::size_t Node::Impl::count_absent(std::size_t failed) const {
+    const cluster::AddressBook& list = cluster.address_book();
+    if (list.size() <= failed) {
+        return failed;
+    }
+    if (!failure_peak || failure_peak->list_size != list.size()) {
+        failure_peak = FailurePeak{list.size(), list.lost_together()};
+    }
+    return std::max(failed, failure_peak->count);
+}
+
+// ---- Node ----
+
+Node::Node(NodeConfig config) : impl_(std::make_unique<Impl>(std::move(config))) {}
 Node::~Node() = default;
 Node::Node(Node&&) noexcept = default;
 Node& Node::operator=(Node&&) noexcept = default;
 
+// ---- network input ----
+
 Effects Node::receive(TimePoint now, const Endpoint& from, BytesView packet) {
-    Effects effects = parts_->take();
-    parts_->swim.receive(now, from, packet, effects.wire);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->swim.receive(now, from, packet, effects.wire);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 void Node::refused(swim::Fault fault) {
-    parts_->swim.refused(fault);
+    impl_->swim.refused(fault);
 }
 
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                              const swim::StreamMessage& message) {
-    Effects effects = parts_->take();
-    parts_->swim.receive_stream(now, id, from, message, effects.wire);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->swim.receive_stream(now, id, from, message, effects.wire);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::stream_failed(TimePoint now, swim::StreamId id, const std::string& error) {
-    Effects effects = parts_->take();
-    parts_->swim.stream_failed(now, id, error, effects.wire);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->swim.stream_failed(now, id, error, effects.wire);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::stream_refused(TimePoint now, swim::StreamId id, const swim::StreamFault& fault) {
-    Effects effects = parts_->take();
+    Effects effects = impl_->acquire_effects();
     if (id.inbound) {
-        parts_->swim.stream_refused(id, fault, effects.wire);
+        impl_->swim.stream_refused(id, fault, effects.wire);
     } else {
-        parts_->swim.refused(fault.fault);
-        parts_->swim.stream_failed(now, id, "its answer cannot be read: " + fault.detail,
-                                   effects.wire);
+        impl_->swim.refused(fault.fault);
+        impl_->swim.stream_failed(now, id, "its answer cannot be read: " + fault.detail,
+                                  effects.wire);
     }
-    parts_->settle(now, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
+// ---- time ----
+
 Effects Node::start(TimePoint now) {
-    Effects effects = parts_->take();
-    parts_->rings.emplace(parts_->config.rings, now);
-    parts_->draining.tick(now);
-    parts_->mark = parts_->election.mark();
-    const auto meta = parts_->meta_of(parts_->tags);
-    MUSTER_ASSERT(meta.has_value());
-    parts_->swim.start(now, *meta, effects.wire);
-    parts_->recall_life(now, effects);
-    if (parts_->looks_for_others()) {
-        parts_->rings->wait_for_join();
+    Effects effects = impl_->acquire_effects();
+    const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
+    impl_->swim.start(now, meta, effects.wire);
+    impl_->restore_snapshot(now, effects);
+    impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
+    impl_->cluster.start(now, impl_->cluster_out);
+    impl_->election.start(now, effects);
+    impl_->election.set_draining(now, impl_->metadata.draining(), effects);
+    if (!impl_->config.has_seeds) {
+        impl_->election.on_joined(now, effects);
     }
-    parts_->cluster.start(now, parts_->up);
-    parts_->election.start(now, effects);
-    parts_->election.set_draining(now, parts_->draining.active(), effects);
-    if (!parts_->config.has_seeds) {
-        parts_->election.joined(now, effects);
-    }
-    parts_->settle(now, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::tick(TimePoint now) {
-    Effects effects = parts_->take();
-    parts_->swim.tick(now, effects.wire);
-    parts_->cluster.tick(now, parts_->up);
-    parts_->answer_questions(now);
-    parts_->tick_drain(now, effects);
-    parts_->election.tick(now, effects);
-    parts_->expire_updates(now, effects);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->swim.tick(now, effects.wire);
+    impl_->cluster.tick(now, impl_->cluster_out);
+    impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
+    if (impl_->metadata.expire_drain(now, effects)) {
+        impl_->election.set_draining(now, /*draining=*/false, effects);
+        effects.notices.push_back(
+            {Notice::Level::Info, "the time for which this agent was drained is over"});
+    }
+    impl_->election.tick(now, effects);
+    impl_->metadata.expire_updates(now, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 TimePoint Node::next_deadline() const {
-    TimePoint next = std::min({parts_->swim.next_deadline(), parts_->cluster.next_deadline(),
-                               parts_->owed.next_deadline(), parts_->draining.next_deadline(),
-                               parts_->election.next_deadline()});
-    if (parts_->leave_request) {
-        next = std::min(next, parts_->election.leave_deadline());
-    }
-    if (parts_->rings) {
-        next = std::min(next, parts_->rings->next_deadline());
-    }
-    for (const Parts::Update& update : parts_->updates) {
-        next = std::min(next, update.deadline);
+    TimePoint next = std::min({impl_->swim.next_deadline(), impl_->cluster.next_deadline(),
+                               impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
+                               impl_->rings.next_deadline(), impl_->election.next_deadline()});
+    if (impl_->leave_request) {
+        next = std::min(next, impl_->election.leave_deadline());
     }
     return next;
 }
 
+// ---- requests ----
+
 Effects Node::join(TimePoint now, RequestId request, std::span<const Endpoint> peers, bool replay) {
-    Effects effects = parts_->take();
-    parts_->joins.start(now, {request, replay || parts_->has_met}, peers, effects);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->joins.join(now, request, peers, replay, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::seeds_resolved(TimePoint now, std::span<const Endpoint> seeds, bool unresolved) {
-    Effects effects = parts_->take();
-    parts_->joins.start(now, {std::nullopt, /*replay=*/parts_->has_met, unresolved}, seeds,
-                        effects);
-    // There is nobody but ourselves to join.
+    Effects effects = impl_->acquire_effects();
+    impl_->joins.join_seeds(now, seeds, unresolved, effects);
+    // The seeds resolved to no address, so there is no join to wait for.
     if (seeds.empty() && !unresolved) {
-        parts_->election.joined(now, effects);
+        impl_->election.on_joined(now, effects);
     }
-    parts_->settle(now, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::leave(TimePoint now, RequestId request, bool for_good) {
-    Effects effects = parts_->take();
-    const bool again = std::exchange(parts_->left, true);
-    parts_->remembering.note_own();
-    if (parts_->leave_request) {
+    Effects effects = impl_->acquire_effects();
+    const bool repeated = std::exchange(impl_->has_left, true);
+    impl_->metadata.stop_announcing();
+    impl_->snapshot_tracker.note_own();
+    if (impl_->leave_request) {
         cluster::finish(request, cluster::leave_in_progress, effects.done);
-    } else if (again) {
-        parts_->cluster.leave(now, request, parts_->up);
+    } else if (repeated) {
+        impl_->cluster.leave(now, request, impl_->cluster_out);
     } else {
-        parts_->election.depart(now, for_good, effects);
-        parts_->leave_request = request;
+        impl_->election.prepare_leave(now, for_good, effects);
+        impl_->leave_request = request;
     }
-    parts_->settle(now, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 std::string Node::force_leave_refusal(BytesView name) const {
-    const cluster::Cluster& cluster = parts_->cluster;
+    const cluster::Cluster& cluster = impl_->cluster;
     const std::optional<MemberView> known = member(name);
     if (known && known->self)
-        return "";  // force_leave() says what to do
+        return "";  // force_leave() returns its own error for this
     if (!known && !cluster.address_book().contains(name))
         return "no member is called " + Bytes(name) + " (see `muster members`)";
     if (!known || (known->status != cluster::Status::Alive && !known->held_until))
@@ -151,111 +682,340 @@ std::string Node::force_leave_refusal(BytesView name) const {
 }
 
 Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool prune) {
-    Effects effects = parts_->take();
-    parts_->cluster.force_leave(now, request, name, prune, parts_->up);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->cluster.force_leave(now, request, name, prune, impl_->cluster_out);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    if (tags.find(cluster::mark_tag) != tags.end()) {
-        return Error{"the tag 'muster' is reserved for musterd itself: leave it out"};
+    if (std::optional<Error> error = impl_->metadata.validate(tags)) {
+        return *std::move(error);
     }
-    const auto longest =
-        cluster::encode_own(tags, parts_->election.longest_mark(), /*drained=*/false);
-    if (!longest) {
-        return longest.error();
-    }
-    const auto meta = parts_->meta_of(tags);
-    MUSTER_ASSERT(meta.has_value());
-    Effects effects = parts_->take();
-    parts_->tags = tags;
-    parts_->announce(now, request, *meta, effects);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->metadata.set_tags(now, request, tags, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    cluster::Tags& before = parts_->config.tags;
-    Result<Effects> effects = set_tags(now, request, tags_after_reload(parts_->tags, before, tags));
+    LocalMetadata& metadata = impl_->metadata;
+    Result<Effects> effects = set_tags(
+        now, request, tags_after_reload(metadata.tags(), metadata.configured_tags(), tags));
     if (effects) {
-        before = tags;
+        metadata.set_configured_tags(tags);
     }
     return effects;
 }
 
 Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView name,
                                  BytesView payload, bool coalesce) {
-    if (std::optional<Error> refused = parts_->too_many_events()) {
-        return *std::move(refused);
+    if (std::optional<Error> error = impl_->check_event_backlog()) {
+        return *std::move(error);
     }
-    return parts_->finish(
-        now, parts_->cluster.user_event(now, request, name, payload, coalesce, parts_->up));
+    return impl_->finish_request(
+        now, impl_->cluster.user_event(now, request, name, payload, coalesce, impl_->cluster_out));
 }
 
 Result<Effects> Node::query(TimePoint now, RequestId request, const cluster::QueryRequest& wanted) {
-    return parts_->finish(now, parts_->cluster.query(now, request, wanted, parts_->up));
+    return impl_->finish_request(now,
+                                 impl_->cluster.query(now, request, wanted, impl_->cluster_out));
 }
 
 Result<Effects> Node::respond(TimePoint now, cluster::QueryHandle handle, BytesView payload) {
-    return parts_->finish(now, parts_->cluster.respond(now, handle, payload, parts_->up));
+    return impl_->finish_request(now,
+                                 impl_->cluster.respond(now, handle, payload, impl_->cluster_out));
 }
 
 Result<Effects> Node::keys(TimePoint now, RequestId request, cluster::KeyAction action,
                            BytesView key) {
-    return parts_->finish(now, parts_->cluster.keys(now, request, action, key, parts_->up));
+    return impl_->finish_request(
+        now, impl_->cluster.keys(now, request, action, key, impl_->cluster_out));
 }
 
 Effects Node::key_answer(TimePoint now, cluster::QueryHandle handle,
                          const cluster::KeyAnswer& answer) {
-    Effects effects = parts_->take();
-    parts_->cluster.key_answer(now, handle, answer, parts_->up);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->cluster.key_answer(now, handle, answer, impl_->cluster_out);
+    impl_->run_to_quiescence(now, effects);
+    return effects;
+}
+
+Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> until) {
+    Effects effects = impl_->acquire_effects();
+    if (impl_->metadata.set_drain(now, request, until, effects)) {
+        impl_->election.set_draining(now, impl_->metadata.draining(), effects);
+    }
+    impl_->run_to_quiescence(now, effects);
+    return effects;
+}
+
+Effects Node::set_rings(TimePoint now, std::vector<ring::RingSettings> settings) {
+    Effects effects = impl_->acquire_effects();
+    impl_->rings.configure(now, std::move(settings));
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
-    Effects effects = parts_->take();
-    parts_->swim.move(now, advertise, effects.wire);
-    parts_->remembering.note_own();
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->swim.move(now, advertise, effects.wire);
+    impl_->snapshot_tracker.note_own();
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
+// ---- leadership ----
+
 Effects Node::lead(TimePoint now, RequestId request, const election::Request& wanted) {
-    Effects effects = parts_->take();
-    parts_->election.request(now, request, wanted, effects);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->election.submit(now, request, wanted, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 void Node::set_wall(TimePoint now, Duration wall) {
-    parts_->swim.set_wall(now, wall - now.time_since_epoch());
-    parts_->draining.set_wall(wall - now.time_since_epoch());
-    parts_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
+    impl_->swim.set_wall(now, wall - now.time_since_epoch());
+    impl_->metadata.set_wall(wall - now.time_since_epoch());
+    impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
+}
+
+// ---- durable state ----
+
+MemoryChange Node::remember(TimePoint /*now*/, bool whole) {
+    return impl_->take_snapshot(whole);
 }
 
 Effects Node::stored(TimePoint now, std::uint64_t ticket) {
-    Effects effects = parts_->take();
-    parts_->election.stored(now, ticket, /*done=*/true, effects);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->election.on_write_done(now, ticket, /*succeeded=*/true, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 Effects Node::store_failed(TimePoint now, std::uint64_t ticket) {
-    Effects effects = parts_->take();
-    parts_->election.stored(now, ticket, /*done=*/false, effects);
-    parts_->settle(now, effects);
+    Effects effects = impl_->acquire_effects();
+    impl_->election.on_write_done(now, ticket, /*succeeded=*/false, effects);
+    impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
+// ---- accessors ----
+
+std::uint64_t Node::index() const {
+    return impl_->cluster.members().index();
+}
+
+std::size_t Node::member_count() const {
+    return impl_->cluster.members().table().size();
+}
+
+void Node::members(std::vector<MemberView>& out) const {
+    for (const auto& [name, member] : impl_->cluster.members().table()) {
+        out.push_back(
+            make_member_view(name, member, impl_->cluster.holds(), impl_->config.swim.name));
+    }
+}
+
+std::optional<MemberView> Node::member(BytesView name) const {
+    const auto& table = impl_->cluster.members().table();
+    const auto found = table.find(name);
+    if (found == table.end()) {
+        return std::nullopt;
+    }
+    return make_member_view(found->first, found->second, impl_->cluster.holds(),
+                            impl_->config.swim.name);
+}
+
+const Bytes& Node::name() const {
+    return impl_->config.swim.name;
+}
+
+const cluster::Tags& Node::tags() const {
+    return impl_->metadata.tags();
+}
+
+const ring::Rings& Node::rings() const {
+    return impl_->rings.rings();
+}
+
+const std::optional<TimePoint>& Node::drained_until() const {
+    return impl_->metadata.drained_until();
+}
+
+Endpoint Node::advertise() const {
+    return impl_->swim.here();
+}
+
+std::uint32_t Node::incarnation() const {
+    return impl_->swim.self().incarnation;
+}
+
+bool Node::leaving() const {
+    return impl_->cluster.phase() != cluster::GracefulLeave::Phase::Running;
+}
+
+election::LeaderView Node::leader(TimePoint now) const {
+    return impl_->election.leader(now);
+}
+
+const election::Election* Node::election() const {
+    return impl_->election.election();
+}
+
+std::optional<cluster::Coordinate> Node::coordinate(BytesView name) const {
+    return impl_->coordinates.find(name);
+}
+
+std::vector<cluster::NamedCoordinate> Node::coordinates() const {
+    return impl_->coordinates.all();
+}
+
+std::optional<swim::LastHeard> Node::last_heard(BytesView name) const {
+    const swim::Member* member = impl_->swim.table().find(name);
+    return member != nullptr ? std::optional(member->heard) : std::nullopt;
+}
+
+ProbePaths Node::probe_paths(TimePoint now) const {
+    constexpr Duration recent = std::chrono::minutes(10);
+    constexpr Duration direct_gap = std::chrono::minutes(1);
+    ProbePaths paths;
+    for (const auto& member : impl_->swim.table().entries()) {
+        const swim::LastHeard& heard = member->heard;
+        const auto last = std::max({heard.direct(), heard.relayed(), heard.streamed()});
+        if (!member->is_live() || member->name == impl_->config.swim.name) {
+            continue;
+        }
+        ++paths.others;
+        if (!last || now - *last > recent) {
+            continue;
+        }
+        ++paths.heard;
+        if (!heard.direct() || *last - *heard.direct() >= direct_gap) {
+            ++(last == heard.streamed() ? paths.streamed : paths.relayed);
+        }
+    }
+    return paths;
+}
+
+const std::vector<RequestDone::Failure>& Node::silent_seeds() const {
+    return impl_->joins.unreachable_seeds();
+}
+
+bool Node::looks_for_nobody() const {
+    return impl_->joins.rejoin_skipped();
+}
+
+NodeStats Node::stats() const {
+    const auto& members = impl_->cluster.members();
+    const auto& sender = impl_->swim.sender();
+    NodeStats stats;
+    stats.members = members.table().size();
+    stats.alive = members.count_reported(cluster::Status::Alive);
+    stats.leaving = members.count_reported(cluster::Status::Leaving);
+    stats.left = members.count_reported(cluster::Status::Left);
+    stats.failed = members.count_reported(cluster::Status::Failed);
+    // A held-out member is already counted as failed, so it does not count as a suspect.
+    const auto& suspects = impl_->swim.table().suspects();
+    stats.suspect = static_cast<std::size_t>(
+        std::count_if(suspects.begin(), suspects.end(), [&](const swim::Member* suspect) {
+            const cluster::Member* member = members.find(suspect->name);
+            return member != nullptr && !member->held;
+        }));
+    stats.health = impl_->swim.health();
+    stats.member_time = impl_->cluster.member_time();
+    stats.event_time = impl_->cluster.event_time();
+    stats.query_time = impl_->cluster.query_time();
+    stats.member_queue = sender.queued();
+    stats.intent_queue = sender.queued(swim::Tier::Intent);
+    stats.query_queue = sender.queued(swim::Tier::Query);
+    stats.event_queue = sender.queued(swim::Tier::Event);
+    for (std::size_t i = 0; i < swim::fault_count; ++i) {
+        stats.faults[i] =
+            impl_->swim.faults(static_cast<swim::Fault>(i)) + impl_->rejected_messages[i];
+    }
+    stats.stalls = impl_->swim.stalls();
+    stats.packets_in = impl_->swim.packets_in();
+    stats.bytes_in = impl_->swim.bytes_in();
+    stats.packets_out = sender.packets();
+    stats.bytes_out = sender.bytes();
+    stats.probes = impl_->swim.prober().counts();
+    stats.hears_nobody = impl_->swim.prober().hears_nobody();
+    stats.messages_in = impl_->swim.messages_in();
+    stats.messages_out = sender.counts();
+    std::copy(impl_->churn.changes().begin(), impl_->churn.changes().end(), stats.changes);
+    stats.returned = impl_->churn.returned();
+    stats.flapped = impl_->churn.flapped();
+    stats.exchanges = impl_->joins.push_pulls();
+    stats.exchanges_failed = impl_->joins.push_pulls_failed();
+    stats.failures_refuted = impl_->cluster.failures_refuted();
+    stats.refutations = impl_->swim.refutations();
+    stats.coordinate_resets = impl_->coordinates.resets();
+    stats.missed_events = impl_->cluster.missed_events();
+    stats.beacon_due = impl_->cluster.beacon_due();
+    stats.absent = impl_->count_absent(stats.failed);
+    return stats;
+}
+
+// The members' hashes are summed, so that the order of iteration does not matter.
+std::uint64_t Node::view_fingerprint() const {
+    std::uint64_t sum = 0;
+    Bytes record;
+    for (const auto& [name, member] : impl_->cluster.members().table()) {
+        if (cluster::reported(member) != cluster::Status::Alive) {
+            continue;
+        }
+        record.clear();
+        for (const BytesView part :
+             {BytesView(name), member.endpoint.ip(), BytesView(member.meta)}) {
+            ring::append_u32(part.size(), record);
+            record += part;
+        }
+        ring::append_u16(member.endpoint.port(), record);
+        ring::append_u32(member.incarnation, record);
+        sum += ring::xxh3_64(record);
+    }
+    return sum;
+}
+
+unsigned Node::health() const {
+    return impl_->swim.health();
+}
+
+void Node::check() const {
+    impl_->swim.check();
+    impl_->cluster.members().check();
+    impl_->cluster.holds().check();
+    impl_->rings.check(impl_->last_input);
+    // The flap damper and the member table agree on which members are held out. The next loop
+    // checks the other direction.
+    for (const cluster::Holds::Hold& hold : impl_->cluster.holds().list(impl_->last_input)) {
+        const cluster::Member* reported = impl_->cluster.members().find(hold.name);
+        MUSTER_ASSERT(reported == nullptr || reported->held);
+    }
+    for (const auto& member : impl_->swim.table().entries()) {
+        const cluster::Member* reported = impl_->cluster.members().find(member->name);
+        MUSTER_ASSERT(reported != nullptr || member->is_gone() ||
+                      impl_->cluster.awaits(member->name));
+        MUSTER_ASSERT(reported == nullptr || !reported->held ||
+                      impl_->cluster.holds().held(member->name));
+        // A member has the status alive or leaving exactly if SWIM considers it live.
+        if (reported != nullptr && member->name != impl_->config.swim.name) {
+            const bool here = reported->status == cluster::Status::Alive ||
+                              reported->status == cluster::Status::Leaving;
+            MUSTER_ASSERT(here == member->is_live());
+        }
+    }
+}
+
 void Node::recycle(Effects&& effects) {
-    constexpr std::size_t kept = 4;
-    constexpr std::size_t usual = 64;  // events; what a join or a heal has made large is not kept
-    if (parts_->spare.size() < kept && effects.events.capacity() <= usual &&
-        effects.wire.events.capacity() <= usual) {
+    constexpr std::size_t max_spare = 4;
+    // Free the buffers that a join or a healed partition has made large.
+    constexpr std::size_t max_events = 64;
+    if (impl_->spare_effects.size() < max_spare && effects.events.capacity() <= max_events &&
+        effects.wire.events.capacity() <= max_events) {
         effects.clear();
-        parts_->spare.push_back(std::move(effects));
+        impl_->spare_effects.push_back(std::move(effects));
     }
 }
 

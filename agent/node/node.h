@@ -1,12 +1,15 @@
-// One whole member: SWIM, and on it what Serf adds. Everything that a musterd decides is in here;
-// the agent performs its effects, the simulator runs thousands of these.
+// Node is one cluster member: SWIM, the cluster layer that Serf adds to it, the leader election and
+// the hash rings. The agent runs one Node and performs its effects. The simulator runs thousands.
 //
-// Pure: time, bytes and requests in, Effects out. Deterministic: one seed and the same inputs give
-// the same effects. Not thread-safe; one thread owns it. Nothing in here waits: tick() when
-// next_deadline() has come; early or twice is harmless.
+// Node is pure and deterministic. Each input takes the current time and returns Effects, and the
+// same seed and inputs give the same effects. No call blocks. Call tick() when next_deadline() has
+// passed. An early or repeated tick is harmless.
 //
-// Two layers, never mixed (docs/detection.md): the wire table (swim/) follows memberlist exactly;
-// the reported status (agent/cluster/) is Serf's. Nothing of the second changes what is sent.
+// The two membership layers are separate (docs/detection.md). SWIM's member table (swim/) follows
+// memberlist exactly. The reported status (agent/cluster/) follows Serf and never changes what SWIM
+// sends.
+//
+// Thread safety: none. One thread owns the Node.
 #pragma once
 
 #include <cstdint>
@@ -47,60 +50,66 @@ class Rings;
 struct NodeConfig {
     swim::Config swim;
     cluster::Config cluster;
-    cluster::Tags tags;  // our own, as configured: they win over the live tags of the memory
-    std::vector<ring::RingSettings> rings;    // as rings_of() gives them; empty: the default one
-    Memory memory;                            // of an earlier life; its times are of this clock
-    bool remembers = true;                    // there is somewhere to keep what remember() gives
-    std::optional<election::Setup> election;  // none: no leader is known here, nor elected
-    bool has_seeds = false;  // there is something to resolve when resolve_seeds is asked
-    std::uint64_t seed = 1;  // of the node's chance
+    cluster::Tags tags;  // configured tags, which override the snapshot's live tags
+    std::vector<ring::RingSettings> rings;  // validated; empty means the default ring
+    Memory memory;                          // from the previous run, with times on this run's clock
+    bool remembers = true;                  // the owner stores what take_snapshot() returns
+    std::optional<election::Setup> election;  // nullopt turns the election off
+    bool has_seeds = false;  // the owner has seeds to resolve for Effects::resolve_seeds
+    std::uint64_t seed = 1;  // for the node's RNG
 };
 
-// One member as reported. Views into the node; valid until its next input.
+// A member as this node reports it. The views point into the node and are valid until its next
+// input.
 struct MemberView {
     BytesView name;
     Endpoint endpoint;
-    BytesView tags;  // encoded; cluster::decode_tags() reads it
+    BytesView tags;  // encoded; read with cluster::decode_tags()
     swim::Versions versions;
     cluster::Status status = cluster::Status::None;
-    bool suspect = false;  // alive, but under suspicion on the wire
+    bool suspect = false;  // alive, but suspected by SWIM
     std::uint32_t incarnation = 0;
-    TimePoint since;  // of the reported status
+    TimePoint since;  // when the reported status last changed
     bool self = false;
-    // Held out: back on the wire, and reported failed until then if nothing happens to it; `never`
-    // while it is suspected. None: it is not.
+    // Set if the member is held out: SWIM considers it live, but it is reported as failed until
+    // this time unless it has further problems. The value is `never` while it is suspected.
     std::optional<TimePoint> held_until = {};
 };
 
 struct NodeStats {
     std::size_t members = 0, alive = 0, suspect = 0, leaving = 0, left = 0, failed = 0;
-    unsigned health = 0;  // awareness score: 0 is healthy
+    unsigned health = 0;  // Lifeguard awareness score; 0 is healthy
     std::uint64_t member_time = 0, event_time = 0, query_time = 0;
     std::size_t intent_queue = 0, event_queue = 0, query_queue = 0, member_queue = 0;
     std::uint64_t faults[swim::fault_count] = {};
     std::uint64_t stalls = 0, packets_in = 0, packets_out = 0, bytes_in = 0, bytes_out = 0;
     swim::ProbeCounts probes;
-    bool hears_nobody = false;  // Prober has it
+    bool hears_nobody = false;  // see swim::Prober::may_be_isolated()
     swim::MessageCounts messages_in, messages_out;
-    std::uint64_t refutations = 0, exchanges = 0, exchanges_failed = 0;  // of state; no joins
-    // By MemberEvent::Kind; of the joins those of who had failed, and of these who had returned in
-    // the 15 minutes before, too, and who came back without a new life, to stay.
+    // The push/pull counts exclude joins, rejoins and reconnects.
+    std::uint64_t refutations = 0, exchanges = 0, exchanges_failed = 0;
+    // The number of member events, indexed by MemberEvent::Kind.
     std::uint64_t changes[member_event_kinds] = {};
+    // `returned` counts joins of members that had failed. `flapped` counts those within 15 minutes
+    // of the member's previous return. `failures_refuted` counts failed members that came back
+    // without a restart and stayed.
     std::uint64_t returned = 0, flapped = 0, failures_refuted = 0;
-    std::uint64_t coordinate_resets = 0, missed_events = 0;  // user events: too late to be told
-    // When the next beacon should be heard here (agent/cluster/beacon.h); none: none ever was, or
-    // nobody else is there.
+    // `missed_events` counts user events that arrived too late to be delivered.
+    std::uint64_t coordinate_resets = 0, missed_events = 0;
+    // When the next beacon is expected (agent/cluster/beacon.h). It is nullopt if no beacon has
+    // been received yet or there is no other member.
     std::optional<TimePoint> beacon_due;
-    // Remembered, and not there: who failed, or was lost within one day, if those are more.
+    // The number of known members that are missing. It is the larger of `failed` and the most
+    // members on the reconnect list that failed within one day.
     std::size_t absent = 0;
 };
 
-// How the members that answered our own probes in the last ten minutes did so.
+// Counts the paths by which members have acked this node's probes in the last ten minutes.
 struct ProbePaths {
-    std::size_t others = 0;  // that are on the wire, heard or not
+    std::size_t others = 0;  // other members that SWIM considers live
     std::size_t heard = 0;
-    // Of them, with no direct answer by UDP for a minute before their last one: it came by way of
-    // others, or by TCP.
+    // Of the members that responded, those with no direct UDP ack in the minute before their last
+    // ack. That ack came through another member (`relayed`) or over TCP (`streamed`).
     std::size_t relayed = 0;
     std::size_t streamed = 0;
 };
@@ -112,139 +121,153 @@ public:
     Node(Node&&) noexcept;
     Node& operator=(Node&&) noexcept;
 
-    // ---- inputs from the wire ----
+    // ---- network input ----
 
-    // One datagram, its label and encryption undone. `from` is where it came from.
+    // Handles a datagram from `from`. The caller has removed its label and decrypted it.
     Effects receive(TimePoint now, const Endpoint& from, BytesView packet);
-    // The edge refused a datagram or a stream: it is counted, and changes nothing.
+    // Counts a datagram or stream that the transport has rejected.
     void refused(swim::Fault fault);
-    // What the other side of a stream said, decoded: a request on an inbound stream, the answer on
-    // ours.
+    // Handles a decoded stream message: a request on an inbound stream, or the response on an
+    // outbound one.
     Effects receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                            const swim::StreamMessage& message);
-    // The stream ended without one. For our own streams; `error` is for a person.
+    // Reports that an outbound stream ended without a response. `error` is human-readable.
     Effects stream_failed(TimePoint now, swim::StreamId id, const std::string& error);
-    // An inbound stream's bytes could not be decoded: counted; answered where the reference
-    // answers.
+    // Reports and counts a stream message that could not be decoded. An inbound stream gets an
+    // error response where memberlist would send one. An outbound stream fails.
     Effects stream_refused(TimePoint now, swim::StreamId id, const swim::StreamFault& fault);
 
     // ---- time ----
 
-    // Becomes alive, and starts its timers. Once, before anything else.
+    // Announces this node as alive and starts its timers. Call once, before any input that returns
+    // Effects.
     Effects start(TimePoint now);
     Effects tick(TimePoint now);
     TimePoint next_deadline() const;
 
     // ---- requests ----
 
-    // Exchanges everything with each of `peers`, as a join. Done with how many were reached and
-    // merged; our own endpoint is skipped. An empty list is done at once.
-    // `replay`: user events that the others remember are told too; else only what comes after it.
+    // Joins the cluster by a push/pull with each of `peers`, skipping this node's own address. The
+    // request completes with the number of successful push/pulls, at once if `peers` is empty. With
+    // `replay`, the user events that the peers still buffer are delivered too. Otherwise a node
+    // that has not been in a cluster yet delivers only later events.
     Effects join(TimePoint now, RequestId request, std::span<const Endpoint> peers,
                  bool replay = false);
-    // Joins what Effects::resolve_seeds has asked for. `unresolved`: one of them has no address.
+    // Joins the seeds, in response to Effects::resolve_seeds. `unresolved` is true if some seed did
+    // not resolve.
     Effects seeds_resolved(TimePoint now, std::span<const Endpoint> seeds, bool unresolved = false);
-    // Tells the others, then Effects::left. Bounded by twice broadcast_timeout +
-    // leave_propagate_delay. Before that, a leader hands over: for as long as its lease lasts.
-    // `for_good`: a voter also asks to be replaced, and waits for that at most 5 s.
+    // Leaves the cluster gracefully, and sets Effects::left within 2 * broadcast_timeout +
+    // leave_propagate_delay. A leader first resigns, which can take as long as its lease. With
+    // `for_good`, a voter also asks to be replaced and waits up to 5 s for that.
     Effects leave(TimePoint now, RequestId request, bool for_good = false);
-    // Why a person should not, with what to do: who is there refutes it. Empty: nothing is wrong.
+    // Returns why the operator should not force `name` to leave, and what to do instead. For
+    // example, a live member would refute the leave. Returns an empty string if there is no
+    // objection.
     std::string force_leave_refusal(BytesView name) const;
     Effects force_leave(TimePoint now, RequestId request, BytesView name, bool prune);
-    // Replaces our own tags. An error, with nothing changed, if they do not fit, or if the mark of
-    // muster is one of them.
+    // Replaces this node's tags. Returns an error, and changes nothing, if they are too large or
+    // contain the reserved muster tag.
     Result<Effects> set_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
-    // As set_tags(), of what has changed in the configuration, which was read again.
+    // Like set_tags(), for a reloaded configuration. Applies only the tags that differ from the
+    // previous configuration.
     Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
-    // Tells everybody, ourselves too. Done at once, with its ltime. An error if it is too large (in
-    // the reference's words), or while too many are on their way; then nothing happened.
+    // Broadcasts a user event to all members, including this one. The request completes at once,
+    // with the event's Lamport time. Returns an error, and changes nothing, if the event is too
+    // large (with Serf's error text) or too many events are queued.
     Result<Effects> user_event(TimePoint now, RequestId request, BytesView name, BytesView payload,
                                bool coalesce);
-    // Asks everybody that the filters match, ourselves too. Done at once, with its ltime; answers
-    // follow as Effects::answers, the last of them of kind Done. The same errors.
+    // Sends a query to all members that match its filters, including this one. The request
+    // completes at once, with the query's Lamport time. Replies follow in Effects::query_replies,
+    // and the last has the kind Done. Returns an error, and changes nothing, if the query is
+    // rejected.
     Result<Effects> query(TimePoint now, RequestId request, const cluster::QueryRequest& wanted);
-    // Answers Effects::queries' `handle`. The error, in the reference's words, if that is too late,
-    // too large, or was answered before.
+    // Responds to a query from Effects::queries. Returns Serf's error text if the response is too
+    // late, too large or not the first.
     Result<Effects> respond(TimePoint now, cluster::QueryHandle handle, BytesView payload);
-    // Installs, uses, removes or lists a key on every member. Its end is a KeyReport; of an error
-    // (a key of a wrong size) nothing was sent.
+    // Installs, uses, removes or lists keys on every member. The outcome arrives in
+    // Effects::key_reports. Returns an error, and sends nothing, if the key has the wrong size.
     Result<Effects> keys(TimePoint now, RequestId request, cluster::KeyAction action,
                          BytesView key);
-    // How Effects::key_requests' `handle` went here: told to who asked.
+    // Sends the local result of an entry of Effects::key_requests to the member that requested it.
     Effects key_answer(TimePoint now, cluster::QueryHandle handle,
                        const cluster::KeyAnswer& answer);
-    // Drains this agent until then (`never`: until it is told otherwise), or ends that: all see it
-    // in its mark. Done when the others were told.
+    // Drains this node until `until`, which may be `never`. Passing nullopt ends the drain. Other
+    // members see the drain in the muster tag. The request completes when that has been broadcast.
     Effects drain(TimePoint now, RequestId request, std::optional<TimePoint> until);
-    // Other rings, from a reload. REQUIRES: as rings_of() gives them.
+    // Replaces the rings' settings. Only the simulator calls this. REQUIRES: `settings` are valid.
     Effects set_rings(TimePoint now, std::vector<ring::RingSettings> settings);
-    // Our address has changed: announced with a higher incarnation.
+    // Announces a new address for this node, with a higher incarnation.
     Effects set_advertise(TimePoint now, const Endpoint& advertise);
 
-    // ---- the leader ----
+    // ---- leadership ----
 
-    // Ends with one of Effects::leadership_answers, now or later (agent/election/request.h).
+    // Starts a request (agent/election/request.h). Exactly one entry of Effects::leader_replies
+    // completes it, now or later.
     Effects lead(TimePoint now, RequestId request, const election::Request& wanted);
-    // Time since 1970: for what expires by the calendar, and for the slots of probes. Now and then.
+    // Sets the wall time since 1970, which drives calendar expiry and the probe slots. Call it
+    // periodically.
     void set_wall(TimePoint now, Duration wall);
 
     // ---- durable state ----
 
-    // What is to be remembered and has changed since it was last asked for; all of it with `whole`,
-    // as after a write that failed. Worth asking once Effects::remember was set.
+    // Returns what has changed in the snapshot since the last call. With `full` it returns
+    // everything, as needed after a failed write. Call it after Effects::snapshot_dirty was set.
     MemoryChange remember(TimePoint now, bool whole);
 
-    // How Effects::election_write with this ticket ended.
+    // These report the outcome of the Effects::election_write with this ticket.
     Effects stored(TimePoint now, std::uint64_t ticket);
     Effects store_failed(TimePoint now, std::uint64_t ticket);
 
-    // ---- questions ----
+    // ---- accessors ----
 
-    std::uint64_t index() const;  // raised by every change of what members() answers
+    std::uint64_t index() const;  // increases whenever the result of members() changes
     std::size_t member_count() const;
-    // In no particular order; members().size() == member_count().
+    // Appends member_count() entries to `out`, in no particular order.
     void members(std::vector<MemberView>& out) const;
     std::optional<MemberView> member(BytesView name) const;
     const Bytes& name() const;
-    const cluster::Tags& tags() const;  // our own, without the mark of muster
-    // The rings as this agent uses them. REQUIRES: started.
+    const cluster::Tags& tags() const;  // this node's tags, without the muster tag
+    // Returns the rings that this node uses. REQUIRES: started.
     const ring::Rings& rings() const;
-    // Whether this agent is drained: its weight is 0 in every ring, and it does not stand for
-    // leader. Until when; `never`: until it is told otherwise.
+    // A drained node has weight 0 in every ring and does not campaign for leadership.
+    // drained_until() is `never` for a drain without a deadline.
     bool draining() const { return drained_until().has_value(); }
     const std::optional<TimePoint>& drained_until() const;
-    // Why this agent may be alone: the seeds that could not be joined when tried last...
+    // Returns the seeds that could not be joined on the last attempt.
     const std::vector<RequestDone::Failure>& silent_seeds() const;
-    bool looks_for_nobody() const;  // ...or it has none, and left gracefully before
+    // Returns true if the node has no seeds and did not look for its saved members, because its
+    // previous run left gracefully.
+    bool looks_for_nobody() const;
     Endpoint advertise() const;
     std::uint32_t incarnation() const;
     bool leaving() const;
-    // Who leads, as this node can say at this very moment: worth nothing when kept.
+    // Returns the leader as known at `now`. Do not keep the result: a lease can expire at any time.
     election::LeaderView leader(TimePoint now) const;
-    // Its part in the election, for tests and the simulator; null: it has none.
+    // Returns the election, or null if this node runs none. For tests and the simulator.
     const election::Election* election() const;
-    // Where a member stands, as far as our probes have told; our own for our name.
+    // Returns the network coordinate of a member or of this node, or nullopt if no probe has
+    // obtained it yet.
     std::optional<cluster::Coordinate> coordinate(BytesView name) const;
-    std::vector<cluster::NamedCoordinate> coordinates() const;  // all that are known, by name
-    // How our own probes heard a member last; none: it is not on the wire.
+    std::vector<cluster::NamedCoordinate> coordinates() const;  // all known, sorted by name
+    // Returns when a member last acked this node's probes, or nullopt if it is not in SWIM's table.
     std::optional<swim::LastHeard> last_heard(BytesView name) const;
     ProbePaths probe_paths(TimePoint now) const;
-    // A number made of the members that are reported alive, suspected ones too: their names,
-    // addresses, tags and incarnations. Agents that agree on all of that have the same; whom one
-    // still remembers as failed or left is not in it. Walks all members.
+    // Returns a hash of the names, addresses, tags and incarnations of the members that are
+    // reported alive, including suspects. Agents that agree on all of these get the same value.
+    // Failed and left members do not affect it. Iterates over all members.
     std::uint64_t view_fingerprint() const;
     NodeStats stats() const;
-    // Its awareness score: 0 is healthy.
+    // Returns the Lifeguard awareness score. 0 is healthy.
     unsigned health() const;
-    // Aborts if an invariant of the node is broken. For tests and the simulator: walks everything.
+    // Aborts if an invariant is broken. It is slow, and meant for tests and the simulator.
     void check() const;
 
-    // Takes the buffers back.
+    // Takes back the buffers of `effects` for reuse.
     void recycle(Effects&& effects);
 
 private:
-    struct Parts;
-    std::unique_ptr<Parts> parts_;
+    struct Impl;
+    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace muster

@@ -6,7 +6,7 @@ namespace muster {
 
 namespace {
 
-// One lost packet must not make a copy believe that it is alone.
+// Ping several times, so that one lost packet does not hide a running original.
 constexpr unsigned asks = 3;
 
 }  // namespace
@@ -41,7 +41,7 @@ void Renamed::turn(TimePoint now, cluster::Output& up, swim::Output& wire) {
         return;
     }
     const Bytes name = std::exchange(name_, {});
-    // Another host may have taken that name meanwhile.
+    // Another host may have taken the name in the meantime.
     const swim::Member* heir = swim_.table().find(name);
     if (heir != nullptr && heir->is_live() && heir->endpoint.plain() != endpoint_.plain()) {
         return;

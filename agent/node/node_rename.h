@@ -1,9 +1,10 @@
-// An agent that was given another name, and still has its data directory: its old name leaves, so
-// that it is not mourned as failed (docs/detection.md, "Renamed with its data directory").
+// NodeRename handles an agent that restarts with its data directory under a new name. It announces
+// that the old name has left, so that the cluster does not report it as failed (docs/detection.md,
+// "Renamed with its data directory").
 //
-// Before that, a ping by the old name to the old address: an answer means that the directory is a
-// copy, and that the old name lives. Then nothing is said in its name, nor when another host has it
-// by now. Pure; part of the node.
+// It first pings the old name at the old address. An ack means that the data directory is a copy
+// and the original is still running. In that case it announces nothing. The same applies if another
+// host has taken the old name. Pure.
 #pragma once
 
 #include "agent/cluster/cluster.h"
@@ -16,18 +17,18 @@ class Renamed {
 public:
     Renamed(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
 
-    // We were `name` at `endpoint`, up to `incarnation`.
+    // Starts pinging. The arguments describe the previous run.
     void start(TimePoint now, Bytes name, const Endpoint& endpoint, std::uint32_t incarnation,
                swim::Output& wire);
-    // A ping by name has ended. False if it was none of ours.
+    // Handles the result of a ping by name. Returns false if this class did not send it.
     bool pinged(TimePoint now, const swim::PingResult& ping, Effects& effects);
-    // Says the leave once nobody has answered, and as soon as there is somebody to hear it.
+    // Broadcasts the leave once all pings have timed out and there is another member to receive it.
     void turn(TimePoint now, cluster::Output& up, swim::Output& wire);
 
 private:
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
-    Bytes name_;  // empty: there is nothing to do
+    Bytes name_;  // the old name; empty if there is nothing to do
     Endpoint endpoint_;
     std::uint32_t incarnation_ = 0;
     unsigned unanswered_ = 0;

@@ -11,7 +11,7 @@ void Retries::pinged(TimePoint now, const swim::PingResult& ping, swim::Output& 
     }
     if (cluster_.try_acked(now, ping.name)) {
         const auto id = swim_.exchange(now, ping.peer, /*join=*/false, wire);
-        running_.emplace(id, Retry{ping.name, /*again=*/false});
+        running_.emplace(id, Retry{ping.name, /*is_second=*/false});
     }
 }
 
@@ -22,12 +22,12 @@ bool Retries::exchanged(TimePoint now, const swim::ExchangeResult& result, swim:
     }
     const Retry retry = std::move(found->second);
     running_.erase(found);
-    // After a partition each side holds the other for dead, and the first exchange only makes both
-    // refute: the second carries the new incarnations.
+    // After a partition each side considers the other dead, and the first push/pull only makes both
+    // refute. A second one carries the new incarnations.
     const swim::Member* member = swim_.table().find(retry.name);
     if (result.error.empty() && !retry.again && (member == nullptr || member->is_gone())) {
         const auto id = swim_.exchange(now, result.peer, /*join=*/false, wire);
-        running_.emplace(id, Retry{retry.name, /*again=*/true});
+        running_.emplace(id, Retry{retry.name, /*is_second=*/true});
     }
     return true;
 }

@@ -1,6 +1,6 @@
-// What follows when a member that had failed answers to its name again: the exchanges that make two
-// sides of a healed partition one (docs/detection.md, "Retry for ever"). Whom to try, and when, is
-// the address book's (agent/cluster/reconnect_list.h). Pure; part of the node (agent/node/node.h).
+// Reconnects runs the push/pulls that follow when a failed member acks a ping again. They merge the
+// two sides of a healed partition (docs/detection.md, "Retry for ever"). The reconnect list
+// (agent/cluster/reconnect_list.h) decides which member to ping and when. Pure.
 #pragma once
 
 #include <map>
@@ -15,15 +15,15 @@ class Retries {
 public:
     Retries(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
 
-    // A ping by name has ended.
+    // Handles the result of a ping by name.
     void pinged(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
-    // An exchange has ended. False if it was none of ours.
+    // Handles the result of a push/pull. Returns false if this class did not start it.
     bool exchanged(TimePoint now, const swim::ExchangeResult& result, swim::Output& wire);
 
 private:
     struct Retry {
         Bytes name;
-        bool again = false;  // it is the second exchange
+        bool again = false;  // this is the second push/pull
     };
 
     swim::Swim& swim_;

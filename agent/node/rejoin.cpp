@@ -6,8 +6,8 @@ namespace muster {
 
 namespace {
 
-// Members asked at a time: one in good health is enough, and one that died with us costs its
-// silence.
+// The number of members that are contacted at a time. One healthy member is enough, but each dead
+// one costs a timeout.
 constexpr std::size_t seeds_at_once = 3;
 
 }  // namespace

@@ -1,11 +1,11 @@
-// Finding the cluster again after a restart, by the members that were there when we went: a few at
-// a time, in random order, until one of them has answered with everything it knows
-// (docs/protocol/serf.md section 12).
+// Rejoin finds the cluster again after a restart. It contacts the members that were present at
+// shutdown, a few at a time and in random order, until one push/pull succeeds
+// (docs/protocol/serf.md section 12). Its owner then broadcasts a join intent to announce the new
+// run.
 //
-// Each is pinged by its name first: the address may belong to another cluster by now, and only the
-// right name answers (docs/detection.md, schedule S4). The first that answers with everything ends
-// it: then a join intent tells the others that this is a new life. Who does not answer is left to
-// the address book. Pure; part of the node (agent/node/node.h).
+// Each member is first pinged by name, because its address may now belong to another cluster and
+// only the right member acks (docs/detection.md, schedule S4). Members that do not ack are left to
+// the reconnect list. Pure.
 #pragma once
 
 #include <set>
@@ -21,16 +21,16 @@ class Rejoin {
 public:
     explicit Rejoin(swim::Swim& swim) : swim_(swim) {}
 
-    // Begins, with the last of `targets`.
+    // Starts contacting `targets`, from last to first.
     void start(TimePoint now, std::vector<cluster::Try> targets, swim::Output& wire);
-    // A ping by name has ended. False if it was none of ours.
+    // Handles the result of a ping by name. Returns false if this class did not send it.
     bool pinged(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
-    // An exchange has ended. False if it was none of ours.
+    // Handles the result of a push/pull. Returns false if this class did not start it.
     bool exchanged(TimePoint now, const swim::ExchangeResult& result, swim::Output& wire);
 
-    // Whether one has answered with everything.
+    // Returns true once a push/pull has succeeded.
     bool has_succeeded() const { return has_succeeded_; }
-    // Whether there was anybody to look for.
+    // Returns true if start() was given any target.
     bool was_begun() const { return was_begun_; }
 
 private:

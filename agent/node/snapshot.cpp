@@ -97,10 +97,10 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
                                 const cluster::Tags& now) {
     cluster::Tags tags = current;
-    for (const auto& [key, value] : live_tags(now, before)) {  // gone, or another
+    for (const auto& [key, value] : live_tags(now, before)) {  // removed or changed
         tags.erase(key);
     }
-    for (const auto& [key, value] : live_tags(before, now)) {  // new, or another
+    for (const auto& [key, value] : live_tags(before, now)) {  // added or changed
         tags[key] = value;
     }
     return tags;
@@ -109,7 +109,7 @@ cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tag
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
                             BytesView mark) {
     cluster::Tags tags = configured;
-    tags.insert(live.begin(), live.end());  // what is there stays
+    tags.insert(live.begin(), live.end());  // does not overwrite configured tags
     return cluster::encode_own(tags, mark, /*drained=*/false) ? tags : configured;
 }
 

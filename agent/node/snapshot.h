@@ -1,14 +1,14 @@
-// What an agent remembers across restarts, and what a start makes of it. Values and rules: where
-// they are kept is agent/store/'s.
+// The snapshot that an agent saves across restarts, and the rules for restoring it. The storage
+// itself is in agent/store/.
 //
-//     known members     all of them, with their last state: who was alive is looked for at once,
-//                       who had failed is tried again, who had left is only shown
-//     clocks            so that no event and no query is delivered again
-//     our own life      its name, address, incarnation, whether it ended with a leave
-//     live tags         set while it ran, where the configuration says nothing
+//     members      all known members with their last state. Alive members are contacted at
+//                  once, failed members are retried, and left members are only listed.
+//     clocks       Lamport clocks, so that no event or query is delivered twice
+//     the node     its name, address and incarnation, and whether it left gracefully
+//     live tags    tags that were set at run time and differ from the configuration
 //
-// It is a help, not a truth: with none, an agent starts as a new one, and everything in it may be
-// half a second old. Pure.
+// The snapshot is only a hint. Without one the agent starts as a new member, and its contents may
+// be half a second out of date. Pure.
 #pragma once
 
 #include <cstdint>
@@ -28,41 +28,43 @@
 namespace muster {
 
 struct Memory {
-    Bytes name;          // what we were called; empty: nothing is remembered
-    Endpoint advertise;  // in the exact form in which it was announced
+    Bytes name;          // empty if there is no snapshot
+    Endpoint advertise;  // in the exact form that was announced
     std::uint32_t incarnation = 0;
-    bool left = false;  // that life ended with a graceful leave, or was about to
+    bool left = false;  // the run had started or finished a graceful leave
     cluster::Clocks clocks;
-    // User events later than that which were told, in their order: the journal has them, no store.
+    // The user events that were delivered after `clocks` was saved, in order. They come from the
+    // journal and are not stored with the snapshot.
     std::vector<cluster::HeardEvent> told;
     std::optional<cluster::Coordinate> coordinate;
     cluster::Tags live_tags;
-    std::optional<TimePoint> drained_until;    // `never`: until told otherwise; none: not drained
-    std::vector<cluster::Remembered> members;  // without ourselves
+    std::optional<TimePoint> drained_until;    // nullopt if not drained; may be `never`
+    std::vector<cluster::Remembered> members;  // excluding this node
 
     bool empty() const { return name.empty(); }
 };
 
-// What is to be written: all of a Memory but the members, and of these only those that changed.
+// One write of the snapshot. It has all of this node's own state, but only the members that
+// changed.
 struct MemoryChange {
-    bool whole = false;            // `now.members` are all: whoever else is stored is forgotten
-    Memory now;                    // of the members those that are new or have changed
-    std::vector<Bytes> forgotten;  // members
-    std::int64_t wall_offset = 0;  // wall time in ns = TimePoint + this, when it was taken
+    bool whole = false;  // `state.members` is complete, so delete all other stored members
+    Memory now;          // `members` has only the new and changed members, unless `full`
+    std::vector<Bytes> forgotten;  // names of the members to delete
+    std::int64_t wall_offset = 0;  // offset in ns from TimePoint to wall time, when this was taken
 };
 
-// Writes a change into a Memory, as a store does into its file; members in the order of their
-// names.
+// Applies `delta` to `snapshot`, as a store does to its file. Keeps the members sorted by name.
 void apply(const MemoryChange& change, Memory& memory);
 
-// ---- our own life ----
+// ---- the previous run ----
 
-// The life before, as swim takes it: we begin above its incarnation, so that no statement of then
-// wins over us (docs/protocol/memberlist.md section 7.7). None if the name was another.
+// Returns the previous run for SWIM, or nullopt if there was none under this name. SWIM starts
+// above that run's incarnation, so that no old message overrides the new run
+// (docs/protocol/memberlist.md section 7.7).
 std::optional<swim::FormerLife> former_life(const Memory& memory, BytesView name);
 
-// Whether a start looks for the members of before by itself: not after a graceful leave, unless
-// there are seeds or `rejoin_after_leave` says so.
+// Returns true if the node should look for its saved members at start. After a graceful leave it
+// does so only if it has seeds or `rejoin_after_leave` is set.
 bool rejoins(const Memory& memory, bool has_seeds, bool rejoin_after_leave);
 
 // ---- members ----
@@ -71,24 +73,27 @@ struct Recalled {
     std::vector<cluster::Remembered> members;
     std::vector<Bytes> forgotten;
 };
-// The members that are still worth remembering: not ourselves, and not who failed or left for
-// longer than such members are reported and tried again. Who was there when we went is so `since`
-// now: nothing was seen of it meanwhile; so are those whose time lies in a future that the wall
-// clock made up. The most recent are kept if they are too many.
+// Splits the saved members into those to restore and those to forget. It forgets this node itself,
+// and members that failed or left too long ago to be reported or retried. If too many remain, it
+// keeps the most recent.
+//
+// `since` becomes `now` for members that were present, because nothing is known about them since
+// the shutdown. The same applies if a wall clock change has put `since` in the future.
 Recalled recall(TimePoint now, const Memory& memory, BytesView self, const cluster::Config& config);
-// Who was there when we went: to be looked for first.
+// Returns true if a member with this saved status was in the cluster at shutdown. Such members are
+// contacted first.
 bool was_present(cluster::Status status);
 
 // ---- tags ----
 
-// Of `current` tags what the configuration does not say.
+// Returns the `current` tags that are missing from `configured` or have a different value there.
 cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& current);
-// The current tags when the configuration is read again: of what it says otherwise than before,
-// what it says now. What was changed while it ran, and not there, stays.
+// Returns the tags after a reload. It applies to `current` only what changed between the
+// configurations `before` and `after`, so other run-time changes are kept.
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
                                 const cluster::Tags& now);
-// What a start announces: the live tags, and on top of them the configured ones. The configured
-// ones alone if both together are too large. `mark`: what needs room beside them.
+// Returns the tags to announce at start: the live tags, overridden by the configured ones. Returns
+// only the configured tags if both together leave no room for `muster_tag`.
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
                             BytesView mark = cluster::plain_mark);
 

@@ -1,8 +1,8 @@
-// What has changed since it was last taken, of all that is to be remembered
-// (agent/node/snapshot.h).
+// SnapshotTracker records which parts of the snapshot (agent/node/snapshot.h) have changed since it
+// was last taken.
 //
-// It notes names, not values: a member that changes a hundred times between two writes is one name,
-// and what waits for a slow disk is bounded by the members. Pure; part of the node.
+// It records names instead of values. A member that changes a hundred times between two writes
+// takes one entry, so the backlog behind a slow disk is bounded by the number of members. Pure.
 #pragma once
 
 #include <functional>
@@ -15,33 +15,34 @@ namespace muster {
 
 class Remembering {
 public:
-    // All that is remembered but the members: cheap to compare.
+    // The parts of the node's own state whose changes are detected by comparison.
     struct Own {
         cluster::Clocks clocks;
         std::uint32_t incarnation = 0;
         bool operator==(const Own&) const = default;
     };
 
-    // `wanted`: it is taken now and then. Else nothing is noted: names would come for ever.
+    // Pass `enabled` only if take() is called regularly. A disabled tracker records no names,
+    // because they would accumulate without limit.
     explicit Remembering(bool wanted) : wanted_(wanted) {}
 
-    // Something about a member has changed, or it is known no longer.
+    // Records that a member has changed or has been removed.
     void note(BytesView member);
-    // Something of our own that is not in Own has changed.
+    // Records a change to the node's own state that Counters does not cover.
     void note_own() { noted_own_ = true; }
 
-    // Whether there is something to take.
+    // Returns true if anything has changed since the last take().
     bool pending(const Own& own) const {
         return wanted_ && (noted_own_ || !members_.empty() || own != taken_);
     }
 
-    // The names that changed; nothing is pending then.
+    // Returns the names of the changed members and marks everything as clean.
     std::set<Bytes, std::less<>> take(const Own& own);
 
 private:
     bool wanted_;
     std::set<Bytes, std::less<>> members_;
-    bool noted_own_ = true;  // at first, everything
+    bool noted_own_ = true;  // the first snapshot is always written
     Own taken_;
 };
 

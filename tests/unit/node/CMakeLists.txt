@@ -1,6 +1,7 @@
 muster_test(node_tests
     allocation_test.cpp
     draining_test.cpp
+    leader_requests_test.cpp
     snapshot_test.cpp
     node_test.cpp
     ring_test.cpp

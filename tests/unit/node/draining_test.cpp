@@ -1,5 +1,5 @@
 // When a drain ends by itself.
-#include "agent/node/local_metadata.h"
+#include "agent/node/drain_timer.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,0 +1,117 @@
+#include "agent/node/join_coordinator.h"
+
+#include <utility>
+
+namespace muster {
+
+JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
+                                 Remembering& snapshot_tracker)
+    : has_seeds_(has_seeds),
+      swim_(swim),
+      cluster_(cluster),
+      snapshot_tracker_(snapshot_tracker),
+      joins_(swim, cluster),
+      rejoin_(swim),
+      reconnects_(swim, cluster),
+      rename_(swim, cluster) {}
+
+void JoinCoordinator::retire_previous_name(TimePoint now, const Memory& snapshot,
+                                           swim::Output& wire) {
+    rename_.start(now, snapshot.name, snapshot.advertise, snapshot.incarnation, wire);
+}
+
+void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::Remembered>& members,
+                             bool had_peers, Random& random, swim::Output& wire) {
+    // A node that was in a cluster before its restart wants the user events that it has missed.
+    has_met_peer_ = had_peers;
+    std::vector<cluster::Try> targets;
+    for (const cluster::Remembered& member : members) {
+        if (was_present(member.status)) {
+            targets.push_back({member.name, member.endpoint});
+        }
+    }
+    random.shuffle(targets);
+    rejoin_.start(now, std::move(targets), wire);
+}
+
+void JoinCoordinator::skip_rejoin(std::vector<cluster::Remembered> members, Effects& effects) {
+    left_behind_ = std::move(members);
+    rejoin_skipped_ = !left_behind_.empty();
+    if (rejoin_skipped_) {
+        effects.notices.push_back(
+            {Notice::Level::Warning,
+             "this agent left its cluster gracefully before, and has no seeds: it looks for "
+             "nobody (muster join ADDRESS; or set `join` or `rejoin_after_leave`)"});
+    }
+}
+
+void JoinCoordinator::join(TimePoint now, RequestId request, std::span<const Endpoint> peers,
+                           bool replay, Effects& effects) {
+    joins_.start(now, {request, replay || has_met_peer_}, peers, effects);
+}
+
+void JoinCoordinator::join_seeds(TimePoint now, std::span<const Endpoint> seeds, bool unresolved,
+                                 Effects& effects) {
+    joins_.start(now, {std::nullopt, /*replay=*/has_met_peer_, unresolved}, seeds, effects);
+}
+
+void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
+                                        cluster::Output& cluster_out) {
+    for (const swim::UserState& state : states) {
+        const bool is_our_join = state.join && state.ours;
+        const bool skip_old_events = is_our_join && !joins_.replays(state.id);
+        if (!has_met_peer_ && !is_our_join) {
+            cluster_.fetched(state.payload);
+        }
+        cluster_.merge_user_state(now, state.payload, skip_old_events, cluster_out);
+        if (announce_after_ == state.id) {
+            announce_after_.reset();
+            cluster_.joined(now, /*announce=*/true, cluster_out);
+        }
+    }
+    // If the node is still alone, it has exchanged state with itself.
+    if (states.empty() || swim_.table().live() <= 1) {
+        return;
+    }
+    has_met_peer_ = true;
+    first_join_done_ = true;
+    for (const cluster::Remembered& member : std::exchange(left_behind_, {})) {
+        snapshot_tracker_.note(member.name);
+    }
+}
+
+void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::ExchangeResult& result,
+                                          cluster::Output& cluster_out, Effects& effects) {
+    const bool had_rejoined = rejoin_.has_succeeded();
+    const bool handled = joins_.exchanged(now, result, cluster_out, effects) ||
+                         rejoin_.exchanged(now, result, effects.wire) ||
+                         reconnects_.exchanged(now, result, effects.wire);
+    if (!had_rejoined && rejoin_.has_succeeded()) {
+        // The join intent needs a later Lamport time than any intent that the peer has for this
+        // node, so it must wait for the peer's user state.
+        if (result.rest_follows) {
+            announce_after_ = result.id;
+        }
+        cluster_.joined(now, /*announce=*/!result.rest_follows, cluster_out);
+    }
+    first_join_done_ = first_join_done_ || joins_.has_ended() || rejoin_.has_succeeded();
+    if (handled) {
+        return;
+    }
+    ++push_pulls_;
+    if (!result.error.empty()) {
+        ++push_pulls_failed_;
+        effects.notices.push_back(
+            {Notice::Level::Info,
+             "exchange of state with " + result.peer.to_string() + " failed: " + result.error});
+    }
+}
+
+void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,
+                                     Effects& effects) {
+    if (!rename_.pinged(now, ping, effects) && !rejoin_.pinged(now, ping, effects.wire)) {
+        reconnects_.pinged(now, ping, effects.wire);
+    }
+}
+
+}  // namespace muster

@@ -1,0 +1,106 @@
+// JoinCoordinator tracks whether this node has found its cluster, and runs everything that looks
+// for other members:
+//
+//     Joins         joins of the configured seeds, or of addresses that a client specified
+//     Rejoin        finding the members of the previous run after a restart
+//     Reconnects    push/pulls with failed members that respond again
+//     NodeRename    the leave of the previous name after a rename
+//
+// It routes the result of each ping and push/pull to the one that started it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "agent/cluster/cluster.h"
+#include "agent/node/effects.h"
+#include "agent/node/joins.h"
+#include "agent/node/node_rename.h"
+#include "agent/node/reconnects.h"
+#include "agent/node/rejoin.h"
+#include "agent/node/snapshot.h"
+#include "agent/node/snapshot_tracker.h"
+#include "swim/base/random.h"
+#include "swim/swim.h"
+
+namespace muster {
+
+class JoinCoordinator {
+public:
+    JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
+                    Remembering& snapshot_tracker);
+
+    // ---- restart ----
+
+    // Starts to announce that the name saved in `snapshot` has left.
+    void retire_previous_name(TimePoint now, const Memory& snapshot, swim::Output& wire);
+    // Starts to look, in random order, for the `members` that were present when the previous run
+    // ended. `had_peers` is true if that run knew any other member.
+    void rejoin(TimePoint now, const std::vector<cluster::Remembered>& members, bool had_peers,
+                Random& random, swim::Output& wire);
+    // Replaces rejoin() after a graceful leave. Keeps `members` for the snapshot only.
+    void skip_rejoin(std::vector<cluster::Remembered> members, Effects& effects);
+
+    // ---- joins ----
+
+    // See Node::join() and Node::seeds_resolved().
+    void join(TimePoint now, RequestId request, std::span<const Endpoint> peers, bool replay,
+              Effects& effects);
+    void join_seeds(TimePoint now, std::span<const Endpoint> seeds, bool unresolved,
+                    Effects& effects);
+
+    // ---- output of the layers ----
+
+    // Merges the user states that push/pulls have received into the cluster layer.
+    void merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
+                           cluster::Output& cluster_out);
+    void on_push_pull_result(TimePoint now, const swim::ExchangeResult& result,
+                             cluster::Output& cluster_out, Effects& effects);
+    void on_ping_result(TimePoint now, const swim::PingResult& ping, Effects& effects);
+    void on_member_left(TimePoint now, const Endpoint& endpoint) { joins_.left(now, endpoint); }
+    // Broadcasts the leave of the previous name if it is due.
+    void maybe_announce_rename(TimePoint now, cluster::Output& cluster_out, swim::Output& wire) {
+        rename_.turn(now, cluster_out, wire);
+    }
+
+    // ---- accessors ----
+
+    // Returns true if there are seeds or saved members to join. It stays true if none of them
+    // responds at first, because they are retried.
+    bool has_join_targets() const { return has_seeds_ || rejoin_.was_begun(); }
+    // Returns true once the node has met another member, or a join had no address to contact.
+    bool first_join_done() const { return first_join_done_; }
+    // Returns true if this run did not look for its saved members because of a graceful leave.
+    bool rejoin_skipped() const { return rejoin_skipped_; }
+    // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
+    // the leave stays in force across restarts, until this node meets another member.
+    const std::vector<cluster::Remembered>& left_behind() const { return left_behind_; }
+    const std::vector<RequestDone::Failure>& unreachable_seeds() const {
+        return joins_.silent_seeds();
+    }
+    // These count the push/pulls that were not part of a join, rejoin or reconnect.
+    std::uint64_t push_pulls() const { return push_pulls_; }
+    std::uint64_t push_pulls_failed() const { return push_pulls_failed_; }
+
+private:
+    const bool has_seeds_;
+    swim::Swim& swim_;
+    cluster::Cluster& cluster_;
+    Remembering& snapshot_tracker_;
+    Joins joins_;
+    Rejoin rejoin_;
+    Retries reconnects_;
+    Renamed rename_;
+    std::vector<cluster::Remembered> left_behind_;
+    bool rejoin_skipped_ = false;
+    bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
+    bool first_join_done_ = false;
+    // The rejoin's push/pull, while its user state is outstanding. The join intent waits for it.
+    std::optional<swim::StreamId> announce_after_;
+    std::uint64_t push_pulls_ = 0;
+    std::uint64_t push_pulls_failed_ = 0;
+};
+
+}  // namespace muster

@@ -1,0 +1,435 @@
+#include "agent/node/leader_requests.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags.h"
+#include "agent/election/election.h"
+#include "agent/election/voter_change.h"
+#include "swim/base/hash.h"
+
+namespace muster {
+
+using election::ChangeVoters;
+using election::Election;
+using election::LeaderView;
+using election::Mode;
+using election::TokenVerdict;
+
+namespace {
+
+// How long one Hold request counts as a wish to lead.
+constexpr Duration wants_leadership_for = std::chrono::seconds(2);
+// The lease that a holder gets in view mode. It only sets how soon the holder must renew.
+constexpr std::uint32_t unfenced_lease_ms = 2000;
+constexpr Duration recover_timeout = std::chrono::seconds(10);
+
+constexpr char write_failed_error[] =
+    "the election state could not be written (see `muster doctor` on this host)";
+constexpr char not_fenced_error[] =
+    "nothing is fenced here: no voters are configured (start musterd with --voter and --expect on "
+    "some hosts, or accept two at once with --unfenced)";
+constexpr char no_voters_error[] =
+    "no voters are configured: who leads follows from priority and name alone, and is not changed "
+    "by this (start musterd with --voter and --expect on some hosts)";
+
+std::string describe_leader(const LeaderView& view) {
+    return view.leader ? *view.leader + " leads"
+                       : "nobody leads: " + (view.reason.empty() ? "unknown" : view.reason);
+}
+
+bool in_quorum_mode(const LeaderRequests::Context& context) {
+    return context.election != nullptr && context.election->mode() == Mode::Quorum;
+}
+
+// Returns true if this node is the elected leader. Otherwise fails `reply` with `error` and the
+// name of the leader.
+bool require_leader(const LeaderRequests::Context& context, const char* error,
+                    election::Answer& reply) {
+    if (context.election != nullptr && context.election->is_leader(context.now)) {
+        return true;
+    }
+    const LeaderView& view = context.leader;
+    reply.not_leader = view.mode != Mode::View;
+    reply.error = reply.not_leader ? std::string(error) + "; " + describe_leader(view) +
+                                         (view.leader ? ": ask there" : "")
+                                   : no_voters_error;
+    return false;
+}
+
+// Returns true if this node is a non-voter that must query the voters to find the leader.
+bool needs_lookup(TimePoint now, const Election& election) {
+    return !election.voter() && election.mode() == Mode::Quorum && !election.leader(now).leader;
+}
+
+void hold_unfenced(const LeaderView& view, const election::Hold& request, election::Answer& reply) {
+    if (!request.unfenced) {
+        reply.error = not_fenced_error;
+        return;
+    }
+    reply.not_leader = !view.self;
+    if (view.self) {
+        reply.lease_ms = reply.full_ms = unfenced_lease_ms;
+    } else {
+        reply.error = describe_leader(view);
+    }
+}
+
+// Returns why leadership cannot be transferred to the member `name`, or an empty string.
+// REQUIRES: this node is the leader.
+std::string transfer_error(const LeaderRequests::Context& context, const Bytes& name) {
+    const Election& election = *context.election;
+    const election::Voter* target = election.state().record->voter_named(name);
+    if (target == nullptr) {
+        return name + " is not a voter (see muster voters list)";
+    }
+    if (target->priority == 0) {
+        return name + " has priority 0: it votes, and does not lead";
+    }
+    const cluster::Member* member = context.members.find(name);
+    if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta))) {
+        return name + " is drained, and does not lead (see muster drain)";
+    }
+    if (target->id == election.state().id) {
+        return name + " leads already";
+    }
+    // A transfer stops the commands that run under this leader, so it must be likely to succeed.
+    const Duration lease = std::chrono::milliseconds(election.state().record->counted_lease_ms());
+    if (!election.tenure() || !election.tenure()->hears(target->id, context.now, lease)) {
+        return name +
+               " does not answer, and would not lead: ask again when `muster voters "
+               "list` has it as reachable";
+    }
+    if (!election.tenure()->peer(target->id)->ready) {
+        return name + " has just been started, and does not lead yet: ask again in some seconds";
+    }
+    return "";
+}
+
+// Returns the member `name` as a voter, or nullopt if it is unknown or not a candidate.
+std::optional<election::Voter> find_candidate(const cluster::Members& members, BytesView name) {
+    const cluster::Member* member = members.find(name);
+    if (member == nullptr) {
+        return std::nullopt;
+    }
+    const cluster::Tags tags = cluster::decode_tags(member->meta);
+    const auto found = tags.find(cluster::mark_tag);
+    const auto tag = found == tags.end() ? std::nullopt : election::decode_mark(found->second);
+    if (!tag || !tag->candidate) {
+        return std::nullopt;
+    }
+    return election::Voter{Bytes(name), tag->id, tag->priority};
+}
+
+// Translates a request into `change`. Returns why that is impossible, or an empty string.
+// REQUIRES: this node is the leader.
+std::string make_voter_change(const LeaderRequests::Context& context, const ChangeVoters& request,
+                              election::Change& change) {
+    using Action = ChangeVoters::Action;
+    const election::Record& record = *context.election->state().record;
+    const bool adds = request.action == Action::Add || request.action == Action::Replace;
+    const bool removes = request.action == Action::Remove || request.action == Action::Replace;
+    if (adds) {
+        change.add = find_candidate(context.members, request.name);
+        if (!change.add) {
+            return request.name +
+                   " is no candidate: it must run musterd with --voter, and be seen "
+                   "here";
+        }
+        if (record.voter_named(request.name) != nullptr) {
+            return request.name + " is a voter already (see muster voters list)";
+        }
+    }
+    if (removes) {
+        const Bytes& removed = request.action == Action::Replace ? request.old : request.name;
+        const election::Voter* voter = record.voter_named(removed);
+        if (voter == nullptr) {
+            return removed + " is not a voter (see muster voters list)";
+        }
+        change.remove = voter->id;
+        // Lower the target size too. Otherwise the leader would add the voter back.
+        if (request.action == Action::Remove && record.target >= record.voters.size() &&
+            record.voters.size() > 1) {
+            change.target = static_cast<std::uint8_t>(record.voters.size() - 1);
+        }
+    }
+    if (request.action == Action::Add && record.voters.size() >= record.target) {
+        change.target = static_cast<std::uint8_t>(record.voters.size() + 1);
+    }
+    if (request.action == Action::Target) {
+        change.target = request.target;
+    }
+    return "";
+}
+
+}  // namespace
+
+std::uint64_t hash_once_key(BytesView key) {
+    return xxh3_64(key);
+}
+
+void LeaderRequests::submit(const Context& context, RequestId id, const election::Request& request,
+                            std::vector<Reply>& replies) {
+    Reply reply;
+    reply.request = id;
+    const std::size_t pending_before = pending_.size();
+    std::visit([&](const auto& each) { this->handle(context, each, reply); }, request);
+    if (pending_.size() == pending_before) {
+        replies.push_back(std::move(reply));
+    }
+}
+
+// ---- pending requests ----
+
+LeaderRequests::Pending& LeaderRequests::defer(const Reply& reply, Until until,
+                                               TimePoint deadline) {
+    pending_.push_back({.until = until, .reply = reply, .deadline = deadline});
+    return pending_.back();
+}
+
+void LeaderRequests::on_done(const RequestDone& done) {
+    for (Pending& pending : pending_) {
+        if (pending.until == Until::Done && pending.reply.request == done.request) {
+            pending.reply.error = done.error;
+            pending.deadline = TimePoint::min();
+        }
+    }
+}
+
+void LeaderRequests::poll(TimePoint now, const Election& election, std::vector<Reply>& replies) {
+    std::erase_if(pending_, [&](Pending& pending) {
+        const bool finished = try_finish(now, election, pending);
+        if (finished) {
+            replies.push_back(std::move(pending.reply));
+        }
+        return finished;
+    });
+}
+
+// Updates the pending reply from the election's state. Returns true if the reply is final.
+bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending& pending) {
+    const bool expired = now >= pending.deadline;
+    switch (pending.until) {
+        case Until::LeaderKnown:
+            return expired || !needs_lookup(now, election);
+        case Until::TokenChecked: {
+            const election::Confirmed& confirmed = election.confirmed();
+            pending.reply.verdict = election.check_token(now, pending.token);
+            if (confirmed.question >= pending.lookup) {
+                pending.reply.term = confirmed.term;
+                pending.reply.verdict = confirmed.term == pending.token  ? TokenVerdict::Newest
+                                        : confirmed.term > pending.token ? TokenVerdict::Old
+                                                                         : TokenVerdict::Unknown;
+                return true;
+            }
+            return expired || pending.reply.verdict != TokenVerdict::Unknown;
+        }
+        case Until::Done:
+            return expired;  // on_done() moves the deadline into the past
+        case Until::RecoveryEnded:
+            if (election.mute()) {
+                pending.reply.error = write_failed_error;
+                return true;
+            }
+            if (election.state().decided == pending.attempt) {
+                return !election.writing();
+            }
+            if (expired || !election.state().lock) {
+                pending.reply.error =
+                    "not all that were named have agreed: nothing was changed (the log of this "
+                    "agent says who; all of them must be up, and hear no leader)";
+                return true;
+            }
+            return false;
+        case Until::ResetStored:
+            if (election.mute()) {
+                pending.reply.error = write_failed_error;
+                return true;
+            }
+            pending.reply.id = election.state().id;
+            pending.reply.waits_ms = election.state().longest_promise_ms;
+            return !election.writing();
+    }
+    return true;
+}
+
+TimePoint LeaderRequests::next_deadline() const {
+    TimePoint next = never;
+    for (const Pending& pending : pending_) {
+        next = std::min(next, pending.deadline);
+    }
+    return next;
+}
+
+// ---- lookups ----
+
+void LeaderRequests::handle(const Context& context, const election::AskLeader& /*request*/,
+                            Reply& reply) {
+    if (context.election != nullptr && needs_lookup(context.now, *context.election)) {
+        (void)context.election->ask_leader(context.now, election::Asked::Three, context.out);
+        defer(reply, Until::LeaderKnown, context.now + election::ask_patience);
+    }
+}
+
+void LeaderRequests::handle(const Context& context, const election::CheckToken& request,
+                            Reply& reply) {
+    if (!in_quorum_mode(context)) {
+        reply.error = "there are no tokens: leadership is not fenced here";
+        return;
+    }
+    Election& election = *context.election;
+    reply.verdict = election.check_token(context.now, request.token);
+    reply.term = context.leader.term.value_or(0);
+    // If this node is the leader, no other voter knows more.
+    if (reply.verdict != TokenVerdict::Unknown || election.is_leader(context.now)) {
+        return;
+    }
+    Pending& pending = defer(reply, Until::TokenChecked, context.now + election::check_patience);
+    pending.token = request.token;
+    pending.lookup = election.ask_leader(context.now, election::Asked::All, context.out);
+}
+
+// ---- holding and resigning leadership ----
+
+void LeaderRequests::handle(const Context& context, const election::Hold& request, Reply& reply) {
+    if (!in_quorum_mode(context)) {
+        hold_unfenced(context.leader, request, reply);
+        return;
+    }
+    Election& election = *context.election;
+    const TimePoint now = context.now;
+    if (!context.is_candidate && !election.voter()) {
+        reply.error = "this agent is no voter, and never leads (start musterd with --voter)";
+        return;
+    }
+    if (request.waits) {
+        wants_until_ = now + wants_leadership_for;
+        election.set_wants(true);
+    }
+    const bool leads = election.is_leader(now);
+    const std::optional<std::uint32_t> lease =
+        election.hold(now, request.holder, request.name, context.out);
+    reply.term = election.tenure_term();
+    if (lease) {
+        reply.lease_ms = *lease;
+        reply.full_ms = election.state().record->counted_lease_ms();
+        reply.cluster = election.state().record->cluster;
+        return;
+    }
+    reply.not_leader = !leads;
+    reply.held = leads;
+    reply.gives_up = election.handover().giving_up();
+    const std::string name = "\"" + request.name + "\"";
+    if (reply.gives_up) {
+        reply.error = "leadership is being given up (by `muster leader`, a drain, or a leave)";
+    } else if (!leads) {
+        reply.error = describe_leader(election.leader(now));
+    } else if (election.handover().vanished(request.name, now)) {
+        reply.error = "the last holder of " + name +
+                      " vanished, and what it sent last may still arrive: it is free in the next "
+                      "term (to begin one: `muster leader resign`, which ends what else runs here)";
+    } else {
+        reply.error = name + " is held by another command";
+    }
+}
+
+void LeaderRequests::handle(const Context& context, const election::Released& request,
+                            Reply& reply) {
+    if (context.election == nullptr) {
+        return;
+    }
+    Election& election = *context.election;
+    const TimePoint now = context.now;
+    reply.term = election.tenure_term();
+    election.released(now, request.holder, context.out);
+    if (request.resign && election.is_leader(now) && !election.handover().anybody(now)) {
+        election::Departure resignation;
+        resignation.hold_off = request.hold_off;
+        reply.error = election.give_up(now, resignation, context.out);
+    }
+}
+
+void LeaderRequests::handle(const Context& context, const election::GiveUp& request, Reply& reply) {
+    if (!require_leader(context, "this agent does not lead", reply)) {
+        return;
+    }
+    Election& election = *context.election;
+    election::Departure resignation;
+    resignation.request = reply.request;
+    resignation.hold_off = request.hold_off;
+    if (!request.target.empty()) {
+        reply.error = transfer_error(context, request.target);
+        if (!reply.error.empty()) {
+            return;
+        }
+        resignation.target = election.state().record->voter_named(request.target)->id;
+    }
+    reply.term = election.tenure_term();
+    reply.error = election.give_up(context.now, resignation, context.out);
+    // If that failed, the next poll() replies with the error.
+    defer(reply, Until::Done, reply.error.empty() ? never : TimePoint::min());
+}
+
+void LeaderRequests::handle(const Context& context, const election::UseOnce& request,
+                            Reply& reply) {
+    if (!require_leader(context, "this agent does not lead", reply)) {
+        return;
+    }
+    Election& election = *context.election;
+    reply.term = election.tenure_term();
+    reply.error = election.use_once(context.now, reply.request,
+                                    {hash_once_key(request.key), request.expiry}, context.out);
+    if (reply.error.empty()) {
+        defer(reply, Until::Done);
+    }
+}
+
+// ---- voters ----
+
+void LeaderRequests::handle(const Context& context, const ChangeVoters& request, Reply& reply) {
+    if (!require_leader(context, "only the leader changes the voters, and this is not it", reply)) {
+        return;
+    }
+    Election& election = *context.election;
+    reply.term = election.tenure_term();
+    election::Change change;
+    reply.error = make_voter_change(context, request, change);
+    if (!reply.error.empty()) {
+        return;
+    }
+    reply.error = election.change(context.now, reply.request, change, context.out);
+    if (reply.error.empty()) {
+        defer(reply, Until::Done);
+    }
+}
+
+void LeaderRequests::handle(const Context& context, const election::Recover& request,
+                            Reply& reply) {
+    if (context.election == nullptr) {
+        reply.error = "this agent is no voter: ask one of the named";
+        return;
+    }
+    reply.error = context.election->recover(context.now, request.names, context.out);
+    if (!reply.error.empty()) {
+        return;
+    }
+    const auto& state = context.election->state();
+    Pending& pending = defer(reply, Until::RecoveryEnded, context.now + recover_timeout);
+    pending.attempt = state.lock ? state.lock->attempt : state.decided;
+}
+
+void LeaderRequests::handle(const Context& context, const election::Reset& request, Reply& reply) {
+    if (context.election == nullptr || !context.election->mark().candidate) {
+        reply.error = "this agent is no voter: there is nothing to forget";
+        return;
+    }
+    reply.error = context.election->reset(context.now, request.force, context.out);
+    if (reply.error.empty()) {
+        defer(reply, Until::ResetStored);
+    }
+}
+
+}  // namespace muster

@@ -1,0 +1,90 @@
+// LeaderRequests handles clients' requests about leadership (agent/election/request.h). It replies
+// at once where it can, and otherwise keeps the request until the election has an outcome or the
+// request times out.
+//
+// INVARIANT: every request gets exactly one reply. Pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "agent/cluster/members.h"
+#include "agent/election/leader_status.h"
+#include "agent/election/output.h"
+#include "agent/election/request.h"
+#include "swim/base/request.h"
+#include "swim/base/time.h"
+
+namespace muster::election {
+class Election;
+}
+
+namespace muster {
+
+class LeaderRequests {
+public:
+    using Reply = election::Answer;
+
+    // What a request may read and act on. Valid for one call of submit().
+    struct Context {
+        TimePoint now;
+        election::Election* election;  // null if this node runs no election
+        election::Output& out;         // collects the election's output
+        const cluster::Members& members;
+        const election::LeaderView& leader;  // as it was before the request; set in view mode too
+        bool is_candidate;                   // this node is configured as a candidate
+    };
+
+    // Starts a request. Its reply is appended to `replies` now, or by a later call of poll(). If
+    // there is no election that could serve the request, the reply is an error that says why.
+    void submit(const Context& context, RequestId id, const election::Request& request,
+                std::vector<Reply>& replies);
+    // Records that the election has completed a request. The next poll() replies to it.
+    void on_done(const RequestDone& done);
+    // Appends the replies of the requests that have finished or timed out.
+    void poll(TimePoint now, const election::Election& election, std::vector<Reply>& replies);
+    TimePoint next_deadline() const;
+
+    // Returns true if a client has recently reported that it is waiting for this node to lead.
+    bool wants_leadership(TimePoint now) const { return now < wants_until_; }
+
+private:
+    // The condition that a pending request waits for.
+    enum class Until : std::uint8_t {
+        LeaderKnown,
+        TokenChecked,
+        Done,           // the election reports the request in Output::done
+        RecoveryEnded,  // the recovery has succeeded or failed
+        ResetStored,    // the new voter ID is on disk
+    };
+    struct Pending {
+        Until until = Until::Done;
+        Reply reply;
+        TimePoint deadline = never;
+        election::Term token = 0;                            // for TokenChecked
+        std::uint64_t lookup = 0;                            // for TokenChecked: from ask_leader()
+        election::ClusterId attempt = election::no_cluster;  // for RecoveryEnded
+    };
+
+    // Each handler either completes `reply` or passes it to defer().
+    void handle(const Context& context, const election::AskLeader& request, Reply& reply);
+    void handle(const Context& context, const election::CheckToken& request, Reply& reply);
+    void handle(const Context& context, const election::Hold& request, Reply& reply);
+    static void handle(const Context& context, const election::Released& request, Reply& reply);
+    void handle(const Context& context, const election::GiveUp& request, Reply& reply);
+    void handle(const Context& context, const election::ChangeVoters& request, Reply& reply);
+    void handle(const Context& context, const election::UseOnce& request, Reply& reply);
+    void handle(const Context& context, const election::Recover& request, Reply& reply);
+    void handle(const Context& context, const election::Reset& request, Reply& reply);
+    Pending& defer(const Reply& reply, Until until, TimePoint deadline = never);
+    static bool try_finish(TimePoint now, const election::Election& election, Pending& pending);
+
+    std::vector<Pending> pending_;
+    TimePoint wants_until_ = TimePoint::min();
+};
+
+// Returns the hash that identifies a `--once` key in the election record. The record is stored on
+// disk and sent to other voters, so this function must never change.
+std::uint64_t hash_once_key(BytesView key);
+
+}  // namespace muster

@@ -1,0 +1,42 @@
+// RingUpdater keeps the node's hash rings in step with the member list. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "agent/cluster/members.h"
+#include "agent/ring/change.h"
+#include "agent/ring/rings.h"
+#include "agent/ring/settings.h"
+
+namespace muster {
+
+class RingUpdater {
+public:
+    explicit RingUpdater(const cluster::Members& members) : members_(members) {}
+
+    // Creates the rings. With `wait_for_join` they stay empty until the first join is done, or
+    // times out. Otherwise a node that has not joined yet would own every key.
+    void start(TimePoint now, const std::vector<ring::RingSettings>& settings, bool wait_for_join);
+    // Replaces the rings' settings. REQUIRES: started.
+    void configure(TimePoint now, std::vector<ring::RingSettings> settings);
+    // Passes a member's current status and tags to every ring. REQUIRES: started.
+    void update_member(TimePoint now, BytesView name);
+    // Applies the changes that have settled and appends them to `changes`. The two flags come from
+    // JoinCoordinator. REQUIRES: started.
+    void tick(TimePoint now, bool first_join_done, bool has_join_targets,
+              std::vector<ring::Adoption>& changes);
+    TimePoint next_deadline() const { return rings_ ? rings_->next_deadline() : never; }
+
+    // REQUIRES: started.
+    const ring::Rings& rings() const;
+    // Aborts if an invariant is broken.
+    void check(TimePoint now) const;
+
+private:
+    const cluster::Members& members_;
+    std::optional<ring::Rings> rings_;  // nullopt before start()
+    bool first_join_reported_ = false;
+};
+
+}  // namespace muster
