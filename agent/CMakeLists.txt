@@ -18,21 +18,29 @@ add_subdirectory(diagnostics)
 add_subdirectory(client)
 add_subdirectory(http)
 
-# The agent: runs the node, performs its effects and serves the API.
+# The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
     agent.cpp
-    agent_end.cpp
-    agent_rings.cpp
-    agent_start.cpp
-    backend.cpp
-    backend_hooks.cpp
-    backend_leader.cpp
-    backend_story.cpp
-    joining.cpp
-    keys.cpp
-    perform.cpp
-    ring_desk.cpp
-    stats.cpp)
+    controllers/config_reloader.cpp
+    controllers/history_controller.cpp
+    controllers/leader_controller.cpp
+    controllers/member_controller.cpp
+    controllers/messaging_controller.cpp
+    controllers/pending_join.cpp
+    controllers/ring_cache.cpp
+    controllers/ring_controller.cpp
+    controllers/stats.cpp
+    controllers/status_controller.cpp
+    runtime/discovery.cpp
+    runtime/event_loop.cpp
+    runtime/event_recorder.cpp
+    runtime/gossip_transport.cpp
+    runtime/health_monitor.cpp
+    runtime/hook_context.cpp
+    runtime/keyring_updater.cpp
+    runtime/node_driver.cpp
+    runtime/notice_log.cpp
+    runtime/shutdown.cpp)
 target_link_libraries(muster_agent
     PUBLIC muster_api muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
     PRIVATE muster_asio muster_http muster_version)

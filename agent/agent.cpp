@@ -1,271 +1,469 @@
 #include "agent/agent.h"
 
 #include <sys/random.h>
+#include <sys/socket.h>
 
 #include <algorithm>
-#include <asio/io_context.hpp>
-#include <asio/posix/stream_descriptor.hpp>
-#include <asio/post.hpp>
+#include <array>
+#include <filesystem>
 #include <utility>
 
-#include "agent/agent_parts.h"
+#include "agent/controllers/config_reloader.h"
+#include "agent/controllers/history_controller.h"
+#include "agent/controllers/hook_controller.h"
+#include "agent/controllers/leader_controller.h"
+#include "agent/controllers/member_controller.h"
+#include "agent/controllers/messaging_controller.h"
+#include "agent/controllers/ring_controller.h"
+#include "agent/controllers/status_controller.h"
+#include "agent/os/descriptor_limit.h"
+#include "agent/runtime/discovery.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/event_recorder.h"
+#include "agent/runtime/gossip_transport.h"
+#include "agent/runtime/health_monitor.h"
+#include "agent/runtime/hook_context.h"
+#include "agent/runtime/keyring_updater.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/runtime/notice_log.h"
+#include "agent/runtime/shutdown.h"
 #include "swim/base/assert.h"
+#include "swim/base/errno_text.h"
 
 namespace muster {
 
 namespace {
 
-// Datagrams handled before the timers when one is due: more than a socket buffer holds.
-constexpr std::size_t drain_at_tick = 8192;
+// A member that was known before a restart and has not returned within this time counts as gone.
+constexpr Duration settling_time = std::chrono::seconds(10);
+// Descriptors that HTTP clients may not use: they are for gossip, API clients, files and hooks.
+constexpr std::size_t reserved_descriptors = 768;
+constexpr std::size_t min_http_clients = 16;
 
 std::uint64_t random_seed() {
     std::uint64_t seed = 0;
-    // Never fails for so few bytes once the kernel is seeded, and waits until it is.
+    // A read this small cannot fail. It blocks until the kernel's generator is seeded.
     const ssize_t size = getrandom(&seed, sizeof seed, 0);
     MUSTER_ASSERT(size == static_cast<ssize_t>(sizeof seed));
     return seed;
 }
 
+// Raises the descriptor limit for `requested` HTTP clients. Returns how many of them fit.
+std::size_t reserve_http_clients(std::size_t requested, Log& log) {
+    const std::size_t limit = process::raise_descriptor_limit(requested + reserved_descriptors);
+    if (limit >= requested + reserved_descriptors)
+        return requested;
+    const std::size_t clients =
+        std::max(limit - std::min(limit, reserved_descriptors), min_http_clients);
+    log.warn("HTTP serves " + std::to_string(clients) +
+             " clients at once at most, since this process may have no more than " +
+             std::to_string(limit) + " descriptors (raise its limit: LimitNOFILE, ulimit -n)");
+    return clients;
+}
+
 }  // namespace
 
-struct Agent::Parts::Watch : std::enable_shared_from_this<Watch> {
-    Watch(asio::io_context& loop, int fd, std::function<void()> when_readable)
-        : descriptor(loop, fd), readable(std::move(when_readable)) {}
+// A part holds references only to parts declared before it, except that StatusController reads the
+// server. Parts reach those declared later only through the callbacks given here.
+struct Agent::Impl {
+    Impl(AgentConfig agent_config, Log& agent_log);
+    ~Impl();
+    Impl(const Impl&) = delete;
+    Impl& operator=(const Impl&) = delete;
 
-    void wait() {
-        descriptor.async_wait(asio::posix::stream_descriptor::wait_read,
-                              [self = shared_from_this()](const asio::error_code& error) {
-                                  if (error)
-                                      return;
-                                  self->readable();
-                                  self->wait();
-                              });
-    }
+    std::optional<Error> start();
+    void tick();
+    TimePoint next_deadline() const;
+    void perform(Effects effects);
+    void stop(int code);
 
-    asio::posix::stream_descriptor descriptor;
-    std::function<void()> readable;
+    // The steps of start().
+    std::optional<Error> create_node();
+    std::optional<Error> start_api();
+    std::optional<Error> start_hooks();
+    std::optional<Error> start_http();
+    void log_startup();
+
+    void on_timer();
+    void on_journal_written();
+    Hooking::Surroundings hook_dependencies();
+
+    AgentConfig config;
+    Log& log;
+    int exit_code = 0;
+
+    EventLoop loop{[this] { return next_deadline(); }, [this] { on_timer(); }};
+    NoticeLog notices{log, loop.clock()};
+    events::EventBus bus;
+    NodeDriver driver{loop, [this](Effects effects) { perform(std::move(effects)); }};
+    swim::Seal seal{config.label, config.verify};
+    Keys keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file};
+    Discovery discovery{loop, driver, log, notices, config.seeds};
+    GossipTransport transport{
+        loop, driver, notices, seal, config.node.swim.tcp_timeout, [this](const Endpoint& peer) {
+            discovery.on_peer_reached(peer);
+        }};
+
+    Keeping snapshotter{loop.clock(), loop.poster(), notices.writer(),
+                        [this] { return journal.unwritten_event(); }, [this] { loop.rearm(); }};
+    Journaling journal{loop.clock(), loop.poster(), notices.writer(),
+                       [this] { return driver.member_snapshot(); },
+                       [this] { on_journal_written(); }};
+    Hooking dispatcher{loop.clock(), journal, hook_dependencies(), random_seed()};
+    EventRecorder recorder{driver, log, notices, journal, bus};
+    HealthMonitor health{loop, driver, recorder, log, journal};
+    Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
+
+    MemberController members{driver, discovery, shutdown};
+    MessagingController messaging{loop, driver, keyring, config.event_limits};
+    RingController rings{loop, driver, snapshotter, bus, log};
+    LeaderController leader{loop, driver, log, notices};
+    HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures()};
+    HookController hooks{dispatcher, journal};
+    ConfigReloader reloader{loop,
+                            driver,
+                            dispatcher,
+                            log,
+                            std::move(config.read_again),
+                            std::move(config.entries),
+                            config.node.tags};
+    StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
+                             dispatcher, health, shutdown, leader, server, log, config.version,
+                             config.api.path, config.keyring_file}};
+    api::Backend backend{members, messaging, rings, leader, history, hooks, reloader, status, bus};
+
+    std::optional<api::Server> server;
+    http::Server http;
 };
 
-Agent::Parts::Parts(AgentConfig a_config, Log& a_log)
-    : config(std::move(a_config)),
-      log(a_log),
-      loop_owner(std::make_unique<asio::io_context>(/*concurrency_hint=*/1)),
-      loop(*loop_owner),
-      timer(loop, clock,
-            [this] {
-                // Only a stream can hold an answer that turn() does not read itself.
-                if (streams.next_deadline() == never)
-                    turn();
-                else
-                    asio::post(loop, [this] { turn(); });
-            }),
-      seal(config.label, config.verify),
-      keyring(loop, seal, std::exchange(config.keyring, {}), config.keyring_file),
-      udp(
-          loop, clock,
-          [this](TimePoint now, const Endpoint& from, BytesView datagram) {
-              receive(now, from, datagram);
-          },
-          [this] { arm(); }),
-      streams(loop, clock, seal, {config.node.swim.tcp_timeout, 128}, *this),
-      keeping(
-          clock, [this](std::function<void()> call) { asio::post(loop, std::move(call)); },
-          [this](Notice::Level level, const std::string& text) {
-              tell(Notice{level, text});
-          },
-          [this] { return journaling.unwritten_event(); }, [this] { arm(); }),
-      journaling(
-          clock, [this](std::function<void()> call) { asio::post(loop, std::move(call)); },
-          [this](Notice::Level level, const std::string& text) {
-              tell(Notice{level, text});
-          },
-          [this] { return view_for_history(); },
-          [this] {
-              arm();
-              for_each_subscriber([this](api::Subscriber& subscriber) {
-                  subscriber.on_written(journaling.newest());
-              });
-              if (end_deadline != never)
-                  later([this] { end_if_hooks_have(clock.now()); });
-          }),
-      hooking(clock, journaling, hook_surroundings(), random_seed()),
-      ring_desk([this](std::function<void()> call) { asio::post(loop, std::move(call)); }),
-      voting([this](std::function<void()> call) { asio::post(loop, std::move(call)); },
-             [this](std::uint64_t ticket, const std::optional<Error>& error) {
-                 voted(ticket, error);
-             }),
-      events(config.event_limits) {
-    config.node.seed = random_seed();
+Agent::Impl::Impl(AgentConfig agent_config, Log& agent_log)
+    : config(std::move(agent_config)), log(agent_log) {}
+
+Agent::Impl::~Impl() {
+    log.listen({});
+    loop.release_watches();
 }
 
-Agent::Parts::~Parts() = default;
-
-std::shared_ptr<Agent::Parts::Watch> Agent::Parts::wait_for(int fd,
-                                                            std::function<void()> readable) {
-    auto watch = std::make_shared<Watch>(loop, fd, std::move(readable));
-    watch->wait();
-    return watch;
+Hooking::Surroundings Agent::Impl::hook_dependencies() {
+    return {
+        .caller = [this] { return hook_caller(driver, config.node.swim.name, config.api.path); },
+        .conditions = [this] { return hook_conditions(driver, leader.is_candidate()); },
+        .members = [this] { return driver.member_snapshot(); },
+        .respond = [this](cluster::QueryHandle handle,
+                          const Bytes& payload) { return driver.respond(handle, payload); },
+        .say = notices.writer(),
+        .changed = [this] { loop.rearm(); }};
 }
 
-void Agent::Parts::later(std::function<void()> call) {
-    asio::post(loop, std::move(call));
+// ---- Start ----
+
+std::optional<Error> Agent::Impl::start() {
+    if (std::optional<Error> error = transport.bind(config.bind))
+        return error;
+    if (std::optional<Error> error = discovery.open(transport.bound(), config.advertise))
+        return error;
+    if (std::optional<Error> error = create_node())
+        return error;
+    if (std::optional<Error> error = start_api())
+        return error;
+    if (std::optional<Error> error = start_hooks())
+        return error;
+    if (std::optional<Error> error = start_http())
+        return error;
+    log_startup();
+
+    const TimePoint now = loop.now();
+    status.set_start_time(now);
+    discovery.start(now);
+    recorder.record_start(config.version);
+    journal.look_again_at(now + settling_time);
+    health.start(now + settling_time);
+    driver.start(now);
+    transport.start();
+    loop.rearm();
+    return std::nullopt;
 }
 
-// ---- inputs ----
+// Opens the stored state, and creates the node from it and from the configuration.
+std::optional<Error> Agent::Impl::create_node() {
+    Result<Memory> snapshot = snapshotter.open(config.data_dir);
+    if (!snapshot)
+        return snapshot.error();
+    if (std::optional<Error> error = journal.open(snapshotter.directory(), config.retention))
+        return error;
+    if (!snapshot->empty() && snapshot->name != config.node.swim.name)
+        journal.part_from_another();
+    else
+        discovery.restore_address(snapshot->advertise);
 
-void Agent::Parts::receive(TimePoint now, const Endpoint& from, BytesView datagram) {
-    const swim::Opened opened = seal.open_packet(datagram);
-    if (opened.fault)
-        return refuse(now, from, *opened.fault);
-    if (!undeciphered.empty())
-        undeciphered.opened(from);
-    perform(node->receive(now, from, opened.content));
+    NodeConfig node = config.node;
+    node.seed = random_seed();
+    node.swim.advertise = discovery.address().choice().endpoint;
+    node.swim.bind_port = transport.bound().port();
+    node.swim.packet_overhead = seal.packet_overhead();
+    node.has_seeds = !config.seeds.empty();
+    node.cluster.sends_beacons = config.http.has_value();
+    // The view's index starts at the wall time in milliseconds. No run makes more changes than it
+    // lasts milliseconds, so the index also rises across restarts.
+    node.cluster.first_index =
+        static_cast<std::uint64_t>(loop.clock().wall(loop.now()) / 1'000'000);
+    node.memory = *std::move(snapshot);
+    node.memory.told = journal.newest_events();
+    node.remembers = !config.data_dir.empty();
+    if (std::optional<Error> error = leader.open(snapshotter.directory(), node))
+        return error;
+    driver.create_node(node);
+    return std::nullopt;
 }
 
-void Agent::Parts::refuse(TimePoint now, const Endpoint& from, swim::Fault fault) {
-    node->refused(fault);
-    if (fault == swim::Fault::Decrypt)
-        undeciphered.count(now, from);
-    tell(Notice{Notice::Level::Warning,
-                "a packet from " + from.to_string() +
-                    (fault == swim::Fault::Decrypt
-                         ? " was refused: none of our keys opens it (is its key current?)"
-                         : " was refused: it carries another label")});
+std::optional<Error> Agent::Impl::start_api() {
+    config.api.notice = [this](const Notice& notice) { notices.write(notice); };
+    server.emplace(loop.io(), backend, config.api);
+    if (std::optional<Error> error = server->start())
+        return error;
+    log.listen([this](LogLevel level, std::int64_t wall_ns, std::string_view text) {
+        bus.publish(
+            [&](events::Subscriber& subscriber) { subscriber.on_log(level, wall_ns, text); });
+    });
+    return std::nullopt;
 }
 
-void Agent::Parts::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
-                                  const swim::StreamMessage& message) {
-    if (!id.inbound && advertised->answered(from))
-        look_at_address();
-    perform(node->receive_stream(now, id, from, message));
-    arm();
+std::optional<Error> Agent::Impl::start_hooks() {
+    if (std::optional<Error> error = dispatcher.open(config.hooks))
+        return error;
+    loop.watch(dispatcher.descriptor(), [this] {
+        dispatcher.serve();
+        loop.rearm();
+        shutdown.maybe_exit(loop.now());
+    });
+    return std::nullopt;
 }
 
-void Agent::Parts::stream_failed(TimePoint now, swim::StreamId id, const Endpoint& /*to*/,
-                                 const std::string& error) {
-    perform(node->stream_failed(now, id, error));
-    arm();
-}
-
-void Agent::Parts::stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
-                                  const swim::StreamFault& fault) {
-    if (id.inbound && fault.fault == swim::Fault::Decrypt) {
-        std::vector<MemberView> views;
-        node->members(views);
-        // A stream's port is of no use; a stranger is known by its host alone.
-        const auto sender = only_member_at(from, views);
-        undeciphered.count(now, sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
+// The HTTP server is a read-only client of the local API, connected through socket pairs.
+std::optional<Error> Agent::Impl::start_http() {
+    if (!config.http)
+        return std::nullopt;
+    http::Server::Descriptors descriptors{};
+    for (int& descriptor : descriptors) {
+        std::array<int, 2> ends{};
+        if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
+            return Error{"cannot serve HTTP: " + errno_text(errno)};
+        api::Access access;
+        access.denial = "what comes by HTTP is read only";
+        server->adopt(ends[0], access);
+        descriptor = ends[1];
     }
-    tell(Notice{Notice::Level::Warning,
-                "a stream from " + from.to_string() + " was refused: " + fault.detail});
-    perform(node->stream_refused(now, id, fault));
-    arm();
+    http::Config settings = *config.http;
+    settings.connections = reserve_http_clients(settings.connections, log);
+    settings.warn = [this](const std::string& text) {
+        loop.post([this, text] { notices.warn(text); });
+    };
+    if (std::error_code ignored; !std::filesystem::is_directory(settings.files, ignored)) {
+        log.warn("HTTP has no page: there is no directory " + settings.files + " (see http_files)");
+        settings.files.clear();
+    }
+    if (std::optional<Error> error = http.start(settings, descriptors))
+        return error;
+    log.info("serving HTTP at http://" + http.bound().to_string() + "/");
+    if (!settings.listen.is_loopback())
+        log.warn("HTTP is served to other hosts, without a password: whoever reaches " +
+                 http.bound().to_string() + " can read members, tags and history");
+    return std::nullopt;
 }
 
-void Agent::Parts::stream_mislabelled(const Endpoint& from, swim::Fault fault) {
-    node->refused(fault);
-    tell(Notice{Notice::Level::Warning,
-                "a stream from " + from.to_string() + " was refused: it carries another label"});
+void Agent::Impl::log_startup() {
+    const net::AdvertiseChoice& choice = discovery.address().choice();
+    log.info("musterd " + config.version + " is " + driver.node().name() + ", bound to " +
+             transport.bound().to_string() + ", advertising " +
+             choice.endpoint.plain().to_string() + " (" + net::to_string(choice.reason) + ")");
+    if (!choice.warning.empty())
+        log.warn(choice.warning);
+    log.info(snapshotter.directory().empty() ? "keeping no state: a restart begins anew (ephemeral)"
+                                             : "keeping state in " + snapshotter.directory());
+    if (!keyring.locked()) {
+        log.info(
+            "keys may be written to swap: memory cannot be locked (is the limit too low? see "
+            "ulimit -l, LimitMEMLOCK=)");
+    }
+    for (const std::string& warning : status.key_warnings())
+        log.warn(warning);
+    leader.log_warnings(seal.has_keys());
 }
 
-// What is readable comes before what is due: an agent that was paused must not accuse a member
-// whose answer lies in its socket (docs/detection.md, "Own stall").
-void Agent::Parts::turn() {
-    const TimePoint began = clock.now();
-    loop_lag.note(began, std::exchange(armed, began));
-    udp.drain(drain_at_tick);
-    const TimePoint now = clock.now();
-    streams.expire(now);
-    node->set_wall(now, Duration(clock.wall(now)));
-    if (now >= node->next_deadline())
-        perform(node->tick(now));
-    if (now >= next_look)
-        look_at_address();
-    keeping.turn(now, *node);
-    check_up(now);
-    journaling.turn(now);
-    hooking.turn(now);
-    if (now >= leave_deadline) {
-        log.warn(leaving ? "the leave took too long, ending without it"
-                         : "handing over took too long, ending without it");
-        stop(0);
+// ---- Timer ----
+
+// Input is handled before timeouts. An agent that was paused must not suspect a member whose ack is
+// waiting in a socket (docs/detection.md, "Own stall"). tick() reads the UDP socket itself. If a
+// stream is open, its handler must get an iteration of the loop first.
+void Agent::Impl::on_timer() {
+    if (transport.next_deadline() == never)
+        tick();
+    else
+        loop.post([this] { tick(); });
+}
+
+void Agent::Impl::tick() {
+    loop.begin_tick();
+    transport.receive_waiting();
+    const TimePoint now = loop.now();
+    transport.expire_streams(now);
+    driver.tick(now);
+    discovery.tick(now);
+    snapshotter.turn(now, driver.node_for_snapshot());
+    health.tick(now);
+    journal.turn(now);
+    dispatcher.turn(now);
+    if (shutdown.exit_if_overdue(now))
         return;
+    loop.rearm();
+    shutdown.maybe_exit(now);
+}
+
+TimePoint Agent::Impl::next_deadline() const {
+    return std::min({driver.node().next_deadline(), transport.next_deadline(),
+                     discovery.next_deadline(), shutdown.next_deadline(),
+                     snapshotter.next_deadline(), journal.next_deadline(),
+                     dispatcher.next_deadline()});
+}
+
+// ---- Effects ----
+
+void Agent::Impl::perform(Effects effects) {
+    transport.send(effects.wire);
+    if (effects.election_write)
+        leader.store(*std::exchange(effects.election_write, std::nullopt));
+
+    if (!effects.events.empty()) {
+        const Log::Together batch(log);
+        for (const MemberEvent& event : effects.events)
+            recorder.record(event);
     }
-    arm();
-    end_if_hooks_have(now);
+    for (const NameConflict& conflict : effects.conflicts) {
+        health.on_conflict(conflict);
+        recorder.record(conflict);
+    }
+    for (const cluster::HeardEvent& event : effects.user_events)
+        recorder.record(event);
+    for (const cluster::HeardQuery& query : effects.queries) {
+        recorder.record(query);
+        dispatcher.hear(query);
+    }
+    for (const election::Event& event : effects.leadership)
+        recorder.record(event);
+    for (const Notice& notice : effects.notices)
+        notices.write(notice);
+    bus.publish_view(driver.node().index());
+    for (const ring::Adoption& change : effects.adoptions) {
+        recorder.record(change);
+        rings.on_change(change);
+    }
+    journal.flush(loop.now());
+
+    driver.deliver_replies(effects);
+    if (effects.remember && !snapshotter.has_plan())
+        snapshotter.wanted(loop.now());
+
+    // The remaining steps may give the node new input, so it gets its buffers back first.
+    const std::vector<cluster::KeyRequest> key_requests = std::move(effects.key_requests);
+    const bool needs_seeds = effects.resolve_seeds;
+    const bool has_left = effects.left;
+    const bool has_lost_name = effects.name_lost;
+    driver.recycle(std::move(effects));
+    for (const cluster::KeyRequest& request : key_requests) {
+        keyring.perform(request, [this, handle = request.handle](const cluster::KeyAnswer& result) {
+            driver.keyring_updated(handle, result);
+        });
+    }
+    if (needs_seeds)
+        discovery.resolve_seeds();
+    if (has_left)
+        shutdown.on_left();
+    if (has_lost_name) {
+        // Exit without a leave, as Serf does. A leave would apply to the host that holds the name.
+        log.error("another host has the name " + driver.node().name() +
+                  ", and most members take its side: this agent ends (give one of the two another "
+                  "name, see --node)");
+        loop.post([this] { stop(status_name_lost); });
+    }
 }
 
-void Agent::Parts::arm() {
-    const TimePoint next = std::min({node->next_deadline(), streams.next_deadline(), next_look,
-                                     leave_deadline, end_deadline, keeping.next_deadline(),
-                                     journaling.next_deadline(), hooking.next_deadline()});
-    // What has just moved into the past, as the end of a suspicion does, is not late: only what was
-    // due before is.
-    const TimePoint now = clock.now();
-    armed = next < now ? std::clamp(armed, next, now) : next;
-    timer.arm(armed);
+void Agent::Impl::on_journal_written() {
+    loop.rearm();
+    bus.publish(
+        [this](events::Subscriber& subscriber) { subscriber.on_written(journal.newest()); });
+    shutdown.maybe_exit_later();
 }
 
-// ---- the interface ----
+// ---- Stop ----
+
+void Agent::Impl::stop(int code) {
+    exit_code = code;
+    if (driver.has_node())
+        snapshotter.finish(driver.node_for_snapshot());
+    dispatcher.finish();
+    journal.finish();
+    leader.finish();
+    transport.close();
+    http.stop();
+    if (server)
+        server->stop();
+    loop.stop();
+}
+
+// ---- Agent ----
 
 Agent::Agent(AgentConfig config, Log& log)
-    : parts_(std::make_unique<Parts>(std::move(config), log)) {}
+    : impl_(std::make_unique<Impl>(std::move(config), log)) {}
 
-Agent::~Agent() {
-    parts_->log.listen({});
-    for (const auto& watch : parts_->watches)
-        watch->descriptor.release();
-    if (parts_->hook_watch)
-        parts_->hook_watch->descriptor.release();
-}
+Agent::~Agent() = default;
 
 std::optional<Error> Agent::start() {
-    return parts_->start();
+    return impl_->start();
 }
 
-void Agent::watch(int fd, std::function<void()> readable) {
-    parts_->watches.push_back(parts_->wait_for(fd, std::move(readable)));
+void Agent::watch(int fd, std::function<void()> on_readable) {
+    impl_->loop.watch(fd, std::move(on_readable));
 }
 
 int Agent::run() {
-    parts_->loop.run();
-    return parts_->status;
+    impl_->loop.run();
+    return impl_->exit_code;
 }
 
 void Agent::leave() {
-    parts_->begin_leave("this process was asked to end", /*for_good=*/false,
-                        [this](const RequestDone& done) {
-                            if (!done.error.empty())
-                                parts_->log.warn("the leave is incomplete: " + done.error);
-                        });
+    impl_->shutdown.leave("this process was asked to end", /*for_good=*/false,
+                          [this](const RequestDone& done) {
+                              if (!done.error.empty())
+                                  impl_->log.warn("the leave is incomplete: " + done.error);
+                          });
 }
 
 void Agent::hand_over() {
-    parts_->hand_over();
+    impl_->shutdown.stop_for_restart();
 }
 
-Pulse Agent::pulse() const {
-    return parts_->pulse();
-}
-
-Duration Agent::longest_leave() const {
-    return parts_->longest_leave();
+void Agent::stop(int exit_code) {
+    impl_->stop(exit_code);
 }
 
 void Agent::reload() {
-    (void)parts_->reload();
+    (void)impl_->reloader.reload();
 }
 
-void Agent::stop(int status) {
-    parts_->stop(status);
+Pulse Agent::pulse() const {
+    return impl_->status.summary();
+}
+
+Duration Agent::longest_leave() const {
+    return impl_->shutdown.longest_leave();
 }
 
 Endpoint Agent::bound() const {
-    return parts_->bound;
+    return impl_->transport.bound();
 }
 
 api::Backend& Agent::backend() {
-    return *parts_;
+    return impl_->backend;
 }
 
 }  // namespace muster

@@ -1,8 +1,8 @@
-// One running agent: performs what its node decides. The only place where the two kinds of code
-// meet: it reads the clock, moves bytes between sockets and node, looks names up, logs, and answers
-// the local API; it decides nothing about membership.
+// Agent is one running member. It builds the parts in agent/runtime and agent/controllers, and
+// fixes the order in which they start, tick, perform the node's effects and stop. It makes no
+// decisions about membership: the node does.
 //
-// Everything happens on the thread that calls run(). Asio stays in the sources.
+// Thread safety: call all methods on the thread that calls run().
 #pragma once
 
 #include <functional>
@@ -11,8 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 #include "agent/api/server/server.h"
+#include "agent/controllers/agent_status.h"
+#include "agent/controllers/reloaded_config.h"
 #include "agent/history/retention.h"
 #include "agent/hooks/spec.h"
 #include "agent/http/server.h"
@@ -26,54 +28,29 @@
 
 namespace muster {
 
-// What a configuration that was read again says, of what a running agent can take over.
-struct Reading {
-    std::vector<hooks::Spec> hooks;
-    cluster::Tags tags;
-    LogLevel log_level = LogLevel::Info;
-    std::vector<std::string> needs_restart;  // a phrase each: what else has changed
-    std::vector<api::ConfigEntry> entries;   // of it all
-};
-
-// How an agent is at one moment: what a service manager is told. A value.
-struct Pulse {
-    std::size_t alive = 0;  // members that are there, this agent included
-    std::size_t known = 0;  // and those that are remembered and are not
-    // Another member was met, or there is nobody to be met: no seed, or none but this agent.
-    bool joined = false;
-    bool ending = false;  // it leaves, hands over, or has ended
-    Duration overdue{};   // so long ago something was due, and was not done
-    election::Mode mode = election::Mode::Off;
-    std::optional<Bytes> leader;
-    std::optional<std::uint64_t> term;
-    unsigned voters_reachable = 0;  // of quorum mode
-    unsigned voters_needed = 0;
-};
-
-// The exit status of an agent whose name most members hold to be another host's: a start of the
-// same configuration would end the same way.
+// The exit code when most members consider this agent's name to be another host's. A restart with
+// the same configuration would fail in the same way.
 inline constexpr int status_name_lost = 3;
 
 struct AgentConfig {
-    // The agent itself fills in advertise, bind_port, packet_overhead, has_seeds and the seed of
-    // chance.
+    // The agent fills in advertise, bind_port, packet_overhead, has_seeds and the random seed.
     NodeConfig node;
-    Endpoint bind;                      // port 0: a free one, the same for UDP and TCP
-    std::optional<Endpoint> advertise;  // port 0: the bind port
-    std::vector<std::string> seeds;     // as people write them (agent/net/seed.h)
-    Bytes label;                        // empty: none
-    swim::Keyring keyring;              // empty: nothing is encrypted
-    std::string keyring_file;           // where its changes go; empty: they end with the process
+    Endpoint bind;                      // port 0 selects a port that is free for UDP and TCP
+    std::optional<Endpoint> advertise;  // port 0 means the bound port
+    std::vector<std::string> seeds;     // in the syntax of agent/net/seed.h
+    Bytes label;                        // empty: packets carry no label
+    swim::Keyring keyring;              // empty: gossip is not encrypted
+    std::string keyring_file;           // where key changes are saved; may be empty
     swim::Verify verify;
     api::ServerConfig api;
-    history::Retention retention;      // of the history
-    std::optional<http::Config> http;  // none: HTTP is not served
-    std::string data_dir;  // where state is kept over restarts; it exists. Empty: nothing is kept
+    history::Retention retention;
+    std::optional<http::Config> http;  // nullopt: HTTP is not served
+    std::string data_dir;              // must exist; empty: no state is stored
     std::string version;
-    TokenBucket::Limits event_limits;  // of user events that programs fire here
+    TokenBucket::Limits event_limits;  // for user events from local clients
     std::vector<hooks::Spec> hooks;
-    std::vector<api::ConfigEntry> entries;  // what is in effect, to be shown
-    // Reads the configuration again; null: there is nothing to be read.
+    std::vector<api::ConfigEntry> entries;  // the configuration as `muster config` shows it
+    // Reads the configuration again. Null if it cannot be reloaded.
     std::function<Result<Reading>()> read_again;
 };
 
@@ -83,38 +60,38 @@ public:
     Agent(AgentConfig config, Log& log);
     ~Agent();
 
-    // Takes the addresses, opens the API, and becomes a member. Once. The error is for a person.
+    // Binds the sockets, opens the stored state and the API, and starts the node. Call once.
     std::optional<Error> start();
-    // Calls `readable` whenever fd is; for signals. REQUIRES: fd stays open until the agent goes.
-    void watch(int fd, std::function<void()> readable);
-    // Works until it has left or was stopped, and answers the exit status.
+    // Calls `on_readable` on the event loop whenever fd is readable. The daemon uses this for
+    // signals. REQUIRES: fd stays open until the agent is destroyed.
+    void watch(int fd, std::function<void()> on_readable);
+    // Runs the event loop until the agent stops. Returns the exit code.
     int run();
 
-    // Leaves gracefully, then run() returns 0: within a bounded time, even if nobody hears it.
+    // Leaves gracefully. run() then returns 0 within a bounded time, even if no peer responds.
     void leave();
-    // Goes without a leave, to be back soon: hands leadership over, if it leads, saves its state,
-    // then run() returns 0. To the others it stays a member for as long as they give a silent one.
-    // Bounded by a lease, and a moment for hooks that run.
+    // Resigns leadership, saves the state and makes run() return 0, without leaving. Peers keep the
+    // agent as a member until their failure detection times out. Takes at most one lease plus the
+    // hooks' grace period.
     void hand_over();
-    // Lets run() return at once; the others find out for themselves.
-    void stop(int status);
-
-    // Reads the configuration again, and says what came of it; a configuration that is wrong
-    // changes nothing.
+    // Makes run() return at once. Peers detect this as a failure.
+    void stop(int exit_code);
+    // Reloads the configuration and logs the outcome.
     void reload();
 
-    // REQUIRES: started.
+    // The following methods require a started agent.
+
     Pulse pulse() const;
-    // How long leave() takes at most, before hooks; with the configured timing.
+    // Returns the longest that leave() can take, not counting hooks.
     Duration longest_leave() const;
-    // Where this agent listens, with the real port. REQUIRES: started.
+    // Returns the gossip address, with the actual port.
     Endpoint bound() const;
-    // Questions and requests, as the API has them. REQUIRES: started.
+    // Returns the interfaces that the API server uses.
     api::Backend& backend();
 
 private:
-    struct Parts;
-    std::unique_ptr<Parts> parts_;
+    struct Impl;
+    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace muster

@@ -6,6 +6,7 @@
 // the history's retention limit.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -27,7 +28,11 @@ struct Route {
     std::function<bool(const history::Change&)> wants;
 };
 using Routes = std::vector<Route>;
-bool has(const Routes& routes, std::string_view hook);
+
+inline bool has(const Routes& routes, std::string_view hook) {
+    return std::any_of(routes.begin(), routes.end(),
+                       [&](const Route& route) { return route.hook == hook; });
+}
 
 struct Delivery {
     std::string hook;

@@ -197,11 +197,6 @@ bool read_loads(Database& db, Loads& loads) {
                         [&](const std::string& hook, auto lost) { loads[hook].lost = lost; });
 }
 
-bool has(const Routes& routes, std::string_view hook) {
-    return std::any_of(routes.begin(), routes.end(),
-                       [&](const Route& route) { return route.hook == hook; });
-}
-
 bool forget_others(Database& db, const Routes& routes, const std::set<std::string>& gone,
                    Loads& loads) {
     bool some = false;

@@ -48,7 +48,6 @@ public:
 
 private:
     Ring(SharedMembers set, Points points);
-    std::uint32_t best_score(std::uint64_t key) const;
 
     SharedMembers set_;
     Points points_;

@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "agent/ring_desk.h"
+#include "agent/controllers/ring_cache.h"
 
 namespace {
 

@@ -61,8 +61,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     backend.add("node-b", "10.0.0.2:7946");
     CountingLink link;
     ServerConfig config;
-    MemberSource members(backend);
-    PageTurns pages(backend);
+    MemberSource members(backend.interfaces);
+    PageTurns pages(backend.interfaces);
     KeptTraces traces;
     ServerStats stats;
     Access access;
@@ -70,7 +70,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     access.may_change = (bytes[0] & 2U) != 0;
     {
         const auto conversation = std::make_shared<Conversation>(
-            Premises{backend, members, stats, config, pages, traces}, link, access);
+            Premises{backend.interfaces, members, stats, config, pages, traces}, link, access);
         for (std::size_t at = 0; at < said.size() && !link.finished; at += piece) {
             conversation->receive(said.substr(at, piece));
             for (int turns = 0; link.again && turns < 100; ++turns) {

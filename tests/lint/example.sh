@@ -17,13 +17,8 @@ awk '/^\[/ { section = substr($1, 2, length($1) - 2) "."; next }
      match($0, /^#?[a-z_]+ = /) { key = $1; sub(/^#/, "", key); print section key }' \
     "$example" | sort >"$work/example"
 # The same of the options, as the code lists them.
-{ grep -ohP '^ *\{"", "\K[a-z_]+' daemon/config/options.cpp daemon/config/options.cpp | grep -vx tag
-  sed -nE 's/^ *\{"([a-z]+)", "([a-z_]+)".*/\1.\2/p' daemon/config/options.cpp \
-      daemon/config/options.cpp daemon/config/options.cpp
-  awk '/swim_knobs\(\) \{/ { section = "swim." } /cluster_knobs\(\) \{/ { section = "cluster." }
-       match($0, /knob<&[A-Z]::[a-z_]+>\("[a-z_]+"/) {
-           split(substr($0, RSTART, RLENGTH), part, "\""); print section part[2] }' \
-      daemon/config/options.cpp; } | sort >"$work/code"
+{ grep -ohP '^ *\{"", "\K[a-z_]+' daemon/config/options.cpp | grep -vx tag
+  sed -nE 's/^ *\{"([a-z]+)", "([a-z_]+)".*/\1.\2/p' daemon/config/options.cpp; } | sort >"$work/code"
 [ -s "$work/code" ] || complain example daemon/config/options.cpp 1 "no option was found" "correct this lint"
 for key in $(comm -13 "$work/example" "$work/code"); do
     complain example "$example" 1 "the key $key is missing" "add it, with its default"

@@ -36,7 +36,7 @@ election::Answer refused_leader(std::string_view error) {
 }
 
 // Hands the backend's old log records to one conversation.
-class LogReplay final : public Subscriber {
+class LogReplay final : public events::Subscriber {
 public:
     explicit LogReplay(Conversation& to) : to_(&to) {}
     void on_member_event(const MemberEvent&) override {}
@@ -203,7 +203,7 @@ void Conversation::authenticate(const Request& request) {
 
 // Waits for the index that the client has seen elsewhere, if need be.
 void Conversation::read(Request request) {
-    if (request.header.min_index <= premises_.backend.index())
+    if (request.header.min_index <= premises_.backend.members.index())
         return read_now(request);
     const Duration most = premises_.config.limits.index_wait;
     const Duration asked = request.header.max_wait;
@@ -219,8 +219,8 @@ void Conversation::read_now(const Request& request) {
             turn_ends_at_ = requests_;  // all members are counted for it
             const Backend& backend = premises_.backend;
             std::string body;
-            write_stats(*make_encoder(encoding_, body), backend.stats(), backend.warnings(),
-                        backend.index());
+            write_stats(*make_encoder(encoding_, body), backend.status.stats(),
+                        backend.status.warnings(), backend.members.index());
             return reply_shared(request, std::make_shared<std::string>(std::move(body)));
         }
         default:
@@ -265,7 +265,8 @@ void Conversation::join(const Request& request) {
     const auto done = [this, request](const JoinOutcome& outcome) {
         reply_joined(request, outcome, join_error(outcome, extended()));
     };
-    premises_.backend.join(std::move(wanted->seeds), wanted->replay, completion<JoinOutcome>(done));
+    premises_.backend.members.join(std::move(wanted->seeds), wanted->replay,
+                                   completion<JoinOutcome>(done));
 }
 
 void Conversation::leave(const Request& request) {
@@ -273,7 +274,7 @@ void Conversation::leave(const Request& request) {
         acknowledge(request, error);
         end();
     };
-    premises_.backend.leave(request.header.for_good, completion<std::string>(done));
+    premises_.backend.members.leave(request.header.for_good, completion<std::string>(done));
 }
 
 void Conversation::force_leave(const Request& request) {
@@ -282,12 +283,14 @@ void Conversation::force_leave(const Request& request) {
         return malformed(request, wanted.error());
     // Of a serf's client only for who was listed as failed, and answers: the others would believe
     // that it has left, and serfs erase it.
-    if (extended() || premises_.backend.is_held_out(wanted->node)) {
-        if (const std::string no = premises_.backend.force_leave_refusal(wanted->node); !no.empty())
+    if (extended() || premises_.backend.members.is_held_out(wanted->node)) {
+        if (const std::string no = premises_.backend.members.force_leave_refusal(wanted->node);
+            !no.empty())
             return acknowledge(request, no);
     }
     const auto done = [this, request](const std::string& error) { acknowledge(request, error); };
-    premises_.backend.force_leave(wanted->node, wanted->prune, completion<std::string>(done));
+    premises_.backend.members.force_leave(wanted->node, wanted->prune,
+                                          completion<std::string>(done));
 }
 
 // A tag that is both deleted and set is set.
@@ -295,7 +298,7 @@ void Conversation::set_tags(const Request& request) {
     Result<TagsRequest> wanted = decode_tags_request(request.body);
     if (!wanted)
         return malformed(request, wanted.error());
-    cluster::Tags tags = premises_.backend.tags();
+    cluster::Tags tags = premises_.backend.members.tags();
     for (const Bytes& key : wanted->remove)
         tags.erase(key);
     wanted->set.merge(tags);
@@ -303,7 +306,7 @@ void Conversation::set_tags(const Request& request) {
         return reply_tags(request,
                           extended() ? encoded.error().text : std::string(errors::tags_too_large));
     const auto done = [this, request](const std::string& error) { reply_tags(request, error); };
-    premises_.backend.set_tags(wanted->set, completion<std::string>(done));
+    premises_.backend.members.set_tags(wanted->set, completion<std::string>(done));
 }
 
 void Conversation::stream(const Request& request) {
@@ -330,7 +333,7 @@ void Conversation::monitor(const Request& request) {
     if (error)
         return;
     LogReplay replay(*this);
-    premises_.backend.replay_log(replay);
+    premises_.backend.status.replay_log(replay);
 }
 
 void Conversation::stop(const Request& request) {
@@ -355,7 +358,7 @@ void Conversation::acknowledge(const Request& request, std::string_view error) {
 }
 
 void Conversation::refuse(const Request& request, std::string_view error) {
-    const std::uint64_t index = premises_.backend.index();
+    const std::uint64_t index = premises_.backend.members.index();
     switch (request.command) {
         case Command::Join:
             return reply_joined(request, {}, error);
@@ -435,7 +438,7 @@ void Conversation::reply_tags(const Request& request, std::string_view error) {
     std::string reply;
     const auto encoder = make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
-    write_tags(*encoder, premises_.backend.tags(), premises_.backend.index());
+    write_tags(*encoder, premises_.backend.members.tags(), premises_.backend.members.index());
     link_->send(reply);
 }
 

@@ -52,8 +52,8 @@ void Conversation::user_event(const Request& request) {
     const Result<EventRequest> wanted = decode_event(request.body);
     if (!wanted)
         return malformed(request, wanted.error());
-    reply_ltime(request,
-                premises_.backend.user_event(wanted->name, wanted->payload, wanted->coalesce));
+    reply_ltime(request, premises_.backend.messaging.user_event(wanted->name, wanted->payload,
+                                                                wanted->coalesce));
 }
 
 // The answers come later: a slow client or one that is gone concerns nobody else.
@@ -71,7 +71,7 @@ void Conversation::query(const Request& request) {
         if (const std::shared_ptr<Conversation> self = weak.lock())
             self->on_answer(query, answer);
     };
-    const Result<cluster::LamportTime> ltime = premises_.backend.query(*wanted, answered);
+    const Result<cluster::LamportTime> ltime = premises_.backend.messaging.query(*wanted, answered);
     if (!ltime)
         queries_.erase(query);
     reply_ltime(request, ltime);
@@ -108,7 +108,8 @@ void Conversation::respond(const Request& request) {
     const std::optional<cluster::QueryHandle> handle = pending.find(wanted->id);
     if (!handle)
         return acknowledge(request, errors::no_pending_query);
-    const std::optional<Error> error = premises_.backend.respond(*handle, wanted->payload);
+    const std::optional<Error> error =
+        premises_.backend.messaging.respond(*handle, wanted->payload);
     if (!error) {
         pending.note_answered(wanted->id);
         return acknowledge(request);
@@ -134,8 +135,8 @@ void Conversation::keys(const Request& request) {
     const auto done = [this, request](const cluster::KeyReport& report) {
         reply_keys(request, report);
     };
-    premises_.backend.keys(action_of(request.command), raw,
-                           completion<const cluster::KeyReport&>(done));
+    premises_.backend.messaging.keys(action_of(request.command), raw,
+                                     completion<const cluster::KeyReport&>(done));
 }
 
 // Of one member, or of all.
@@ -149,9 +150,10 @@ void Conversation::coordinates(const Request& request) {
     const auto encoder = make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq}, /*body_follows=*/true);
     if (of_one)
-        write_coordinate(*encoder, premises_.backend.coordinate(wanted->node));
+        write_coordinate(*encoder, premises_.backend.members.coordinate(wanted->node));
     else
-        write_coordinates(*encoder, premises_.backend.self(), premises_.backend.coordinates());
+        write_coordinates(*encoder, premises_.backend.members.self(),
+                          premises_.backend.members.coordinates());
     link_->send(reply);
 }
 

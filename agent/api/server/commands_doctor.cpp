@@ -7,7 +7,7 @@ void Conversation::doctor(const Request& request) {
     turn_ends_at_ = requests_;  // all members are walked, more than once
     auto body = std::make_shared<std::string>();
     const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
-    const std::vector<Finding> findings = premises_.backend.findings();
+    const std::vector<Finding> findings = premises_.backend.status.findings();
     encoder->begin_body(1);
     encoder->key("Findings");
     encoder->begin_list(findings.size());

@@ -78,7 +78,7 @@ void Conversation::history(const Request& request) {
         write_page(*make_encoder(encoding_, *body), *page);
         reply_shared(request, body);
     };
-    premises_.backend.history(question, completion<const Result<journal::Page>&>(done));
+    premises_.backend.history.changes(question, completion<const Result<journal::Page>&>(done));
 }
 
 void Conversation::members_at(const Request& request) {
@@ -101,14 +101,15 @@ void Conversation::members_at(const Request& request) {
                                .suspect = entry.standing == history::Standing::Suspect,
                                .incarnation = entry.incarnation,
                                .since_ns = entry.since_ns,
-                               .self = name == premises_.backend.self()});
+                               .self = name == premises_.backend.members.self()});
         }
         auto body = std::make_shared<std::string>();
         write_members(*make_encoder(encoding_, *body), records, past->seq);
         reply_shared(request, body);
     };
-    premises_.backend.members_at({.seq = wanted->seq, .wall_ns = wanted->time_ns.value_or(0)},
-                                 completion<const Result<journal::PastView>&>(done));
+    premises_.backend.history.members_at(
+        {.seq = wanted->seq, .wall_ns = wanted->time_ns.value_or(0)},
+        completion<const Result<journal::PastView>&>(done));
 }
 
 void Conversation::explain(const Request& request) {
@@ -122,7 +123,7 @@ void Conversation::explain(const Request& request) {
     const auto done = [this, request, member = wanted->member](const Result<journal::Page>& page) {
         reply_story(request, member, page);
     };
-    premises_.backend.history(question, completion<const Result<journal::Page>&>(done));
+    premises_.backend.history.changes(question, completion<const Result<journal::Page>&>(done));
 }
 
 void Conversation::reply_story(const Request& request, const Bytes& member,
@@ -130,9 +131,9 @@ void Conversation::reply_story(const Request& request, const Bytes& member,
     const Backend& backend = premises_.backend;
     const std::vector<history::Change> changes =
         page ? page->changes : std::vector<history::Change>();
-    std::optional<history::Story> story =
-        history::tell(member, changes, backend.live(member),
-                      {.self = backend.self(), .now_ns = backend.wall_time(backend.now())});
+    std::optional<history::Story> story = history::tell(
+        member, changes, backend.history.live(member),
+        {.self = backend.members.self(), .now_ns = backend.status.wall_time(backend.status.now())});
     if (!page && !story)
         return refuse_unread(request, page.error());
     if (!story)

@@ -88,7 +88,7 @@ void write_letters(Encoder& encoder, const std::vector<journal::DeadLetter>& let
 }  // namespace
 
 void Conversation::hooks(const Request& request) {
-    const HookQuestions& hooks = premises_.backend.hooks();
+    const HookBackend& hooks = premises_.backend.hooks;
     const std::vector<hooks::Spec>& specs = hooks.hook_specs();
     const std::vector<hooks::HookStatus> statuses = hooks.hook_status();
     const std::size_t count = std::min(specs.size(), statuses.size());
@@ -106,7 +106,7 @@ void Conversation::hooks(const Request& request) {
 
 // False, and the request is refused: there is none.
 bool Conversation::has_hook(const Request& request, const Bytes& name) {
-    const std::vector<hooks::Spec>& specs = premises_.backend.hooks().hook_specs();
+    const std::vector<hooks::Spec>& specs = premises_.backend.hooks.hook_specs();
     const bool has = std::any_of(specs.begin(), specs.end(),
                                  [&](const hooks::Spec& spec) { return spec.name == name; });
     if (!has)
@@ -128,7 +128,7 @@ void Conversation::dead_letters(const Request& request) {
         write_letters(*make_encoder(encoding_, *body), *letters, wanted);
         reply_shared(request, body);
     };
-    premises_.backend.hooks().dead_letters(
+    premises_.backend.hooks.dead_letters(
         wanted->hook, completion<const Result<std::vector<journal::DeadLetter>>&>(done));
 }
 
@@ -143,7 +143,7 @@ void Conversation::change_letters(const Request& request) {
     const auto done = [this, request,
                        wanted = *wanted](const Result<std::vector<journal::DeadLetter>>& letters) {
         const std::string trouble =
-            letters ? premises_.backend.hooks().delivery_trouble() : letters.error().text;
+            letters ? premises_.backend.hooks.outbox_error() : letters.error().text;
         if (!trouble.empty())
             return refuse(request, trouble);
         std::set<std::uint64_t> dead;
@@ -151,7 +151,7 @@ void Conversation::change_letters(const Request& request) {
             dead.insert(letter.delivery.seq);
         const std::vector<std::uint64_t> seqs =
             wanted.all ? std::vector(dead.begin(), dead.end()) : wanted.seqs;
-        HookQuestions& hooks = premises_.backend.hooks();
+        HookBackend& hooks = premises_.backend.hooks;
         std::vector<std::uint64_t> not_dead;
         for (const std::uint64_t seq : seqs) {
             if (!dead.contains(seq))
@@ -173,7 +173,7 @@ void Conversation::change_letters(const Request& request) {
         encoder->end_body();
         reply_shared(request, body);
     };
-    premises_.backend.hooks().dead_letters(
+    premises_.backend.hooks.dead_letters(
         wanted->hook, completion<const Result<std::vector<journal::DeadLetter>>&>(done));
 }
 
@@ -195,12 +195,12 @@ void Conversation::test_hook(const Request& request) {
         encoder->end_body();
         reply_shared(request, body);
     };
-    premises_.backend.hooks().test_hook(wanted->hook,
-                                        completion<const Result<hooks::HookTest>&>(done));
+    premises_.backend.hooks.test_hook(wanted->hook,
+                                      completion<const Result<hooks::HookTest>&>(done));
 }
 
 void Conversation::reload(const Request& request) {
-    const Result<Reloaded> reloaded = premises_.backend.hooks().reload();
+    const Result<Reloaded> reloaded = premises_.backend.config.reload();
     if (!reloaded)
         return refuse(request, reloaded.error().text);
     auto body = std::make_shared<std::string>();
@@ -213,7 +213,7 @@ void Conversation::reload(const Request& request) {
 }
 
 void Conversation::configuration(const Request& request) {
-    const std::vector<ConfigEntry>& entries = premises_.backend.hooks().configuration();
+    const std::vector<ConfigEntry>& entries = premises_.backend.config.configuration();
     auto body = std::make_shared<std::string>();
     const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
     encoder->begin_body(1);

@@ -30,12 +30,14 @@ void Conversation::leader(const Request& request) {
     const auto done = [this, request](const election::Answer& /*answer*/) {
         reply_leader(request, {});
     };
-    premises_.backend.lead(election::AskLeader{}, completion<election::Answer>(done));
+    premises_.backend.leader.leader_request(election::AskLeader{},
+                                            completion<election::Answer>(done));
 }
 
 void Conversation::reply_leader(const Request& request, std::string_view error) {
     const Backend& backend = premises_.backend;
-    const election::LeaderView view = error.empty() ? backend.leader() : election::LeaderView{};
+    const election::LeaderView view =
+        error.empty() ? backend.leader.leader() : election::LeaderView{};
     std::string reply;
     const auto encoder = make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
@@ -55,7 +57,7 @@ void Conversation::lead(const Request& request, const election::Request& wanted)
     const auto done = [this, request](const election::Answer& answer) {
         reply_led(request, answer);
     };
-    premises_.backend.lead(wanted, completion<election::Answer>(done));
+    premises_.backend.leader.leader_request(wanted, completion<election::Answer>(done));
 }
 
 // A holder is a connection and a name: who connects again is another one, since nobody knows what

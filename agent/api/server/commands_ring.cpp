@@ -29,7 +29,7 @@ std::string names_of(const ring::Rings& rings) {
 
 std::vector<Bytes> held_out(const Backend& backend) {
     std::vector<MemberView> members;
-    backend.members(members);
+    backend.members.list(members);
     std::vector<Bytes> names;
     for (const MemberView& member : members) {
         if (member.held_until)
@@ -43,9 +43,9 @@ RingFacts facts_of(const ring::View& view, const Backend& backend) {
     RingFacts facts;
     facts.ring = view.settings().name;
     facts.in_use = view.in_use();
-    facts.since_ns = backend.wall_time(view.since());
+    facts.since_ns = backend.status.wall_time(view.since());
     facts.replicas = view.settings().replicas;
-    facts.self = backend.self();
+    facts.self = backend.members.self();
     return facts;
 }
 
@@ -53,7 +53,7 @@ RingFacts facts_of(const ring::View& view, const Backend& backend) {
 void add_pending(const ring::View& view, const Backend& backend, RingFacts& facts) {
     if (const ring::SharedMembers pending = view.pending()) {
         facts.pending = pending->fingerprint();
-        facts.pending_in = std::max(view.next_deadline() - backend.now(), Duration::zero());
+        facts.pending_in = std::max(view.next_deadline() - backend.status.now(), Duration::zero());
     }
 }
 
@@ -89,7 +89,7 @@ bool is_quick(const RingOwnersRequest& request, const RingFacts& facts) {
 }  // namespace
 
 const ring::View* Conversation::find_ring(const Request& request, const Bytes& name) {
-    const ring::Rings& rings = premises_.backend.rings();
+    const ring::Rings& rings = premises_.backend.ring.rings();
     const ring::View* view = rings.find(name.empty() ? Bytes("default") : name);
     if (view == nullptr && name.empty())
         view = &rings.all().front();
@@ -111,7 +111,7 @@ void Conversation::ask_ring(const Request& request, RingJob job, RingWrite write
         refuse(request, error);
     });
     job.client = weak_from_this();
-    premises_.backend.ask_ring(std::move(job));
+    premises_.backend.ring.submit(std::move(job));
 }
 
 template <class Wanted>
@@ -151,7 +151,7 @@ void Conversation::ring_owners(const Request& request) {
     const ring::View* view = asked_ring(request, wanted);
     if (view == nullptr)
         return;
-    if (premises_.backend.rings().waits_for_join())
+    if (premises_.backend.ring.rings().waits_for_join())
         return refuse(request,
                       "not joined yet: this agent was just started, and looks for the "
                       "others; ask again in a moment");
@@ -210,7 +210,7 @@ void Conversation::ask_past_ring(const Request& request, journal::Moment at, Byt
                   .keeps = 1},
                  write);
     };
-    premises_.backend.members_at(at, completion<const Result<journal::PastView>&>(done));
+    premises_.backend.history.members_at(at, completion<const Result<journal::PastView>&>(done));
 }
 
 void Conversation::ring_export(const Request& request) {
@@ -263,7 +263,7 @@ void Conversation::ring_status(const Request& request) {
 
 void Conversation::reply_ring_status(const Request& request, const std::string& error,
                                      const Bytes& name, const ring::Tally& tally) {
-    const ring::View* view = premises_.backend.rings().find(name);
+    const ring::View* view = premises_.backend.ring.rings().find(name);
     if (!error.empty() || view == nullptr)
         return refuse(request, error.empty() ? "the ring is gone from the configuration" : error);
     RingFacts facts = facts_of(*view, premises_.backend);
@@ -279,17 +279,17 @@ void Conversation::drain(const Request& request) {
     if (!wanted)
         return malformed(request, wanted.error());
     const auto time = wanted->time > Duration::zero() ? std::optional(wanted->time) : std::nullopt;
-    premises_.backend.drain(wanted->on, time,
-                            completion<std::string>([this, request](const std::string& error) {
-                                reply_drain(request, error);
-                            }));
+    premises_.backend.ring.drain(wanted->on, time,
+                                 completion<std::string>([this, request](const std::string& error) {
+                                     reply_drain(request, error);
+                                 }));
 }
 
 void Conversation::reply_drain(const Request& request, std::string_view error) {
-    const DrainState state = premises_.backend.drain_state();
+    const DrainState state = premises_.backend.ring.drain_state();
     std::optional<std::int64_t> until_ns;
     if (state.until && *state.until != never)
-        until_ns = premises_.backend.wall_time(*state.until);
+        until_ns = premises_.backend.status.wall_time(*state.until);
     std::string reply;
     const auto encoder = make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);

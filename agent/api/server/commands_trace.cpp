@@ -40,18 +40,18 @@ void Conversation::trace(const Request& request) {
         return refuse(request, refused);
     Backend& backend = premises_.backend;
     Hearers all = hearers(backend);
-    const auto trace = std::make_shared<cluster::Trace>(backend.self(), std::move(all.musterds),
-                                                        std::move(all.others));
-    const std::int64_t begun = backend.wall_time(backend.now());
+    const auto trace = std::make_shared<cluster::Trace>(
+        backend.members.self(), std::move(all.musterds), std::move(all.others));
+    const std::int64_t begun = backend.status.wall_time(backend.status.now());
     Inquiry inquiry;
     inquiry.query.name = cluster::trace_query;
     inquiry.query.filter_tags = {cluster::for_who_knows_it()};
     // Where the way back to us is cut, others have one.
     inquiry.query.relay_factor = 2;
     inquiry.query.timeout = wanted->timeout;
-    inquiry.begin = [&backend, trace] { trace->send(backend.now()); };
+    inquiry.begin = [&backend, trace] { trace->send(backend.status.now()); };
     inquiry.take = [&backend, trace](const cluster::QueryAnswer& answer) {
-        trace->take(backend.now(), answer.from, answer.payload);
+        trace->take(backend.status.now(), answer.from, answer.payload);
     };
     inquiry.silent = [trace]() -> const cluster::Trace::Names& { return trace->silent(); };
     inquiry.done = completion<std::string>([this, request, trace, begun](const std::string& error) {

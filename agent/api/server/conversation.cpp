@@ -208,7 +208,7 @@ void Conversation::woken() {
         return;
     const Request request = *std::exchange(waiting_, std::nullopt);
     count("index-not-reached");
-    refuse(request, "the view has index " + std::to_string(premises_.backend.index()) +
+    refuse(request, "the view has index " + std::to_string(premises_.backend.members.index()) +
                         ", it did not reach " + std::to_string(request.header.min_index) +
                         " in time");
     work();
@@ -234,7 +234,7 @@ void Conversation::on_leadership(LeadershipRecord& record) {
         premises_.stats.records_dropped += subscriptions_.deliver(record, encoding_, *link_);
 }
 
-void Conversation::on_turnout(TurnoutRecord& record) {
+void Conversation::on_reachability(TurnoutRecord& record) {
     if (!ended_)
         premises_.stats.records_dropped += subscriptions_.deliver(record, encoding_, *link_);
 }

@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/backend/backend.h"
 #include "agent/api/messages/messages.h"
 #include "agent/api/messages/splitter.h"
 #include "agent/api/server/access.h"
-#include "agent/api/server/backend.h"
 #include "agent/api/server/link.h"
 #include "agent/api/server/member_search.h"
 #include "agent/api/server/member_source.h"
@@ -66,7 +66,7 @@ public:
     void on_user_event(UserEventRecord& record);
     void on_query(const QueryNews& news);
     void on_leadership(LeadershipRecord& record);
-    void on_turnout(TurnoutRecord& record);
+    void on_reachability(TurnoutRecord& record);
     void on_log(MonitorRecord& record);
     void on_view(std::uint64_t index);
     void on_written(std::uint64_t newest);

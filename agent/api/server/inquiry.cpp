@@ -33,7 +33,7 @@ void ask(Backend& backend, const std::shared_ptr<Inquiry>& inquiry, unsigned ask
             inquiry->query.filter_nodes.assign(silent.begin(), silent.end());
         ask(backend, inquiry, asking + 1);
     };
-    const Result<cluster::LamportTime> ltime = backend.query(inquiry->query, answered);
+    const Result<cluster::LamportTime> ltime = backend.messaging.query(inquiry->query, answered);
     if (!ltime)
         std::exchange(inquiry->done, nullptr)(asking == 1 ? ltime.error().text : Bytes());
 }
@@ -58,7 +58,7 @@ std::string inquiry_refusal(const ServerStats& stats, Duration timeout, bool may
 
 Hearers hearers(const Backend& backend) {
     std::vector<MemberView> members;
-    backend.members(members);
+    backend.members.list(members);
     Hearers all;
     for (const MemberView& member : members) {
         if (member.status != cluster::Status::Alive)

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 
 namespace muster::api {
 

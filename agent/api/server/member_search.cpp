@@ -12,7 +12,7 @@ constexpr std::uint64_t steps_a_turn = 1'000'000;
 std::optional<std::int64_t> held_until(const MemberView& view, const Backend& backend) {
     if (!view.held_until)
         return std::nullopt;
-    return *view.held_until == never ? 0 : backend.wall_time(*view.held_until);
+    return *view.held_until == never ? 0 : backend.status.wall_time(*view.held_until);
 }
 
 }  // namespace
@@ -25,15 +25,15 @@ MemberRecord record_of(const MemberView& view, const Backend& backend) {
             .status = view.status,
             .suspect = view.suspect,
             .incarnation = view.incarnation,
-            .since_ns = backend.wall_time(view.since),
+            .since_ns = backend.status.wall_time(view.since),
             .self = view.self,
             .held_until_ns = held_until(view, backend)};
 }
 
 void MemberSearch::begin() {
     std::vector<MemberView> views;
-    backend_->members(views);
-    index_ = backend_->index();
+    backend_->members.list(views);
+    index_ = backend_->members.index();
     candidates_.reserve(views.size());
     for (const MemberView& view : views)
         candidates_.push_back(record_of(view, *backend_));

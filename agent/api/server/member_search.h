@@ -10,7 +10,7 @@
 #include <deque>
 #include <vector>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 #include "agent/api/server/link.h"
 #include "agent/api/server/member_filter.h"
 #include "agent/api/server/replies.h"

@@ -9,9 +9,9 @@
 namespace muster::api {
 
 SharedBytes MemberSource::all(Encoding encoding) {
-    const std::int64_t epoch_ns = backend_->wall_time(TimePoint{});
-    if (index_ != backend_->index() || epoch_ns_ != epoch_ns) {
-        index_ = backend_->index();
+    const std::int64_t epoch_ns = backend_->status.wall_time(TimePoint{});
+    if (index_ != backend_->members.index() || epoch_ns_ != epoch_ns) {
+        index_ = backend_->members.index();
         epoch_ns_ = epoch_ns;
         bodies_ = {};
     }
@@ -20,7 +20,7 @@ SharedBytes MemberSource::all(Encoding encoding) {
         return body;
     std::vector<MemberView> views;
     std::vector<MemberRecord> records;
-    backend_->members(views);
+    backend_->members.list(views);
     records.reserve(views.size());
     for (const MemberView& view : views)
         records.push_back(record_of(view, *backend_));

@@ -5,7 +5,7 @@
 #include <array>
 #include <cstdint>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 #include "agent/api/server/link.h"
 #include "agent/format/encoder.h"
 

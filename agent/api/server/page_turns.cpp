@@ -17,8 +17,8 @@ void PageTurns::serve() {
         Wanted next = std::move(waiting_.front());
         waiting_.pop_front();
         ++reading_;
-        backend_->history(next.question, [alive = std::weak_ptr(self_),
-                                          done = std::move(next.done)](const auto& page) {
+        backend_->history.changes(next.question, [alive = std::weak_ptr(self_),
+                                                  done = std::move(next.done)](const auto& page) {
             const std::shared_ptr<PageTurns*> self = alive.lock();
             if (!self)
                 return;

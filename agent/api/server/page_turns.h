@@ -9,7 +9,7 @@
 #include <functional>
 #include <memory>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 
 namespace muster::api {
 

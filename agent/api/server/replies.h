@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 #include "agent/format/encoder.h"
 
 namespace muster::api {

@@ -232,7 +232,7 @@ void write_ring_status(Encoder& encoder, const RingFacts& facts, const ring::Agr
     encoder.end_body();
 }
 
-void write_ring_change(Encoder& encoder, const RingChange& change, std::int64_t wall_ns) {
+void write_ring_change(Encoder& encoder, const events::RingChange& change, std::int64_t wall_ns) {
     encoder.begin_body(7);
     encoder.text_field("After", fingerprint_text(change.after));
     encoder.text_field("Before", fingerprint_text(change.before));

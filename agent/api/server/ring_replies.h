@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/backend/ring.h"
 #include "agent/api/messages/ring_messages.h"
-#include "agent/api/server/ring_questions.h"
 #include "agent/format/encoder.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
@@ -45,7 +45,7 @@ void write_ring_export(Encoder& encoder, const RingExportRequest& request, const
 void write_ring_status(Encoder& encoder, const RingFacts& facts, const ring::Agreement& agreement);
 
 // The record of a stream.
-void write_ring_change(Encoder& encoder, const RingChange& change, std::int64_t wall_ns);
+void write_ring_change(Encoder& encoder, const events::RingChange& change, std::int64_t wall_ns);
 
 // `until_ns`: since 1970; none: it is not drained, or nobody has said until when.
 void write_drain(Encoder& encoder, bool active, std::optional<std::int64_t> until_ns);

@@ -39,7 +39,7 @@ std::int64_t wall_now() {
 
 }  // namespace
 
-struct Server::Parts final : SessionOwner, Subscriber {
+struct Server::Parts final : SessionOwner, events::Subscriber {
     Parts(asio::io_context& io, Backend& its_backend, ServerConfig its_config)
         : loop(io),
           backend(its_backend),
@@ -70,10 +70,10 @@ struct Server::Parts final : SessionOwner, Subscriber {
     void on_user_event(const cluster::HeardEvent& event) override;
     void on_query(const cluster::HeardQuery& query) override;
     void on_leadership(const election::Event& event) override;
-    void on_turnout(const Turnout& turnout) override;
+    void on_reachability(const Turnout& turnout) override;
     void on_view(std::uint64_t index) override;
     void on_written(std::uint64_t newest) override;
-    void on_ring_change(const RingChange& change) override;
+    void on_ring_change(const events::RingChange& change) override;
     bool wants_ring_changes() const override;
     void on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) override;
 
@@ -129,7 +129,7 @@ std::optional<Error> Server::start() {
         parts.accept(parts.unix_acceptor, parts.unix_pause);
     if (parts.tcp_acceptor.is_open())
         parts.accept(parts.tcp_acceptor, parts.tcp_pause);
-    parts.backend.subscribe(parts);
+    parts.backend.events.subscribe(parts);
     parts.subscribed = true;
     return std::nullopt;
 }
@@ -138,7 +138,7 @@ void Server::stop() {
     Parts& parts = *parts_;
     parts.self.reset();
     if (std::exchange(parts.subscribed, false))
-        parts.backend.unsubscribe(parts);
+        parts.backend.events.unsubscribe(parts);
     if (parts.unix_acceptor.is_open())
         remove_socket_file(parts.config.path, parts.unix_listener);
     asio::error_code ignored;
@@ -268,7 +268,7 @@ void Server::Parts::notice(Notice::Level level, std::string text) const {
 }
 
 void Server::Parts::on_member_event(const MemberEvent& event) {
-    EventRecord record(event, wall_now(), event.name == backend.self());
+    EventRecord record(event, wall_now(), event.name == backend.members.self());
     for (const auto& session : sessions)
         session->conversation().on_event(record);
 }
@@ -282,7 +282,7 @@ void Server::Parts::on_user_event(const cluster::HeardEvent& event) {
 void Server::Parts::on_query(const cluster::HeardQuery& query) {
     const std::int64_t now = wall_now();
     const QueryNews news{.query = query,
-                         .deadline_ns = now + (query.deadline - backend.now()).count(),
+                         .deadline_ns = now + (query.deadline - backend.status.now()).count(),
                          .wall_ns = now};
     for (const auto& session : sessions)
         session->conversation().on_query(news);
@@ -294,10 +294,10 @@ void Server::Parts::on_leadership(const election::Event& event) {
         session->conversation().on_leadership(record);
 }
 
-void Server::Parts::on_turnout(const Turnout& turnout) {
+void Server::Parts::on_reachability(const Turnout& turnout) {
     TurnoutRecord record(turnout, wall_now());
     for (const auto& session : sessions)
-        session->conversation().on_turnout(record);
+        session->conversation().on_reachability(record);
 }
 
 void Server::Parts::on_view(std::uint64_t index) {
@@ -310,7 +310,7 @@ void Server::Parts::on_written(std::uint64_t newest) {
         session->conversation().on_written(newest);
 }
 
-void Server::Parts::on_ring_change(const RingChange& change) {
+void Server::Parts::on_ring_change(const events::RingChange& change) {
     RingChangeRecord record(change, wall_now());
     for (const auto& session : sessions)
         session->conversation().on_ring_change(record);

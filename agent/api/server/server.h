@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/backend/backend.h"
 #include "agent/api/server/access.h"
-#include "agent/api/server/backend.h"
 #include "agent/node/effects.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"

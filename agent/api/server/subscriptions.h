@@ -10,12 +10,12 @@
 #include <optional>
 #include <string_view>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
+#include "agent/api/backend/ring.h"
 #include "agent/api/server/event_filter.h"
 #include "agent/api/server/link.h"
 #include "agent/api/server/pending_queries.h"
 #include "agent/api/server/replies.h"
-#include "agent/api/server/ring_questions.h"
 #include "agent/format/encoder.h"
 
 namespace muster::api {
@@ -86,13 +86,13 @@ struct QueryNews {
 class RingChangeRecord final : public SharedRecord {
 public:
     // REQUIRES: `change` outlives this.
-    RingChangeRecord(const RingChange& change, std::int64_t wall_ns)
+    RingChangeRecord(const events::RingChange& change, std::int64_t wall_ns)
         : change_(&change), wall_ns_(wall_ns) {}
 
 private:
     void write(Encoder& encoder) const override;
 
-    const RingChange* change_;
+    const events::RingChange* change_;
     std::int64_t wall_ns_;
 };
 

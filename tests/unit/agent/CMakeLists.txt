@@ -1,7 +1,7 @@
 muster_test(agent_tests
     agent_test.cpp
-    joining_test.cpp
-    keys_test.cpp
-    ring_desk_test.cpp
+    pending_join_test.cpp
+    keyring_updater_test.cpp
+    ring_cache_test.cpp
     LIBS muster_agent muster_asio
     THREADED)

@@ -126,8 +126,8 @@ TEST_CASE(
     SECTION("leave by a client, who is answered first") {
         std::optional<std::string> answer;
         CHECK(f.run([&] {
-            f.agent->backend().leave(/*for_good=*/false,
-                                     [&](std::string error) { answer = std::move(error); });
+            f.agent->backend().members.leave(/*for_good=*/false,
+                                             [&](std::string error) { answer = std::move(error); });
         }) == 0);
         CHECK(answer == "");
     }
@@ -157,7 +157,7 @@ TEST_CASE("joining oneself is no join") {
     const std::string own = f.agent->bound().to_string();
     std::optional<api::JoinOutcome> outcome;
     f.run([&] {
-        f.agent->backend().join({own}, /*replay=*/false, [&](api::JoinOutcome result) {
+        f.agent->backend().members.join({own}, /*replay=*/false, [&](api::JoinOutcome result) {
             outcome = std::move(result);
             f.agent->stop(0);
         });
@@ -175,11 +175,11 @@ TEST_CASE("a join of nobody tells why, in the words that were given") {
     std::optional<api::JoinOutcome> outcome;
     f.run([&] {
         // Port 1 of an address of our own: nobody listens there.
-        f.agent->backend().join({"127.0.0.1:1", "h 1"}, /*replay=*/false,
-                                [&](api::JoinOutcome result) {
-                                    outcome = std::move(result);
-                                    f.agent->stop(0);
-                                });
+        f.agent->backend().members.join({"127.0.0.1:1", "h 1"}, /*replay=*/false,
+                                        [&](api::JoinOutcome result) {
+                                            outcome = std::move(result);
+                                            f.agent->stop(0);
+                                        });
     });
     REQUIRE(outcome);
     CHECK(outcome->joined == 0);
@@ -244,7 +244,7 @@ TEST_CASE("a packet with another label is counted, logged, and answered by nobod
     neighbour.send(right + ping(7));
     api::Stats stats;
     f.agent->watch(neighbour.fd(), [&] {
-        stats = f.agent->backend().stats();
+        stats = f.agent->backend().status.stats();
         f.agent->stop(0);
     });
     f.agent->run();
@@ -272,7 +272,7 @@ TEST_CASE("a ping is answered under the primary key, and one under another is co
     neighbour.send(ping_under("b", 7));
     api::Stats stats;
     f.agent->watch(neighbour.fd(), [&] {
-        stats = f.agent->backend().stats();
+        stats = f.agent->backend().status.stats();
         f.agent->stop(0);
     });
     f.agent->run();
@@ -311,7 +311,7 @@ TEST_CASE("how gossip is sealed is said at the start, and no key with it") {
     f.start();
     CHECK((text.empty() || f.logged(text)));
     CHECK(f.logged("not encrypted") == !text.empty());
-    const std::vector<std::string> warnings = f.agent->backend().warnings();
+    const std::vector<std::string> warnings = f.agent->backend().status.warnings();
     CHECK(std::any_of(warnings.begin(), warnings.end(), [&text = text](const std::string& warning) {
               return warning.find(text) != std::string::npos;
           }) == !text.empty());
@@ -330,7 +330,7 @@ TEST_CASE("a keyring that cannot be replaced is told at the start, before a rota
     f.start();
     CHECK(f.logged("keys cannot be changed here: cannot write to /not-there: No such file") ==
           is_told);
-    CHECK(f.agent->backend().warnings().empty() == !is_told);
+    CHECK(f.agent->backend().status.warnings().empty() == !is_told);
     f.run([&] { f.agent->stop(0); });
 }
 
@@ -339,7 +339,7 @@ TEST_CASE("info tells who we are, where, and what was refused") {
     f.config.node.tags = {{"role", "web"}};
     f.start();
     const std::string own = f.agent->bound().to_string();
-    api::Stats stats = f.agent->backend().stats();
+    api::Stats stats = f.agent->backend().status.stats();
     CHECK(stats["agent"]["name"] == "n1");
     CHECK(stats["tags"]["role"] == "web");
     CHECK(stats["members"]["alive"] == "1");
@@ -359,12 +359,12 @@ TEST_CASE("tags that do not fit change nothing, and say by how much") {
     std::string error;
     f.run([&] {
         api::Backend& backend = f.agent->backend();
-        backend.set_tags({{"k", std::string(600, 'v')}}, [&](std::string text) {
+        backend.members.set_tags({{"k", std::string(600, 'v')}}, [&](std::string text) {
             error = std::move(text);
-            CHECK(backend.tags().empty());
-            backend.set_tags({{"k", "v"}}, [&](const std::string& none) {
+            CHECK(backend.members.tags().empty());
+            backend.members.set_tags({{"k", "v"}}, [&](const std::string& none) {
                 CHECK(none.empty());
-                CHECK(backend.tags() == cluster::Tags{{"k", "v"}});
+                CHECK(backend.members.tags() == cluster::Tags{{"k", "v"}});
                 f.agent->stop(0);
             });
         });

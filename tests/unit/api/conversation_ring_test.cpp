@@ -454,7 +454,7 @@ TEST_CASE("only who asks for ring-changed by its name is told, and makes the age
     CHECK(*refused.at(0).find("Error")->text() == errors::invalid_filter);
     all.heard();
     asks.heard();
-    RingChange change;
+    events::RingChange change;
     change.ring = "default";
     change.before = 1;
     change.after = 2;

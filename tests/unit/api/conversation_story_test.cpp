@@ -155,8 +155,8 @@ TEST_CASE("the missing are streamed to those who ask for them, and counted in th
     talk.heard();
     TurnoutRecord missing({.alive = 3, .known = 10}, 55);
     TurnoutRecord back({.alive = 5, .known = 10}, 56);
-    talk.conversation->on_turnout(missing);
-    talk.conversation->on_turnout(back);
+    talk.conversation->on_reachability(missing);
+    talk.conversation->on_reachability(back);
     CHECK(talk.heard() ==
           "{\"Seq\":2,\"Error\":\"\",\"Alive\":3,\"Event\":\"members-missing\",\"Known\":10,"
           "\"Time\":55}\n");
@@ -168,7 +168,7 @@ TEST_CASE("the missing are streamed to those who ask for them, and counted in th
                ->text() == errors::invalid_filter);
     serf.say(request("stream", 3, StreamRequest{.type = "*"}));
     serf.heard();
-    serf.conversation->on_turnout(back);
+    serf.conversation->on_reachability(back);
     CHECK(serf.heard().empty());
     history::Change change;
     change.kind = Kind::MembersMissing;

@@ -28,40 +28,40 @@ void FakeBackend::tell(MemberEvent::Kind kind, const FakeMember& member) {
                       .to = member.status,
                       .incarnation = member.incarnation,
                       .cause = {.kind = swim::CauseKind::Accused, .by = "node-z", .others = {}}};
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_member_event(event);
     raise(view_index);
 }
 
 void FakeBackend::raise(std::uint64_t index) {
     view_index = index;
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_view(index);
 }
 
 void FakeBackend::log(LogLevel level, std::int64_t wall_ns, const std::string& text) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_log(level, wall_ns, text);
 }
 
 void FakeBackend::hear(const cluster::HeardEvent& event) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_user_event(event);
 }
 
 void FakeBackend::hear(const cluster::HeardQuery& query) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_query(query);
 }
 
 void FakeBackend::hear(const election::Event& event) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_leadership(event);
 }
 
 void FakeBackend::hear(const Turnout& turnout) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_turnout(turnout);
+    for (events::Subscriber* subscriber : std::vector(subscribers))
+        subscriber->on_reachability(turnout);
 }
 
 void FakeBackend::answer(std::size_t query, cluster::QueryAnswer::Kind kind, Bytes from,
@@ -79,7 +79,7 @@ std::uint64_t FakeBackend::index() const {
     return view_index;
 }
 
-void FakeBackend::members(std::vector<MemberView>& out) const {
+void FakeBackend::list(std::vector<MemberView>& out) const {
     if (when_listed)
         when_listed();
     encoded_.clear();
@@ -102,8 +102,8 @@ election::LeaderView FakeBackend::leader() const {
     return leader_view;
 }
 
-void FakeBackend::lead(const election::Request& wanted,
-                       std::function<void(const election::Answer&)> done) {
+void FakeBackend::leader_request(const election::Request& wanted,
+                                 std::function<void(const election::Answer&)> done) {
     calls.emplace_back("lead");
     leads.push_back(wanted);
     finish([this, done = std::move(done), wanted] { done(when_led ? when_led(wanted) : led); });
@@ -209,7 +209,7 @@ std::vector<cluster::NamedCoordinate> FakeBackend::coordinates() const {
     return known;
 }
 
-void FakeBackend::history(const journal::Question& question,
+void FakeBackend::changes(const journal::Question& question,
                           std::function<void(const Result<journal::Page>&)> done) {
     calls.push_back("history " + question.member + " " + std::to_string(question.from));
     finish(
@@ -237,7 +237,7 @@ const ring::Rings& FakeBackend::rings() const {
     return ring_views;
 }
 
-void FakeBackend::ask_ring(RingJob job) {
+void FakeBackend::submit(RingJob job) {
     calls.push_back("ask-ring " + job.ring + (job.is_quick ? " quick" : ""));
     const auto answer = [job = std::move(job)] {
         std::vector<ring::SharedRing> built;
@@ -273,28 +273,24 @@ DrainState FakeBackend::drain_state() const {
 }
 
 void FakeBackend::write_down(std::uint64_t newest) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_written(newest);
 }
 
-void FakeBackend::change_ring(const RingChange& change) const {
-    for (Subscriber* subscriber : std::vector(subscribers))
+void FakeBackend::change_ring(const events::RingChange& change) const {
+    for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_ring_change(change);
 }
 
-HookQuestions& FakeBackend::hooks() {
-    return fake_hooks;
-}
-
-void FakeBackend::subscribe(Subscriber& subscriber) {
+void FakeBackend::subscribe(events::Subscriber& subscriber) {
     subscribers.push_back(&subscriber);
 }
 
-void FakeBackend::unsubscribe(Subscriber& subscriber) {
+void FakeBackend::unsubscribe(events::Subscriber& subscriber) {
     std::erase(subscribers, &subscriber);
 }
 
-void FakeBackend::replay_log(Subscriber& subscriber) const {
+void FakeBackend::replay_log(events::Subscriber& subscriber) const {
     for (const LogLine& line : kept_log)
         subscriber.on_log(line.level, line.wall_ns, line.text);
 }
@@ -320,7 +316,7 @@ std::vector<hooks::HookStatus> FakeHooks::hook_status() const {
     return statuses;
 }
 
-std::string FakeHooks::delivery_trouble() const {
+std::string FakeHooks::outbox_error() const {
     return trouble;
 }
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/server/backend.h"
+#include "agent/api/backend/backend.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
 #include "tests/unit/api/fake_hooks.h"
@@ -26,7 +26,13 @@ struct FakeMember {
     std::uint32_t incarnation = 1;
 };
 
-class FakeBackend final : public Backend {
+class FakeBackend final : public MemberBackend,
+                          public MessagingBackend,
+                          public RingBackend,
+                          public LeaderBackend,
+                          public HistoryBackend,
+                          public StatusBackend,
+                          public events::EventSource {
 public:
     FakeBackend();
     ~FakeBackend() override;
@@ -76,11 +82,14 @@ public:
 
     FakeHooks fake_hooks;
 
+    // What the server is given.
+    Backend interfaces{*this, *this, *this, *this, *this, fake_hooks, fake_hooks, *this, *this};
+
     // ---- what a test looks at ----
 
     std::deque<std::function<void()>> pending;
     std::vector<std::string> calls;
-    std::vector<Subscriber*> subscribers;
+    std::vector<events::Subscriber*> subscribers;
     struct AskedQuery {
         cluster::QueryRequest wanted;
         std::function<void(const cluster::QueryAnswer&)> answered;
@@ -104,10 +113,10 @@ public:
     // ---- Backend ----
 
     std::uint64_t index() const override;
-    void members(std::vector<MemberView>& out) const override;
+    void list(std::vector<MemberView>& out) const override;
     election::LeaderView leader() const override;
-    void lead(const election::Request& wanted,
-              std::function<void(const election::Answer&)> done) override;
+    void leader_request(const election::Request& wanted,
+                        std::function<void(const election::Answer&)> done) override;
     const Bytes& self() const override;
     std::int64_t wall_time(TimePoint at) const override;
     Stats stats() const override;
@@ -131,7 +140,7 @@ public:
               std::function<void(const cluster::KeyReport&)> done) override;
     std::optional<cluster::Coordinate> coordinate(const Bytes& member) const override;
     std::vector<cluster::NamedCoordinate> coordinates() const override;
-    void history(const journal::Question& question,
+    void changes(const journal::Question& question,
                  std::function<void(const Result<journal::Page>&)> done) override;
     void members_at(const journal::Moment& moment,
                     std::function<void(const Result<journal::PastView>&)> done) override;
@@ -139,19 +148,17 @@ public:
     std::vector<Finding> findings() const override;
     const ring::Rings& rings() const override;
     // On the spot, or when the test likes.
-    void ask_ring(RingJob job) override;
+    void submit(RingJob job) override;
     TimePoint now() const override;
     void drain(bool on, std::optional<Duration> time,
                std::function<void(std::string error)> done) override;
     DrainState drain_state() const override;
     void write_down(std::uint64_t newest) const;
-    void change_ring(const RingChange& change) const;
+    void change_ring(const events::RingChange& change) const;
 
-    HookQuestions& hooks() override;
-
-    void subscribe(Subscriber& subscriber) override;
-    void unsubscribe(Subscriber& subscriber) override;
-    void replay_log(Subscriber& subscriber) const override;
+    void subscribe(events::Subscriber& subscriber) override;
+    void unsubscribe(events::Subscriber& subscriber) override;
+    void replay_log(events::Subscriber& subscriber) const override;
 
 private:
     void finish(std::function<void()> completion);

@@ -5,11 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/server/hook_questions.h"
+#include "agent/api/backend/config.h"
+#include "agent/api/backend/hooks.h"
 
 namespace muster::api {
 
-class FakeHooks final : public HookQuestions {
+class FakeHooks final : public HookBackend, public ConfigBackend {
 public:
     FakeHooks();
     ~FakeHooks() override;
@@ -28,7 +29,7 @@ public:
 
     const std::vector<hooks::Spec>& hook_specs() const override;
     std::vector<hooks::HookStatus> hook_status() const override;
-    std::string delivery_trouble() const override;
+    std::string outbox_error() const override;
     void dead_letters(
         const std::string& hook,
         std::function<void(const Result<std::vector<journal::DeadLetter>>&)> done) override;

@@ -40,10 +40,11 @@ Talk::~Talk() = default;
 
 Talk::Talk(FakeBackend& backend, Access access, ServerConfig its_config)
     : config(std::move(its_config)),
-      members(backend),
-      pages(backend),
+      members(backend.interfaces),
+      pages(backend.interfaces),
       conversation(std::make_shared<Conversation>(
-          Premises{backend, members, stats, config, pages, traces}, link, std::move(access))) {}
+          Premises{backend.interfaces, members, stats, config, pages, traces}, link,
+          std::move(access))) {}
 
 Access Talk::full_access() {
     Access access;

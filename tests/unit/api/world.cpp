@@ -84,13 +84,13 @@ World::World(Limits limits) {
 }
 
 void World::start() {
-    server = std::make_unique<Server>(loop, backend, config);
+    server = std::make_unique<Server>(loop, backend.interfaces, config);
     const auto error = server->start();
     REQUIRE_FALSE(error);
 }
 
 std::string World::start_error() {
-    server = std::make_unique<Server>(loop, backend, config);
+    server = std::make_unique<Server>(loop, backend.interfaces, config);
     const auto error = server->start();
     REQUIRE(error);
     return error->text;

@@ -53,7 +53,7 @@ Agent::~Agent() {
 }
 
 void Agent::start() {
-    server_ = std::make_unique<api::Server>(loop, backend, config);
+    server_ = std::make_unique<api::Server>(loop, backend.interfaces, config);
     const auto error = server_->start();
     REQUIRE_FALSE(error);
     thread_ = std::thread([this] { loop.run(); });
@@ -69,7 +69,7 @@ void Agent::stop() {
 
 void Agent::restart() {
     server_->stop();
-    server_ = std::make_unique<api::Server>(loop, backend, config);
+    server_ = std::make_unique<api::Server>(loop, backend.interfaces, config);
     if (server_->start())
         std::abort();
 }

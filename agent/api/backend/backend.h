@@ -1,0 +1,34 @@
+// The interfaces through which the local API reads and changes the agent, one for each feature.
+// agent/controllers implements them, and the tests have a fake.
+//
+// Accessors return at once. A request takes a completion that is called exactly once, either during
+// the call or later. The completion may outlive the client's connection, so it must not own one.
+//
+// Thread safety: all calls and completions run on the event loop's thread.
+#pragma once
+
+#include "agent/api/backend/config.h"
+#include "agent/api/backend/history.h"
+#include "agent/api/backend/hooks.h"
+#include "agent/api/backend/leader.h"
+#include "agent/api/backend/members.h"
+#include "agent/api/backend/messaging.h"
+#include "agent/api/backend/ring.h"
+#include "agent/api/backend/status.h"
+#include "agent/events/subscriber.h"
+
+namespace muster::api {
+
+struct Backend {
+    MemberBackend& members;
+    MessagingBackend& messaging;
+    RingBackend& ring;
+    LeaderBackend& leader;
+    HistoryBackend& history;
+    HookBackend& hooks;
+    ConfigBackend& config;
+    StatusBackend& status;
+    events::EventSource& events;
+};
+
+}  // namespace muster::api

@@ -1,0 +1,94 @@
+#include "agent/controllers/config_reloader.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+namespace muster {
+
+namespace {
+
+bool is_reloadable(const api::ConfigEntry& entry) {
+    return entry.key == "event_handler" || entry.key == "log_level" ||
+           entry.key.starts_with("hook.") || entry.key.starts_with("tag.");
+}
+
+// Appends one phrase for each tag that was added, changed or removed.
+void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& after,
+                          std::vector<std::string>& phrases) {
+    for (const auto& [key, value] : after) {
+        const auto known = before.find(key);
+        if (known == before.end() || known->second != value)
+            phrases.push_back("tag " + key + (known == before.end() ? " is new" : " is another"));
+    }
+    for (const auto& [key, value] : before) {
+        if (!after.contains(key))
+            phrases.push_back("tag " + key + " is gone");
+    }
+}
+
+}  // namespace
+
+ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
+                               std::function<Result<Reading>()> read,
+                               std::vector<api::ConfigEntry> entries, cluster::Tags tags)
+    : loop_(loop),
+      driver_(driver),
+      hooks_(hooks),
+      log_(log),
+      read_(std::move(read)),
+      entries_(std::move(entries)),
+      configured_tags_(std::move(tags)) {}
+
+Result<api::Reloaded> ConfigReloader::reload() {
+    if (!read_)
+        return Error{"this agent has no configuration that could be read again"};
+    const Result<Reading> config = read_();
+    Result<api::Reloaded> reloaded = config ? apply(*config) : config.error();
+    if (!reloaded) {
+        log_.error(reloaded.error().text);
+        return reloaded;
+    }
+    log_changes(*reloaded);
+    loop_.rearm();
+    return reloaded;
+}
+
+Result<api::Reloaded> ConfigReloader::apply(const Reading& config) {
+    api::Reloaded reloaded{.changed = hooks_.changes(config.hooks),
+                           .needs_restart = config.needs_restart};
+    describe_tag_changes(configured_tags_, config.tags, reloaded.changed);
+    if (config.tags != configured_tags_) {
+        if (const std::optional<Error> error = driver_.configure_tags(config.tags)) {
+            return Error{
+                "nothing was taken over, since the tags do not fit beside those that were set "
+                "while it ran: " +
+                error->text};
+        }
+        configured_tags_ = config.tags;
+    }
+    if (const std::optional<Error> error = hooks_.configure(config.hooks))
+        return *error;
+    if (config.log_level != log_.level()) {
+        log_.set_level(config.log_level);
+        reloaded.changed.push_back(std::string("log_level is ") + to_string(config.log_level));
+    }
+    std::erase_if(entries_, is_reloadable);
+    std::copy_if(config.entries.begin(), config.entries.end(), std::back_inserter(entries_),
+                 is_reloadable);
+    return reloaded;
+}
+
+void ConfigReloader::log_changes(const api::Reloaded& reloaded) {
+    std::string text = "the configuration was read again: ";
+    if (reloaded.changed.empty())
+        text += "nothing has changed that is in use";
+    for (const std::string& each : reloaded.changed)
+        text += (&each == reloaded.changed.data() ? "" : ", ") + each;
+    log_.info(text);
+    for (const std::string& each : reloaded.needs_restart)
+        log_.warn(each + " has changed, and is in use after a restart only");
+}
+
+}  // namespace muster

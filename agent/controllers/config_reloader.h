@@ -1,0 +1,42 @@
+// ConfigReloader holds the configuration in effect, and applies the hooks, tags and log level of a
+// reloaded one.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "agent/api/backend/config.h"
+#include "agent/controllers/reloaded_config.h"
+#include "agent/hooks/runner/dispatcher.h"
+#include "agent/log/log.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/node_driver.h"
+
+namespace muster {
+
+class ConfigReloader final : public api::ConfigBackend {
+public:
+    // `read` reads the configuration again; it may be null. `entries` and `tags` are what the agent
+    // started with.
+    ConfigReloader(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
+                   std::function<Result<Reading>()> read, std::vector<api::ConfigEntry> entries,
+                   cluster::Tags tags);
+
+    const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
+    // Also logs the outcome, because a reload by signal has no client to reply to.
+    Result<api::Reloaded> reload() override;
+
+private:
+    Result<api::Reloaded> apply(const Reading& config);
+    void log_changes(const api::Reloaded& reloaded);
+
+    EventLoop& loop_;
+    NodeDriver& driver_;
+    Hooking& hooks_;
+    Log& log_;
+    const std::function<Result<Reading>()> read_;
+    std::vector<api::ConfigEntry> entries_;
+    cluster::Tags configured_tags_;
+};
+
+}  // namespace muster

@@ -1,0 +1,55 @@
+#include "agent/controllers/history_controller.h"
+
+#include <utility>
+
+#include "agent/cluster/coordinates/coordinate.h"
+
+namespace muster {
+
+void HistoryController::changes(const journal::Question& query,
+                                std::function<void(const Result<journal::Page>&)> done) {
+    journal_.ask(query, std::move(done));
+}
+
+void HistoryController::members_at(const journal::Moment& when,
+                                   std::function<void(const Result<journal::PastView>&)> done) {
+    journal_.ask(when, std::move(done));
+}
+
+history::Live HistoryController::live(const Bytes& member) const {
+    const Node& node = driver_.node();
+    history::Live facts;
+    facts.health = node.health();
+    const std::optional<MemberView> view = node.member(member);
+    if (!view)
+        return facts;
+    const auto wall = [this](std::optional<TimePoint> at) {
+        return at ? std::optional(clock_.wall(*at)) : std::nullopt;
+    };
+    facts.standing = history::standing_of(view->status, view->suspect);
+    facts.leaving = view->status == cluster::Status::Leaving;
+    facts.self = view->self;
+    facts.since_ns = clock_.wall(view->since);
+    facts.incarnation = view->incarnation;
+    facts.endpoint = view->endpoint;
+    if (view->held_until)
+        facts.held_until_ns = *view->held_until == never ? 0 : clock_.wall(*view->held_until);
+    if (const std::optional<swim::LastHeard> contact = node.last_heard(member)) {
+        facts.direct_ns = wall(contact->direct());
+        facts.relayed_ns = wall(contact->relayed());
+        facts.streamed_ns = wall(contact->streamed());
+        facts.probe_time = contact->round_trip();
+    }
+    const auto ours = node.coordinate(node.name());
+    const auto theirs = node.coordinate(member);
+    if (ours && theirs && !view->self)
+        facts.distance = cluster::distance(*ours, *theirs);
+    for (const Undeciphered::Sender& sender : decrypt_failures_.senders()) {
+        if (sender.from.plain() == view->endpoint.plain() &&
+            clock_.now() - sender.last <= undeciphered_memory)
+            facts.undeciphered += sender.packets;
+    }
+    return facts;
+}
+
+}  // namespace muster

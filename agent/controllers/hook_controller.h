@@ -1,0 +1,42 @@
+// HookController serves the API's requests about hooks, from the dispatcher and the journal.
+#pragma once
+
+#include <utility>
+
+#include "agent/api/backend/hooks.h"
+#include "agent/hooks/runner/dispatcher.h"
+#include "agent/journal/journal.h"
+
+namespace muster {
+
+class HookController final : public api::HookBackend {
+public:
+    HookController(Hooking& dispatcher, Journaling& journal)
+        : dispatcher_(dispatcher), journal_(journal) {}
+
+    const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
+    std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
+    std::string outbox_error() const override { return journal_.trouble(); }
+
+    void dead_letters(
+        const std::string& hook,
+        std::function<void(const Result<std::vector<journal::DeadLetter>>&)> done) override {
+        journal_.dead(hook, std::move(done));
+    }
+    void replay_delivery(const std::string& hook, std::uint64_t seq) override {
+        dispatcher_.replay(hook, seq);
+    }
+    void drop_delivery(const std::string& hook, std::uint64_t seq) override {
+        dispatcher_.drop(hook, seq);
+    }
+    void test_hook(const std::string& hook,
+                   std::function<void(const Result<hooks::HookTest>&)> done) override {
+        dispatcher_.test(hook, done);
+    }
+
+private:
+    Hooking& dispatcher_;
+    Journaling& journal_;
+};
+
+}  // namespace muster

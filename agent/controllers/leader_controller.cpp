@@ -1,0 +1,80 @@
+#include "agent/controllers/leader_controller.h"
+
+#include "agent/cluster/muster_tag.h"
+#include "agent/election/gossip_hints.h"
+
+namespace muster {
+
+LeaderController::LeaderController(EventLoop& loop, NodeDriver& driver, Log& log,
+                                   NoticeLog& notices)
+    : driver_(driver),
+      log_(log),
+      notices_(notices),
+      store_(loop.poster(), [this](std::uint64_t ticket, const std::optional<Error>& error) {
+          on_stored(ticket, error);
+      }) {}
+
+std::optional<Error> LeaderController::open(const std::string& directory, NodeConfig& config) {
+    if (!config.election)
+        return std::nullopt;
+    election::Config& settings = config.election->config;
+    if (settings.mode == election::Mode::Off || settings.mode == election::Mode::View)
+        return std::nullopt;
+    Result<std::optional<election::Found>> opened =
+        store_.open(directory, config.swim.name, settings.candidate);
+    if (!opened)
+        return opened.error();
+    if (std::optional<election::Found>& found = *opened)
+        config.election->found = *std::move(found);
+    else
+        settings.candidate = false;  // without stored state, it could vote twice in a term
+    const auto& slot = config.election->found.slot;
+    const bool is_voter = settings.candidate || (slot && slot->state.is_bound());
+    const Result<Bytes> tags =
+        cluster::encode_own(config.tags, election::longest_mark(is_voter), /*drained=*/false);
+    if (!tags)
+        return Error{tags.error().text +
+                     ": this host is a voter still, which takes room beside its tags (see `muster "
+                     "voters remove`)"};
+    config_ = settings;
+    return std::nullopt;
+}
+
+void LeaderController::log_warnings(bool gossip_is_encrypted) {
+    if (!store_error().empty()) {
+        notices_.write({Notice::Level::Error,
+                        store_error() + ": this agent does not vote until it is restarted with a "
+                                        "disk that can be written"});
+    }
+    if (!config_.candidate)
+        return;
+    if (!gossip_is_encrypted) {
+        log_.warn(
+            "votes are not authenticated, since gossip is not encrypted: whoever is on this "
+            "network can forge them (see --keyring)");
+    }
+    const std::size_t voters = config_.founders();
+    if (voters == 2) {
+        log_.warn(
+            "two voters tolerate the loss of neither: with a third one (a witness of priority 0 "
+            "will do) either of them may be lost");
+    } else if (voters != 0 && voters % 2 == 0) {
+        log_.warn(std::to_string(voters) + " voters tolerate no more losses than " +
+                  std::to_string(voters - 1) + " do");
+    }
+}
+
+void LeaderController::leader_request(const election::Request& request,
+                                      NodeDriver::LeaderCallback done) {
+    driver_.leader_request(request, std::move(done));
+}
+
+void LeaderController::on_stored(std::uint64_t ticket, const std::optional<Error>& error) {
+    if (!driver_.has_node())
+        return;
+    if (error)
+        notices_.write({Notice::Level::Error, error->text});
+    driver_.election_state_written(ticket, /*succeeded=*/!error);
+}
+
+}  // namespace muster

@@ -1,0 +1,48 @@
+// LeaderController serves the API's requests about the leader, and owns the voter's state file.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "agent/api/backend/leader.h"
+#include "agent/log/log.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/runtime/notice_log.h"
+#include "agent/store/election_store.h"
+
+namespace muster {
+
+class LeaderController final : public api::LeaderBackend {
+public:
+    LeaderController(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices);
+
+    // Loads election.state into `config`, before the node is created from it.
+    // REQUIRES: `directory` is locked by this process, or empty.
+    std::optional<Error> open(const std::string& directory, NodeConfig& config);
+    // Logs what is unsafe or pointless about the election's configuration.
+    void log_warnings(bool gossip_is_encrypted);
+    // Writes the state, and reports the outcome to the node.
+    void store(election::Write&& write) { store_.write(std::move(write)); }
+    // Waits a bounded time for the write in progress.
+    void finish() { store_.finish(); }
+
+    bool is_candidate() const { return config_.candidate; }
+    // Returns why the state cannot be written, or an empty string if it can.
+    const std::string& store_error() const { return store_.trouble(); }
+
+    election::LeaderView leader() const override { return driver_.leader(); }
+    void leader_request(const election::Request& request, NodeDriver::LeaderCallback done) override;
+
+private:
+    void on_stored(std::uint64_t ticket, const std::optional<Error>& error);
+
+    NodeDriver& driver_;
+    Log& log_;
+    NoticeLog& notices_;
+    election::Config config_;
+    Voting store_;
+};
+
+}  // namespace muster

@@ -1,0 +1,39 @@
+// MemberController serves the API's requests about members, joining, leaving and tags.
+#pragma once
+
+#include "agent/api/backend/members.h"
+#include "agent/runtime/discovery.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/runtime/shutdown.h"
+
+namespace muster {
+
+class MemberController final : public api::MemberBackend {
+public:
+    MemberController(NodeDriver& driver, Discovery& discovery, Shutdown& shutdown)
+        : driver_(driver), discovery_(discovery), shutdown_(shutdown) {}
+
+    std::uint64_t index() const override { return node().index(); }
+    void list(std::vector<MemberView>& out) const override { node().members(out); }
+    const Bytes& self() const override { return node().name(); }
+    const cluster::Tags& tags() const override { return node().tags(); }
+    bool is_held_out(const Bytes& name) const override;
+    std::string force_leave_refusal(const Bytes& name) const override;
+    std::optional<cluster::Coordinate> coordinate(const Bytes& name) const override;
+    std::vector<cluster::NamedCoordinate> coordinates() const override;
+
+    void join(std::vector<std::string> seeds, bool replay,
+              std::function<void(api::JoinOutcome)> done) override;
+    void leave(bool for_good, Done done) override;
+    void force_leave(const Bytes& name, bool prune, Done done) override;
+    void set_tags(const cluster::Tags& tags, Done done) override;
+
+private:
+    const Node& node() const { return driver_.node(); }
+
+    NodeDriver& driver_;
+    Discovery& discovery_;
+    Shutdown& shutdown_;
+};
+
+}  // namespace muster

@@ -1,0 +1,76 @@
+#include "agent/controllers/messaging_controller.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/cluster/muster_tag.h"
+
+namespace muster {
+
+namespace {
+
+// A Serf agent crashes if it must list more keys than fit into its response (docs/protocol/serf.md,
+// 1.4). This many fit even beside the longest name.
+constexpr std::size_t max_keys_with_serf = 15;
+
+bool has_serf_agent(const std::vector<MemberView>& members) {
+    return std::any_of(members.begin(), members.end(), [](const MemberView& member) {
+        return member.status == cluster::Status::Alive &&
+               !cluster::decode_tags(member.tags).contains(cluster::mark_tag);
+    });
+}
+
+}  // namespace
+
+Result<cluster::LamportTime> MessagingController::user_event(const Bytes& name,
+                                                             const Bytes& payload, bool coalesce) {
+    if (const std::optional<Duration> wait = event_budget_.take(loop_.now())) {
+        return Error{"too many user events: " + std::to_string(event_budget_.limits().rate) +
+                     " a second may be fired here; wait " +
+                     std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
+                     " ms, or raise event_rate"};
+    }
+    return driver_.user_event(name, payload, coalesce);
+}
+
+Result<cluster::LamportTime> MessagingController::query(const cluster::QueryRequest& request,
+                                                        NodeDriver::QueryCallback on_response) {
+    return driver_.query(request, std::move(on_response));
+}
+
+std::optional<Error> MessagingController::respond(cluster::QueryHandle handle,
+                                                  const Bytes& payload) {
+    return driver_.respond(handle, payload);
+}
+
+void MessagingController::keys(cluster::KeyAction action, const Bytes& key,
+                               NodeDriver::KeyCallback done) {
+    if (const std::optional<Error> error = check_key_count(action, key)) {
+        cluster::KeyReport failure;
+        failure.error = error->text;
+        return done(failure);
+    }
+    driver_.keys(action, key, std::move(done));
+}
+
+// Rejects a request that could crash a Serf agent, assuming that it has as many keys as this one.
+std::optional<Error> MessagingController::check_key_count(cluster::KeyAction action,
+                                                          BytesView key) const {
+    const auto installed = keyring_.ring().keys();
+    const bool adds = action == cluster::KeyAction::Install &&
+                      std::none_of(installed.begin(), installed.end(),
+                                   [key](const swim::Key& known) { return known.bytes() == key; });
+    const bool too_many = (adds || action == cluster::KeyAction::List) &&
+                          installed.size() + (adds ? 1 : 0) > max_keys_with_serf;
+    if (!too_many || !has_serf_agent(driver_.members()))
+        return std::nullopt;
+    return Error{"there are " + std::to_string(installed.size()) +
+                 " keys, and a serf that is asked to list more than " +
+                 std::to_string(max_keys_with_serf) +
+                 " may end: remove those that nobody uses any more first (muster keys remove KEY; "
+                 "they are in the keyring file, the one in use first)"};
+}
+
+}  // namespace muster

@@ -1,0 +1,35 @@
+// MessagingController serves the API's user events, queries and key changes. It limits the rate of
+// user events.
+#pragma once
+
+#include "agent/api/backend/messaging.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/keyring_updater.h"
+#include "agent/runtime/node_driver.h"
+#include "swim/base/token_bucket.h"
+
+namespace muster {
+
+class MessagingController final : public api::MessagingBackend {
+public:
+    MessagingController(const EventLoop& loop, NodeDriver& driver, const Keys& keyring,
+                        const TokenBucket::Limits& event_limits)
+        : loop_(loop), driver_(driver), keyring_(keyring), event_budget_(event_limits) {}
+
+    Result<cluster::LamportTime> user_event(const Bytes& name, const Bytes& payload,
+                                            bool coalesce) override;
+    Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
+                                       NodeDriver::QueryCallback on_response) override;
+    std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) override;
+    void keys(cluster::KeyAction action, const Bytes& key, NodeDriver::KeyCallback done) override;
+
+private:
+    std::optional<Error> check_key_count(cluster::KeyAction action, BytesView key) const;
+
+    const EventLoop& loop_;
+    NodeDriver& driver_;
+    const Keys& keyring_;
+    TokenBucket event_budget_;
+};
+
+}  // namespace muster

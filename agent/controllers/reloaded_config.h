@@ -1,0 +1,22 @@
+// The parts of a reloaded configuration that a running agent can apply.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/api/messages/config_entry.h"
+#include "agent/cluster/tags.h"
+#include "agent/hooks/spec.h"
+#include "swim/base/notice.h"
+
+namespace muster {
+
+struct Reading {
+    std::vector<hooks::Spec> hooks;
+    cluster::Tags tags;
+    LogLevel log_level = LogLevel::Info;
+    std::vector<std::string> needs_restart;  // one phrase for each other setting that changed
+    std::vector<api::ConfigEntry> entries;   // the whole new configuration
+};
+
+}  // namespace muster

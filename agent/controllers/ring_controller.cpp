@@ -1,0 +1,90 @@
+#include "agent/controllers/ring_controller.h"
+
+#include <cstdio>
+#include <memory>
+#include <utility>
+
+#include "agent/format/duration.h"
+#include "agent/ring/diff.h"
+#include "agent/ring/rings.h"
+
+namespace muster {
+
+namespace {
+
+std::string percent(double share) {
+    char text[32];
+    std::snprintf(text, sizeof text, "%.2f %%", 100 * share);
+    return text;
+}
+
+}  // namespace
+
+RingController::RingController(EventLoop& loop, NodeDriver& driver, Keeping& snapshotter,
+                               events::EventBus& bus, Log& log)
+    : loop_(loop),
+      driver_(driver),
+      snapshotter_(snapshotter),
+      bus_(bus),
+      log_(log),
+      cache_(loop.poster()) {}
+
+void RingController::on_change(const ring::Adoption& change) {
+    cache_.adopted(change.ring, loop_.now());
+    if (bus_.wants_ring_changes())
+        publish(change);
+}
+
+// Computing the share of keys that moved needs the points of both rings, so it runs as a job.
+void RingController::publish(const ring::Adoption& change) {
+    const auto event = std::make_shared<events::RingChange>();
+    event->ring = change.ring;
+    event->before = change.before->fingerprint();
+    event->after = change.after->fingerprint();
+    event->members = change.after->members().size();
+    api::RingJob job;
+    job.ring = change.ring;
+    job.sets = {change.before, change.after};
+    job.keeps = 1;
+    job.work = [event](const std::vector<ring::SharedRing>& built) {
+        event->moved = static_cast<double>(ring::moved_share(*built[0], *built[1])) /
+                       static_cast<double>(ring::circle);
+    };
+    job.done = [this, event](const std::string& error) {
+        if (!error.empty())
+            return log_.warn("ring " + event->ring + ": its change is not told: " + error);
+        log_.info("ring " + event->ring + ": " + percent(*event->moved) + " of the keys moved");
+        bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_ring_change(*event); });
+    };
+    submit(std::move(job));
+}
+
+void RingController::submit(api::RingJob job) {
+    cache_.take(std::move(job), loop_.now());
+}
+
+api::DrainState RingController::drain_state() const {
+    return {.active = driver_.node().draining(), .until = driver_.node().drained_until()};
+}
+
+void RingController::drain(bool on, std::optional<Duration> time,
+                           std::function<void(std::string error)> done) {
+    std::optional<TimePoint> until;
+    if (on)
+        until = time ? loop_.now() + *time : never;
+    log_.info(on ? "draining: no keys of any ring, and no leadership, for this host" +
+                       (time ? " for " + api::to_string(*time) : std::string())
+                 : "no longer draining");
+    driver_.drain(until, [this, done = std::move(done)](const RequestDone& result) {
+        if (!result.error.empty())
+            return done(result.error);
+        snapshotter_.when_stored(loop_.now(), [done](const std::string& error) {
+            done(error.empty()
+                     ? ""
+                     : error + ": it is so now, and would not survive a restart of this agent");
+        });
+        loop_.rearm();
+    });
+}
+
+}  // namespace muster

@@ -1,0 +1,39 @@
+// RingController serves the API's ring queries and drains, and publishes ring changes.
+#pragma once
+
+#include "agent/api/backend/ring.h"
+#include "agent/controllers/ring_cache.h"
+#include "agent/events/event_bus.h"
+#include "agent/log/log.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/store/snapshotter.h"
+
+namespace muster {
+
+class RingController final : public api::RingBackend {
+public:
+    RingController(EventLoop& loop, NodeDriver& driver, Keeping& snapshotter, events::EventBus& bus,
+                   Log& log);
+
+    // Call when the node has switched a ring to other members.
+    void on_change(const ring::Adoption& change);
+
+    const ring::Rings& rings() const override { return driver_.node().rings(); }
+    void submit(api::RingJob job) override;
+    api::DrainState drain_state() const override;
+    void drain(bool on, std::optional<Duration> time,
+               std::function<void(std::string error)> done) override;
+
+private:
+    void publish(const ring::Adoption& change);
+
+    EventLoop& loop_;
+    NodeDriver& driver_;
+    Keeping& snapshotter_;
+    events::EventBus& bus_;
+    Log& log_;
+    RingDesk cache_;
+};
+
+}  // namespace muster

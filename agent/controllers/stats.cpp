@@ -1,0 +1,246 @@
+#include "agent/controllers/stats.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "agent/format/duration.h"
+#include "agent/ring/rings.h"
+
+namespace muster {
+
+namespace {
+
+using Section = std::map<std::string, std::string>;
+
+// Serf's section, with its names (docs/protocol/rpc.md section 4.13).
+Section serf(const NodeStats& node, bool encrypted) {
+    return {{"members", std::to_string(node.members)},
+            {"failed", std::to_string(node.failed)},
+            {"left", std::to_string(node.left)},
+            {"health_score", std::to_string(node.health)},
+            {"member_time", std::to_string(node.member_time)},
+            {"event_time", std::to_string(node.event_time)},
+            {"query_time", std::to_string(node.query_time)},
+            {"intent_queue", std::to_string(node.intent_queue)},
+            {"event_queue", std::to_string(node.event_queue)},
+            {"query_queue", std::to_string(node.query_queue)},
+            {"encrypted", encrypted ? "true" : "false"},
+            {"coordinate_resets", std::to_string(node.coordinate_resets)}};
+}
+
+Section rejected(const NodeStats& node) {
+    Section section;
+    for (std::size_t i = 0; i < swim::fault_count; ++i)
+        section[swim::to_string(static_cast<swim::Fault>(i))] = std::to_string(node.faults[i]);
+    return section;
+}
+
+Section packets(const NodeStats& node, const net::UdpCounters& udp) {
+    return {{"received", std::to_string(udp.received)},
+            {"received_bytes", std::to_string(udp.received_bytes)},
+            {"sent", std::to_string(udp.sent)},
+            {"sent_bytes", std::to_string(udp.sent_bytes)},
+            {"send_buffer_full", std::to_string(udp.send_full)},
+            {"send_failed", std::to_string(udp.send_failed)},
+            {"queued", std::to_string(node.member_queue)}};
+}
+
+void tell_bytes(const std::string& direction, const swim::MessageCounts& counts, Section& section) {
+    for (const swim::MessageType type : swim::stream_messages)
+        section[direction + to_string(type) + "_bytes"] = std::to_string(counts.of(type).bytes);
+}
+
+Section streams(const net::StreamCounters& streams) {
+    Section section{{"accepted", std::to_string(streams.accepted)},
+                    {"opened", std::to_string(streams.opened)},
+                    {"failed", std::to_string(streams.failed)},
+                    {"timed_out", std::to_string(streams.timed_out)},
+                    {"evicted", std::to_string(streams.evicted)},
+                    {"cut_short", std::to_string(streams.cut_short)}};
+    tell_bytes("received_", streams.received, section);
+    tell_bytes("sent_", streams.sent, section);
+    return section;
+}
+
+Section api_section(const StatsSource& source) {
+    Section section{{"connections", std::to_string(source.api.connections)},
+                    {"accepted", std::to_string(source.api.accepted)},
+                    {"requests", std::to_string(source.api.requests)},
+                    {"records_dropped", std::to_string(source.api.records_dropped)},
+                    {"path", source.api_path}};
+    if (!source.rpc.is_unspecified())
+        section["rpc_addr"] = source.rpc.to_string();
+    for (const auto& [reason, count] : source.api.refused)
+        section["refused_" + reason] = std::to_string(count);
+    return section;
+}
+
+Section store_section(const StatsSource& source) {
+    if (source.data_dir.empty())
+        return {{"state", "ephemeral"}};
+    return {{"state", source.store_trouble.empty() ? "ok" : source.store_trouble},
+            {"path", source.data_dir},
+            {"writes", std::to_string(source.store_writes)},
+            {"failures", std::to_string(source.store_failures)}};
+}
+
+// Those in Serf's form, by filter: "user:deploy", "member-join:".
+Section event_handlers(std::span<const hooks::Spec> specs) {
+    Section section;
+    for (const hooks::Spec& spec : specs) {
+        if (!spec.serf)
+            continue;
+        for (std::string filter : hooks::Interest::split(spec.on_text)) {
+            if (filter.find(':') == std::string::npos)
+                filter += ':';
+            section[filter] = spec.arguments.back();
+        }
+    }
+    return section;
+}
+
+Section probing(const NodeStats& node) {
+    const swim::ProbeCounts& probes = node.probes;
+    return {{"score", std::to_string(node.health)},
+            {"stalls", std::to_string(node.stalls)},
+            {"probes", std::to_string(probes.begun)},
+            {"probes_direct", std::to_string(probes.direct)},
+            {"probes_relayed", std::to_string(probes.relayed)},
+            {"probes_tcp", std::to_string(probes.streamed)},
+            {"probes_failed", std::to_string(probes.failed)},
+            {"probes_forgiven", std::to_string(probes.forgiven)},
+            {"refutations", std::to_string(node.refutations)}};
+}
+
+// Probes that were answered at once, by how long that took.
+Section round_trips(const swim::ProbeCounts& probes) {
+    const auto microseconds = [](Duration duration) {
+        return std::to_string(duration / std::chrono::microseconds(1));
+    };
+    Section section{{"count", std::to_string(probes.direct)},
+                    {"sum_us", microseconds(probes.round_trips_sum)},
+                    {"later", std::to_string(probes.round_trips.back())}};
+    for (std::size_t i = 0; i < swim::ProbeCounts::bounds.size(); ++i)
+        section["up_to_" + microseconds(swim::ProbeCounts::bounds[i]) + "_us"] =
+            std::to_string(probes.round_trips[i]);
+    return section;
+}
+
+Section changes(const NodeStats& node) {
+    Section section{{"returned", std::to_string(node.returned)},
+                    {"flapped", std::to_string(node.flapped)},
+                    {"failures_refuted", std::to_string(node.failures_refuted)}};
+    constexpr std::string_view prefix = "member-";
+    for (std::size_t i = 0; i < member_event_kinds; ++i) {
+        const std::string_view kind = to_string(static_cast<MemberEvent::Kind>(i));
+        section["member_" + std::string(kind.substr(prefix.size()))] =
+            std::to_string(node.changes[i]);
+    }
+    return section;
+}
+
+Section messages(const NodeStats& node) {
+    Section section;
+    const auto tell = [&](const std::string& direction, const swim::MessageCounts& counts) {
+        for (const swim::MessageType type : swim::packet_messages) {
+            const std::string key = direction + to_string(type);
+            section[key] = std::to_string(counts.of(type).messages);
+            section[key + "_bytes"] = std::to_string(counts.of(type).bytes);
+        }
+    };
+    tell("received_", node.messages_in);
+    tell("sent_", node.messages_out);
+    return section;
+}
+
+// By ring.
+void tell_rings(const ring::Rings& rings, api::Stats& stats) {
+    for (const ring::View& view : rings.all()) {
+        const std::string name(view.settings().name);
+        stats["ring_members"][name] = std::to_string(view.in_use()->members().size());
+        stats["ring_changes"][name] = std::to_string(view.changes());
+        stats["ring_fingerprints"][name] = ring::fingerprint_text(view.in_use()->fingerprint());
+    }
+}
+
+// Turns by how late they came.
+Section loop_section(const LoopLag& lag, Duration worst) {
+    constexpr auto milliseconds = [](Duration duration) {
+        return std::to_string(duration / std::chrono::milliseconds(1));
+    };
+    Section section{{"turns", std::to_string(lag.turns())}, {"worst_ms", milliseconds(worst)}};
+    for (std::size_t i = 0; i < LoopLag::bounds.size(); ++i)
+        section["up_to_" + milliseconds(LoopLag::bounds[i]) + "_ms"] =
+            std::to_string(lag.counts()[i]);
+    section["later"] = std::to_string(lag.counts().back());
+    section["sum_us"] = std::to_string(lag.sum() / std::chrono::microseconds(1));
+    return section;
+}
+
+}  // namespace
+
+api::Stats describe(const StatsSource& source) {
+    const NodeStats& node = source.node;
+    api::Stats stats;
+    stats["agent"] = {
+        {"name", std::string(source.name)},
+        {"uptime", api::to_string(std::chrono::floor<std::chrono::seconds>(source.uptime))},
+        {"log_lines_dropped", std::to_string(source.log_dropped)}};
+    // Serf's clients expect Go's words here; we have one thread that works, and no goroutines.
+    stats["runtime"] = {{"os", "linux"},
+                        {"arch",
+#if defined(__x86_64__)
+                         "amd64"
+#elif defined(__aarch64__)
+                         "arm64"
+#else
+                         "other"
+#endif
+                        },
+                        {"version", "muster " + source.version},
+                        {"max_procs", "1"},
+                        {"goroutines", "0"},
+                        {"cpu_count", std::to_string(source.cpus)}};
+    stats["life"] = {{"joined", source.joined ? "true" : "false"},
+                     {"ending", source.ending ? "true" : "false"},
+                     {"drained", source.drained ? "true" : "false"}};
+    stats["serf"] = serf(node, source.encrypted);
+    Section& tags = stats["tags"];
+    for (const auto& [key, value] : source.tags)
+        tags[key] = value;
+    stats["event_handlers"] = event_handlers(source.hooks);
+    stats["members"] = {{"alive", std::to_string(node.alive)},
+                        {"suspect", std::to_string(node.suspect)},
+                        {"leaving", std::to_string(node.leaving)},
+                        {"left", std::to_string(node.left)},
+                        {"failed", std::to_string(node.failed)}};
+    stats["rejected"] = rejected(node);
+    stats["address"] = {{"bind", source.bind.to_string()},
+                        {"advertise", source.advertise.endpoint.plain().to_string()},
+                        {"advertise_is", net::to_string(source.advertise.reason)}};
+    stats["probing"] = probing(node);
+    stats["round_trips"] = round_trips(node.probes);
+    stats["changes"] = changes(node);
+    stats["messages"] = messages(node);
+    stats["events"] = {{"missed", std::to_string(node.missed_events)}};
+    stats["view"] = {{"fingerprint", ring::fingerprint_text(source.view_fingerprint)}};
+    if (node.beacon_due) {
+        const Duration behind = std::max(source.now - *node.beacon_due, Duration::zero());
+        stats["view"]["behind_ms"] = std::to_string(behind / std::chrono::milliseconds(1));
+    }
+    if (source.rings != nullptr)
+        tell_rings(*source.rings, stats);
+    stats["packets"] = packets(node, source.udp);
+    stats["streams"] = streams(source.streams);
+    stats["api"] = api_section(source);
+    stats["store"] = store_section(source);
+    stats["loop"] = loop_section(source.loop_lag, source.worst_lag);
+    stats["journal"] = {{"state", source.journal_trouble.empty() ? "ok" : source.journal_trouble},
+                        {"recorded", std::to_string(source.journal_recorded)},
+                        {"lost", std::to_string(source.journal_lost)},
+                        {"failures", std::to_string(source.journal_failures)},
+                        {"bytes", std::to_string(source.journal_bytes)}};
+    return stats;
+}
+
+}  // namespace muster

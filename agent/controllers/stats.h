@@ -1,0 +1,59 @@
+// What `muster info` and Serf's `stats` show about this agent: numbers into sections of text. Pure.
+#pragma once
+
+#include <span>
+
+#include "agent/api/backend/status.h"
+#include "agent/api/server/server.h"
+#include "agent/diagnostics/loop_lag.h"
+#include "agent/hooks/spec.h"
+#include "agent/net/advertise_address.h"
+#include "agent/net/streams.h"
+#include "agent/net/udp.h"
+#include "agent/node/node.h"
+
+namespace muster::ring {
+class Rings;
+}
+
+namespace muster {
+
+struct StatsSource {
+    NodeStats node;
+    net::UdpCounters udp;
+    net::StreamCounters streams;
+    api::ServerStats api;
+    net::AdvertiseChoice advertise;
+    Endpoint bind;
+    Endpoint rpc;  // unspecified: not served
+    std::string api_path;
+    std::string data_dir;       // empty: nothing is kept
+    std::string store_trouble;  // empty: it can be written
+    std::uint64_t store_writes = 0;
+    std::uint64_t store_failures = 0;
+    std::string journal_trouble;  // empty: it can be written
+    std::uint64_t journal_recorded = 0;
+    std::uint64_t journal_lost = 0;
+    std::uint64_t journal_failures = 0;
+    std::uint64_t journal_bytes = 0;
+    std::uint64_t log_dropped = 0;
+    LoopLag loop_lag;
+    Duration worst_lag{};
+    TimePoint now{};
+    Duration uptime{};
+    BytesView name;
+    std::string version;
+    bool joined = false;  // as Pulse has it
+    bool ending = false;
+    bool drained = false;
+    std::span<const hooks::Spec> hooks = {};
+    cluster::Tags tags;
+    unsigned cpus = 1;
+    bool encrypted = false;
+    std::uint64_t view_fingerprint = 0;  // Node::view_fingerprint()
+    const ring::Rings* rings = nullptr;  // null: none yet
+};
+
+api::Stats describe(const StatsSource& source);
+
+}  // namespace muster

@@ -1,0 +1,112 @@
+#include "agent/runtime/event_recorder.h"
+
+#include <utility>
+
+#include "agent/events/log_lines.h"
+#include "agent/ring/rings.h"
+
+namespace muster {
+
+namespace {
+
+std::string election_log_line(const election::Event& event) {
+    using Kind = election::Event::Kind;
+    const std::string term = ", term " + std::to_string(event.term);
+    switch (event.kind) {
+        case Kind::LeaderAcquired:
+            return "this agent leads" + term;
+        case Kind::LeaderLost:
+            return "this agent leads no longer" + term;
+        case Kind::NewLeader:
+            return event.leader + " leads" + term;
+        case Kind::QuorumLost:
+            return "fewer than a majority of the voters answer: nobody can be elected";
+        case Kind::QuorumRegained:
+            return "a majority of the voters answers again";
+    }
+    return "";
+}
+
+std::string ring_log_line(const ring::Adoption& change) {
+    const std::size_t members = change.after->members().size();
+    return "ring " + change.ring + ": " + std::to_string(members) +
+           (members == 1 ? " member" : " members") + ", fingerprint " +
+           ring::fingerprint_text(change.after->fingerprint()) + " after " +
+           ring::fingerprint_text(change.before->fingerprint());
+}
+
+}  // namespace
+
+void EventRecorder::append(history::Change change) {
+    change.health = driver_.node().health();
+    journal_.record(std::move(change));
+}
+
+void EventRecorder::record_start(const std::string& version) {
+    history::Change change;
+    change.kind = history::Kind::Start;
+    change.subject = driver_.node().name();
+    change.payload = version;
+    append(std::move(change));
+}
+
+void EventRecorder::record(const MemberEvent& event) {
+    history::Change change = history::change_of(event);
+    log_.write(event.kind == MemberEvent::Kind::Failed ? LogLevel::Warn : LogLevel::Info,
+               describe(event, driver_.node().name()), fields_of(change));
+    append(std::move(change));
+    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_member_event(event); });
+}
+
+void EventRecorder::record(const NameConflict& conflict) {
+    history::Change change = history::change_of(conflict);
+    notices_.write({Notice::Level::Error, describe(conflict, driver_.node().name())},
+                   fields_of(change));
+    append(std::move(change));
+}
+
+void EventRecorder::record(const cluster::HeardEvent& event) {
+    notices_.write({Notice::Level::Debug, "heard the user event " + event.name + " (" +
+                                              std::to_string(event.payload.size()) + " bytes)"});
+    append(history::change_of(event));
+    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_user_event(event); });
+}
+
+void EventRecorder::record(const cluster::HeardQuery& query) {
+    notices_.write(
+        {Notice::Level::Debug, "heard the query " + query.name + " of " +
+                                   (query.source.empty() ? "an old agent" : query.source)});
+    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_query(query); });
+}
+
+void EventRecorder::record(const election::Event& event) {
+    using Kind = election::Event::Kind;
+    const bool is_loss = event.kind == Kind::LeaderLost || event.kind == Kind::QuorumLost;
+    history::Change change = history::change_of(event);
+    log_.write(is_loss ? LogLevel::Warn : LogLevel::Info, election_log_line(event),
+               fields_of(change));
+    append(std::move(change));
+    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_leadership(event); });
+}
+
+void EventRecorder::record(const ring::Adoption& change) {
+    log_.info(ring_log_line(change));
+    append(history::change_of(change));
+}
+
+void EventRecorder::record(const api::Turnout& reachability) {
+    const bool too_few = reachability.fewer_than_half();
+    const std::string counts = std::to_string(reachability.alive) + " of " +
+                               std::to_string(reachability.known) + " known members are reachable";
+    log_.write(too_few ? LogLevel::Warn : LogLevel::Info,
+               too_few ? "only " + counts + ": this host, or many others, may be cut off"
+                       : counts + " again");
+    history::Change change;
+    change.kind = too_few ? history::Kind::MembersMissing : history::Kind::MembersBack;
+    change.number = reachability.alive;
+    change.number_before = reachability.known;
+    append(std::move(change));
+    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_reachability(reachability); });
+}
+
+}  // namespace muster

@@ -1,0 +1,45 @@
+// EventRecorder reports each event in a fixed order: to the log, then to the journal, then to the
+// subscribers.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <string>
+
+#include "agent/events/event_bus.h"
+#include "agent/history/change.h"
+#include "agent/journal/journal.h"
+#include "agent/log/log.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/runtime/notice_log.h"
+
+namespace muster {
+
+class EventRecorder {
+public:
+    EventRecorder(const NodeDriver& driver, Log& log, NoticeLog& notices, Journaling& journal,
+                  events::EventBus& bus)
+        : driver_(driver), log_(log), notices_(notices), journal_(journal), bus_(bus) {}
+
+    void record_start(const std::string& version);
+    void record(const MemberEvent& event);
+    void record(const NameConflict& conflict);
+    void record(const cluster::HeardEvent& event);
+    // Queries are not journaled.
+    void record(const cluster::HeardQuery& query);
+    void record(const election::Event& event);
+    // Does not publish the change. RingController does, once it knows how many keys moved.
+    void record(const ring::Adoption& change);
+    void record(const api::Turnout& reachability);
+
+private:
+    void append(history::Change change);
+
+    const NodeDriver& driver_;
+    Log& log_;
+    NoticeLog& notices_;
+    Journaling& journal_;
+    events::EventBus& bus_;
+};
+
+}  // namespace muster

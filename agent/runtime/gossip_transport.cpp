@@ -1,0 +1,121 @@
+#include "agent/runtime/gossip_transport.h"
+
+#include <utility>
+
+#include "agent/net/nonces.h"
+
+namespace muster {
+
+namespace {
+
+// The most datagrams that receive_waiting() handles. This is more than a socket buffer holds.
+constexpr std::size_t max_waiting_datagrams = 8192;
+// A port that is free for UDP may be taken for TCP.
+constexpr int max_bind_attempts = 16;
+
+}  // namespace
+
+GossipTransport::GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog& notices,
+                                 swim::Seal& seal, Duration tcp_timeout,
+                                 std::function<void(const Endpoint&)> on_peer_reached)
+    : driver_(driver),
+      notices_(notices),
+      seal_(seal),
+      on_peer_reached_(std::move(on_peer_reached)),
+      udp_(
+          loop.io(), loop.clock(),
+          [this](TimePoint now, const Endpoint& from, BytesView datagram) {
+              on_datagram(now, from, datagram);
+          },
+          [&loop] { loop.rearm(); }),
+      streams_(loop.io(), loop.clock(), seal, {.timeout = tcp_timeout}, *this) {}
+
+std::optional<Error> GossipTransport::bind(const Endpoint& address) {
+    for (int attempt = 1;; ++attempt) {
+        const Result<Endpoint> udp_address = udp_.bind(address);
+        if (!udp_address)
+            return udp_address.error();
+        const Result<Endpoint> tcp_address = streams_.listen(*udp_address);
+        if (tcp_address) {
+            bound_ = *udp_address;
+            return std::nullopt;
+        }
+        udp_.close();
+        if (address.port() != 0 || attempt == max_bind_attempts)
+            return tcp_address.error();
+    }
+}
+
+void GossipTransport::start() {
+    udp_.start();
+    streams_.start();
+}
+
+void GossipTransport::close() {
+    streams_.close();
+    udp_.close();
+}
+
+void GossipTransport::send(const swim::Output& output) {
+    for (const swim::Datagram& datagram : output.datagrams) {
+        seal_.seal_packet(output.view(datagram), net::nonce_for(seal_), send_buffer_);
+        udp_.send(datagram.to, send_buffer_);
+    }
+    for (const swim::StreamOpen& open : output.opens)
+        streams_.open(open);
+    for (const swim::StreamReply& reply : output.replies)
+        streams_.reply(reply);
+}
+
+void GossipTransport::receive_waiting() {
+    udp_.drain(max_waiting_datagrams);
+}
+
+void GossipTransport::on_datagram(TimePoint now, const Endpoint& from, BytesView datagram) {
+    const swim::Opened opened = seal_.open_packet(datagram);
+    if (opened.fault)
+        return reject_datagram(now, from, *opened.fault);
+    if (!decrypt_failures_.empty())
+        decrypt_failures_.opened(from);
+    driver_.receive(now, from, opened.content);
+}
+
+void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from, swim::Fault reason) {
+    driver_.count_rejected(reason);
+    if (reason == swim::Fault::Decrypt)
+        decrypt_failures_.count(now, from);
+    notices_.warn("a packet from " + from.to_string() +
+                  (reason == swim::Fault::Decrypt
+                       ? " was refused: none of our keys opens it (is its key current?)"
+                       : " was refused: it carries another label"));
+}
+
+void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
+                                     const swim::StreamMessage& message) {
+    if (!id.inbound)
+        on_peer_reached_(from);
+    driver_.receive_stream(now, id, from, message);
+}
+
+void GossipTransport::stream_failed(TimePoint now, swim::StreamId id, const Endpoint& /*to*/,
+                                    const std::string& error) {
+    driver_.stream_failed(now, id, error);
+}
+
+void GossipTransport::stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
+                                     const swim::StreamFault& error) {
+    if (id.inbound && error.fault == swim::Fault::Decrypt) {
+        // A stream's source port is ephemeral, so the sender is identified by its host.
+        const auto sender = only_member_at(from, driver_.members());
+        decrypt_failures_.count(now, sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
+    }
+    notices_.warn("a stream from " + from.to_string() + " was refused: " + error.detail);
+    driver_.stream_rejected(now, id, error);
+}
+
+void GossipTransport::stream_mislabelled(const Endpoint& from, swim::Fault reason) {
+    driver_.count_rejected(reason);
+    notices_.warn("a stream from " + from.to_string() + " was refused: it carries another label");
+}
+
+}  // namespace muster

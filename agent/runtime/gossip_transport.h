@@ -1,0 +1,67 @@
+// GossipTransport connects the node to its UDP and TCP sockets. It decrypts what arrives, encrypts
+// what leaves, and keeps track of peers whose packets cannot be decrypted.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "agent/diagnostics/decrypt_failures.h"
+#include "agent/net/streams.h"
+#include "agent/net/udp.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/runtime/notice_log.h"
+#include "swim/wire/seal.h"
+
+namespace muster {
+
+class GossipTransport final : private net::StreamUser {
+public:
+    // `on_peer_reached` is called when a peer responds on a stream that this agent opened.
+    GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog& notices, swim::Seal& seal,
+                    Duration tcp_timeout, std::function<void(const Endpoint&)> on_peer_reached);
+
+    // Binds UDP and TCP to the same port. Port 0 selects one that is free for both.
+    std::optional<Error> bind(const Endpoint& address);
+    // Starts receiving. REQUIRES: bound, and the node exists.
+    void start();
+    void close();
+
+    void send(const swim::Output& output);
+    // Passes the datagrams that are waiting in the socket to the node.
+    void receive_waiting();
+    void expire_streams(TimePoint now) { streams_.expire(now); }
+    TimePoint next_deadline() const { return streams_.next_deadline(); }
+
+    const Endpoint& bound() const { return bound_; }
+    const net::UdpCounters& udp_counters() const { return udp_.counters(); }
+    const net::StreamCounters& stream_counters() const { return streams_.counters(); }
+    const Undeciphered& decrypt_failures() const { return decrypt_failures_; }
+
+private:
+    void on_datagram(TimePoint now, const Endpoint& from, BytesView datagram);
+    void reject_datagram(TimePoint now, const Endpoint& from, swim::Fault reason);
+
+    void stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
+                        const swim::StreamMessage& message) override;
+    void stream_failed(TimePoint now, swim::StreamId id, const Endpoint& to,
+                       const std::string& error) override;
+    void stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
+                        const swim::StreamFault& error) override;
+    void stream_mislabelled(const Endpoint& from, swim::Fault reason) override;
+
+    NodeDriver& driver_;
+    NoticeLog& notices_;
+    swim::Seal& seal_;
+    const std::function<void(const Endpoint&)> on_peer_reached_;
+    Undeciphered decrypt_failures_;
+    net::Udp udp_;
+    net::Streams streams_;
+    Endpoint bound_;
+    Bytes send_buffer_;
+};
+
+}  // namespace muster

@@ -1,0 +1,62 @@
+#include "agent/runtime/health_monitor.h"
+
+#include "agent/events/log_lines.h"
+
+namespace muster {
+
+namespace {
+
+// Limits the checks while the member list keeps changing.
+constexpr Duration min_reachability_interval = std::chrono::seconds(1);
+
+}  // namespace
+
+bool can_elect(const election::LeaderView& status) {
+    return status.missing.empty() && !status.unfounded;
+}
+
+std::vector<std::string> unreachable_voters(const election::LeaderView& status, BytesView self) {
+    std::vector<std::string> names;
+    bool is_voter = false;
+    for (const election::LeaderView::VoterSeen& voter : status.voters) {
+        is_voter = is_voter || voter.name == self;
+        if (!voter.reachable)
+            names.push_back(in_words(voter.name));
+    }
+    return is_voter ? names : std::vector<std::string>{};
+}
+
+void HealthMonitor::tick(TimePoint now) {
+    const bool view_changed = driver_.node().index() != checked_index_;
+    if (window_.due(now) || (view_changed && now >= next_reachability_check_))
+        check_reachability(now);
+    if (window_.due(now))
+        sample(now);
+}
+
+void HealthMonitor::check_reachability(TimePoint now) {
+    next_reachability_check_ = now + min_reachability_interval;
+    checked_index_ = driver_.node().index();
+    if (const std::optional<api::Turnout> crossing = partition_.look(now, driver_.reachability()))
+        recorder_.record(*crossing);
+}
+
+void HealthMonitor::sample(TimePoint now) {
+    const election::LeaderView status = driver_.leader();
+    window_.note_voters(now, can_elect(status),
+                        unreachable_voters(status, driver_.node().name()).empty());
+    // A non-voter's list of voters may be stale or still empty. Looking the leader up refreshes it.
+    const bool leader_unknown = status.mode == election::Mode::Quorum && !status.leader;
+    if (leader_unknown || !can_elect(status))
+        driver_.leader_request(election::AskLeader{}, [](const election::Answer& /*reply*/) {});
+    window_.look(now, loop_.clock().wall(now), counters());
+}
+
+Counters HealthMonitor::counters() const {
+    const NodeStats stats = driver_.node().stats();
+    return {stats.probes.begun,  stats.probes.failed, stats.refutations,
+            stats.stalls,        log_.dropped(),      journal_.lost(),
+            stats.missed_events, stats.exchanges,     stats.exchanges_failed};
+}
+
+}  // namespace muster

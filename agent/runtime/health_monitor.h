@@ -1,0 +1,61 @@
+// HealthMonitor samples the agent's health for `muster doctor`, and raises the members-missing and
+// members-back events. It has no deadline of its own because the node ticks at least once a second.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/diagnostics/health_window.h"
+#include "agent/diagnostics/partition_detector.h"
+#include "agent/journal/journal.h"
+#include "agent/log/log.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/event_recorder.h"
+#include "agent/runtime/node_driver.h"
+
+namespace muster {
+
+bool can_elect(const election::LeaderView& status);
+// Returns the quoted names of the unreachable voters. Returns none unless `self` is a voter,
+// because only a voter observes the others directly.
+std::vector<std::string> unreachable_voters(const election::LeaderView& status, BytesView self);
+
+class HealthMonitor {
+public:
+    HealthMonitor(const EventLoop& loop, NodeDriver& driver, EventRecorder& recorder,
+                  const Log& log, const Journaling& journal)
+        : loop_(loop), driver_(driver), recorder_(recorder), log_(log), journal_(journal) {}
+
+    // Reachability is not judged before `settled`, while members are still being found again.
+    void start(TimePoint settled) { partition_.judge_from(settled); }
+    void tick(TimePoint now);
+    void on_conflict(const NameConflict& conflict) { window_.note(loop_.now(), conflict); }
+
+    const Checkup& window() const { return window_; }
+    // Returns how much each counter has risen recently.
+    Counters recent_counters() const { return window_.recent(counters()); }
+    // Returns since when fewer than half of the known members have been reachable.
+    const std::optional<TimePoint>& partitioned_since() const { return partition_.since(); }
+
+private:
+    void check_reachability(TimePoint now);
+    void sample(TimePoint now);
+    Counters counters() const;
+
+    const EventLoop& loop_;
+    NodeDriver& driver_;
+    EventRecorder& recorder_;
+    const Log& log_;
+    const Journaling& journal_;
+
+    Checkup window_;
+    Missing partition_;
+    TimePoint next_reachability_check_{};
+    std::uint64_t checked_index_ = 0;  // the view's index at the last reachability check
+};
+
+}  // namespace muster

@@ -1,0 +1,60 @@
+#include "agent/runtime/hook_context.h"
+
+#include <algorithm>
+#include <filesystem>
+
+namespace muster {
+
+namespace {
+
+bool has_quorum(const election::LeaderView& status) {
+    return status.needed > 0 && status.reachable >= status.needed;
+}
+
+}  // namespace
+
+hooks::Caller hook_caller(const NodeDriver& driver, const Bytes& name,
+                          const std::string& api_path) {
+    hooks::Caller caller;
+    caller.name = name;
+    // A hook runs in its own working directory, so it needs an absolute path.
+    std::error_code error;
+    const std::filesystem::path absolute = std::filesystem::absolute(api_path, error);
+    caller.api = error || api_path.empty() ? api_path : absolute.string();
+    if (!driver.has_node())
+        return caller;
+    caller.tags = driver.node().tags();
+    const election::LeaderView status = driver.leader();
+    if (const auto presumed = status.presumed()) {
+        caller.leader = presumed->name;
+        caller.term = presumed->term;
+    }
+    if (status.mode == election::Mode::Quorum)
+        caller.quorum = has_quorum(status);
+    return caller;
+}
+
+hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate) {
+    const election::LeaderView status = driver.leader();
+    const bool by_quorum = status.mode == election::Mode::Quorum;
+    hooks::Conditions conditions;
+    conditions.leads = status.self;
+    // An agent that cannot become leader need not wait to learn who is. A member of the voter set
+    // can, even if it is no longer configured to vote.
+    const bool is_voter = std::any_of(status.voters.begin(), status.voters.end(),
+                                      [&](const election::LeaderView::VoterSeen& voter) {
+                                          return voter.name == driver.node().name();
+                                      });
+    conditions.leader_known =
+        status.leader.has_value() || (by_quorum && !is_candidate && !is_voter);
+    conditions.quorum = by_quorum && has_quorum(status);
+    // Suspects count as unreachable, because after a partition members fail only one by one.
+    const NodeStats stats = driver.node().stats();
+    api::Turnout reachability = driver.reachability();
+    reachability.alive -= std::min(reachability.alive, stats.suspect);
+    conditions.hears_nobody = stats.hears_nobody;
+    conditions.majority = !reachability.fewer_than_half();
+    return conditions;
+}
+
+}  // namespace muster

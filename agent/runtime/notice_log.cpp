@@ -1,0 +1,49 @@
+#include "agent/runtime/notice_log.h"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+namespace muster {
+
+namespace {
+
+LogLevel level_of(Notice::Level level) {
+    switch (level) {
+        case Notice::Level::Debug:
+            return LogLevel::Debug;
+        case Notice::Level::Info:
+            return LogLevel::Info;
+        case Notice::Level::Warning:
+            return LogLevel::Warn;
+        case Notice::Level::Error:
+            break;
+    }
+    return LogLevel::Err;
+}
+
+}  // namespace
+
+void NoticeLog::write(const Notice& notice, const LogFields& fields) {
+    const LogLevel level = level_of(notice.level);
+    if (!log_.wants(level))
+        return;
+    const std::optional<std::uint64_t> suppressed =
+        limiter_.say(clock_.now(), RateLimit::kind_of(notice.text));
+    if (!suppressed)
+        return;
+    if (*suppressed == 0)
+        return log_.write(level, notice.text, fields);
+    log_.write(level, notice.text + " (and " + std::to_string(*suppressed) + " more of this kind)",
+               fields);
+}
+
+void NoticeLog::warn(std::string text) {
+    write({Notice::Level::Warning, std::move(text)});
+}
+
+std::function<void(Notice::Level, const std::string&)> NoticeLog::writer() {
+    return [this](Notice::Level level, const std::string& text) { write({level, text}); };
+}
+
+}  // namespace muster

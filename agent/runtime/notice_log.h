@@ -1,0 +1,30 @@
+// NoticeLog writes notices to the log with a rate limit for each kind, so that a peer or a client
+// cannot flood the log.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "agent/log/log.h"
+#include "agent/log/rate_limiter.h"
+#include "agent/os/clock.h"
+#include "swim/base/notice.h"
+
+namespace muster {
+
+class NoticeLog {
+public:
+    NoticeLog(Log& log, net::Clock& clock) : log_(log), clock_(clock) {}
+
+    void write(const Notice& notice, const LogFields& fields = {});
+    void warn(std::string text);
+    // Returns write() as a function, for the store, the journal and the hooks.
+    std::function<void(Notice::Level, const std::string&)> writer();
+
+private:
+    Log& log_;
+    net::Clock& clock_;
+    RateLimit limiter_;
+};
+
+}  // namespace muster

@@ -1,0 +1,102 @@
+#include "agent/runtime/shutdown.h"
+
+#include <string>
+#include <utility>
+
+namespace muster {
+
+namespace {
+
+// Added to the time that the node needs, before a leave is cut short.
+constexpr Duration leave_grace = std::chrono::seconds(2);
+// Added on top for a voter that asks to be replaced.
+constexpr Duration for_good_grace = std::chrono::seconds(5);
+// How long hooks may keep running after the leave.
+constexpr Duration hooks_grace = std::chrono::seconds(5);
+
+}  // namespace
+
+Shutdown::Shutdown(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
+                   const cluster::Config& timing, std::function<void()> on_exit)
+    : loop_(loop),
+      driver_(driver),
+      hooks_(hooks),
+      log_(log),
+      broadcast_time_(2 * timing.broadcast_timeout + timing.leave_propagate_delay),
+      on_exit_(std::move(on_exit)) {}
+
+Duration Shutdown::lease() const {
+    return std::chrono::milliseconds(driver_.leader().lease_ms);
+}
+
+Duration Shutdown::longest_leave() const {
+    return broadcast_time_ + leave_grace + lease();
+}
+
+void Shutdown::leave(const char* reason, bool for_good, NodeDriver::Done done) {
+    if (!leaving_) {
+        leaving_ = true;
+        log_.info(std::string("leaving the cluster: ") + reason);
+        hook_deadline_ = never;  // a leave overrides a stop for a restart
+        leave_deadline_ =
+            loop_.now() + longest_leave() + (for_good ? for_good_grace : Duration::zero());
+    }
+    driver_.leave(for_good, std::move(done));
+}
+
+// A leader that simply exited would leave the cluster leaderless for a whole lease. Membership
+// needs no such step: an agent that returns within the suspicion timeout is never reported as
+// failed.
+void Shutdown::stop_for_restart() {
+    if (in_progress())
+        return;
+    restarting_ = true;
+    log_.info("ending without a leave, to be back: handing over what others wait for");
+    leave_deadline_ = loop_.now() + lease() + leave_grace;
+    driver_.leader_request(election::GiveUp{}, [this](const election::Answer& reply) {
+        if (reply.error.empty())
+            log_.info("leadership is handed over, term " + std::to_string(reply.term));
+        if (!leaving_)
+            wait_for_hooks();
+    });
+}
+
+void Shutdown::on_left() {
+    log_.info("left the cluster");
+    wait_for_hooks();
+}
+
+void Shutdown::wait_for_hooks() {
+    leave_deadline_ = never;
+    hook_deadline_ = loop_.now() + hooks_grace;
+    hooks_.hurry();
+    // The client that requested the shutdown must get its reply first.
+    maybe_exit_later();
+}
+
+bool Shutdown::exit_if_overdue(TimePoint now) {
+    if (now < leave_deadline_)
+        return false;
+    log_.warn(leaving_ ? "the leave took too long, ending without it"
+                       : "handing over took too long, ending without it");
+    on_exit_();
+    return true;
+}
+
+void Shutdown::maybe_exit(TimePoint now) {
+    if (hook_deadline_ == never)
+        return;
+    if (hooks_.is_busy() && now < hook_deadline_) {
+        loop_.rearm();
+        return;
+    }
+    hook_deadline_ = never;
+    on_exit_();
+}
+
+void Shutdown::maybe_exit_later() {
+    if (hook_deadline_ != never)
+        loop_.post([this] { maybe_exit(loop_.now()); });
+}
+
+}  // namespace muster
