@@ -4,17 +4,16 @@ add_library(muster_election STATIC
     bootstrap.cpp
     campaign.cpp
     election.cpp
-    election_changes.cpp
-    election_founding.cpp
-    election_view.cpp
     field_codec.cpp
     gossip_hints.cpp
     handover.cpp
     hard_state.cpp
-    knowledge.cpp
     leader_lease.cpp
+    leader_lookup.cpp
+    mailbox.cpp
     messages.cpp
     once.cpp
+    reconfigurator.cpp
     record.cpp
     voter_change.cpp
     write_gate.cpp)

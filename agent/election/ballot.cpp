@@ -12,7 +12,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Rounded up: told to somebody who waits for its end.
+// Rounds up, so that a peer that waits this long does not wake too early.
 std::uint32_t whole_ms(Duration left) {
     const auto ms = std::chrono::ceil<milliseconds>(std::max(left, Duration::zero())).count();
     return static_cast<std::uint32_t>(std::min<milliseconds::rep>(ms, max_promise_ms));
@@ -99,7 +99,7 @@ void Ballot::release(TimePoint now, VoterId from, Term term) {
     }
 }
 
-// Later copies of that term's Appends do not promise again.
+// Also prevents delayed Appends of that term from renewing the promise (F14).
 void Ballot::end_promise(TimePoint now, Term term) {
     released_term_ = std::max(released_term_, term);
     if (promise_.term == term) {

@@ -1,15 +1,16 @@
-// What one voter has promised, voted and accepted (docs/election.md, "Votes and promises").
+// Ballot holds one voter's hard state and applies the rules for votes and promises
+// (docs/election.md, "Votes and promises"). The safety of the election rests on these rules.
 //
-// Safety rests here. A promise binds against every candidate: the leader it was given to and its
-// own next life included, since a command of that leader may still be running (schedule F7). A vote
-// request under a promise is refused, and its term is not adopted (F6). After a start nothing is
-// granted before every promise of the former life has run out.
+// A promise binds the voter against every candidate. That includes the leader that it was given to,
+// even after that leader restarts, because one of its commands may still be running (F7). A vote
+// request that arrives during a promise is rejected, and its term is not adopted (F6). After a
+// restart, no vote is granted until every promise of the previous run has expired.
 //
-// Each rule changes `state` in memory. Whoever calls it has `state` stored before an answer leaves,
-// and calls none while a write is running.
+// The rules change `state` in memory only. The caller must store `state` before it sends a
+// response, and must not apply a rule while a write is running.
 //
-// INVARIANT: term, key and longest_promise_ms never go back; the end of a promise never moves back
-// but by the release of its own term.
+// INVARIANT: term, key and longest_promise_ms never decrease. The end of a promise moves earlier
+// only when the promise's own term is released.
 #pragma once
 
 #include "agent/election/hard_state.h"
@@ -18,41 +19,44 @@
 
 namespace muster::election {
 
-// Not to vote before `until`. Term and leader are those it was last given to, and stay known when
-// it has run out.
+// A promise not to vote before `until`. `term` and `leader` identify its last recipient, and remain
+// set after it has expired.
 struct Promise {
     TimePoint until = TimePoint::min();
     Term term = 0;
     VoterId leader = no_voter;
-    std::uint64_t seq = 0;  // of the request that it was given for; 0: to itself
+    std::uint64_t seq = 0;  // of the Append that it responded to; 0 for a promise to itself
 };
 
 class Ballot {
 public:
-    // `start`: of this process. A fresh id has promised nothing, and waits for nothing.
+    // `start` is the start of this process. A new id has made no promises, so it does not wait.
     Ballot(State given, TimePoint start);
 
-    // ---- rules; `from` and `term` are the message's ----
+    // ---- Rules. `from` and `term` come from the message's header. ----
 
     PreVoteAnswer pre_vote(TimePoint now, const PreVote& asked) const;
     VoteAnswer vote(TimePoint now, VoterId from, Term term, const Vote& asked);
-    // One that this process has answered before promises nothing more: whoever has recorded it can
-    // send it again.
+    // An Append that this process has already handled does not extend the promise, because it may
+    // be a replay.
     AppendAnswer append(TimePoint now, VoterId from, Term term, const Append& append);
-    // The tenure of `term` is over, says its leader.
+    // Ends the promise for `term`, whose leader has resigned.
     void release(TimePoint now, VoterId from, Term term);
-    // Takes a greater record, and at least its term. False if it is not greater.
+    // Adopts a newer record, and raises the term to at least the record's. Returns false if the
+    // record is not newer.
     bool learn(const Record& record);
-    // A higher term, heard in a refusal. Not under a promise: it would cost the leader this voter.
+    // Adopts a higher term from a rejection, and returns true if it did. Does nothing during a
+    // promise, because the current leader would lose this voter.
     bool adopt(TimePoint now, Term term);
-    // Votes for itself, in `term`. REQUIRES: free(now), or the promise was released; term > own
+    // Votes for this node in `term`.
+    // REQUIRES: free(now), or the promise was released; term > state.term
     void stand(Term term);
-    // The leader's promise to itself, for what it asks of others.
+    // Makes the same promise that the leader requests from the other voters.
     void promise_self(TimePoint until);
 
-    // ---- questions ----
+    // ---- Accessors ----
 
-    // Neither promised nor waiting.
+    // Returns true if neither a promise nor the wait after startup prevents a vote.
     bool free(TimePoint now) const { return now >= promise_.until && now >= wait_until_; }
     bool past_wait(TimePoint now) const { return now >= wait_until_; }
     const Promise& promise() const { return promise_; }

@@ -1,28 +1,30 @@
 #include "agent/election/bootstrap.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace muster::election {
 
 namespace {
 
-constexpr Duration complete_for = std::chrono::seconds(3);
-constexpr Duration patience = std::chrono::seconds(3);
-constexpr unsigned most_doublings = 6;
+constexpr Duration bootstrap_delay = std::chrono::seconds(3);
+constexpr Duration attempt_timeout = std::chrono::seconds(3);
+constexpr Duration lock_retry_interval = std::chrono::milliseconds(500);
+constexpr Duration outcome_retry_interval = std::chrono::seconds(1);
+constexpr unsigned max_backoff_doublings = 6;
 
-std::vector<Bytes> names_of(const std::vector<Voter>& voters) {
+std::vector<Bytes> sorted(std::vector<Bytes> names) {
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+std::vector<Bytes> sorted_names(const std::vector<Voter>& voters) {
     std::vector<Bytes> names;
     names.reserve(voters.size());
     for (const Voter& voter : voters) {
         names.push_back(voter.name);
     }
-    std::sort(names.begin(), names.end());
-    return names;
-}
-
-std::vector<Bytes> sorted(std::vector<Bytes> names) {
-    std::sort(names.begin(), names.end());
-    return names;
+    return sorted(std::move(names));
 }
 
 bool is_listed(const Config& config, const Bytes& name) {
@@ -30,192 +32,80 @@ bool is_listed(const Config& config, const Bytes& name) {
            std::find(config.list.begin(), config.list.end(), name) != config.list.end();
 }
 
-// One of a cluster that a person took this node out of, because none of its voters is left: neither
-// is there a cluster to join, nor does what it expected count.
-bool is_given_up(const State& state, const Seen& member) {
+// Returns true for a dead member of the cluster that this node was reset out of. The operator has
+// abandoned that cluster, so it is not one to join, and the member's `expect` does not count.
+bool is_abandoned(const State& state, const Seen& member) {
     return !member.alive && member.mark.cluster != no_cluster &&
            state.forsaken == member.mark.cluster;
 }
 
-bool agrees(const Config& config, const Record& plan) {
+bool matches_config(const Config& config, const Record& plan) {
     if (!config.list.empty()) {
-        return names_of(plan.voters) == sorted(config.list);
+        return sorted_names(plan.voters) == sorted(config.list);
     }
     return config.expect != 0 && plan.voters.size() == config.expect;
 }
 
-}  // namespace
-
-std::vector<Voter> Founding::quorum_to_found(const Config& config, const State& state,
-                                             const View& view) {
-    const std::size_t wanted = config.founders();
-    if (!config.candidate || state.record || state.lock || config.cluster || wanted == 0) {
+// Returns the voters of a new cluster: the configured list, or else the `expect` candidates with
+// the lowest names. Returns an empty list if a bootstrap is not possible, or if another node must
+// coordinate it. The coordinator is the participant with the lowest name.
+std::vector<Voter> initial_voters(const Config& config, const State& state, const View& hints) {
+    const std::size_t needed = config.founders();
+    if (!config.candidate || state.record || state.lock || config.cluster || needed == 0) {
         return {};
     }
-    std::vector<Voter> found{{config.name, state.id, config.priority}};
-    for (const auto& [name, member] : view.members()) {
-        const Mark& mark = member.mark;
-        if (!mark.candidate || name == config.name || is_given_up(state, member)) {
+    std::vector<Voter> voters{{config.name, state.id, config.priority}};
+    for (const auto& [name, member] : hints.members()) {
+        const Mark& tag = member.mark;
+        if (!tag.candidate || name == config.name || is_abandoned(state, member)) {
             continue;
         }
-        if (mark.cluster != no_cluster) {
+        if (tag.cluster != no_cluster) {
             return {};  // there is a cluster to join
         }
         const bool listed = is_listed(config, name);
-        if (listed && mark.expect != config.expect) {
-            return {};  // no agreement on how many are to come
+        if (listed && tag.expect != config.expect) {
+            return {};  // the candidates disagree on the number of voters
         }
         if (member.alive && !member.leaving && listed) {
-            found.push_back({name, mark.id, mark.priority});
+            voters.push_back({name, tag.id, tag.priority});
         }
     }
-    std::sort(found.begin(), found.end(),
+    std::sort(voters.begin(), voters.end(),
               [](const Voter& a, const Voter& b) { return a.name < b.name; });
-    if (found.size() < wanted || found.front().name != config.name) {
+    if (voters.size() < needed || voters.front().name != config.name) {
         return {};
     }
-    found.resize(wanted);
-    return found;
+    voters.resize(needed);
+    return voters;
 }
 
-std::string Founding::hindrance(const Config& config, const State& state, const View& view) {
-    if (state.record || config.cluster) {
-        return {};
-    }
-    if (state.lock) {
-        return "its voters are agreeing on it, asked by " + state.lock->founder_name;
-    }
-    // Who does not vote measures all by the first that does.
-    Bytes who = config.candidate ? "this host" : "";
-    std::size_t expect = config.expect;
-    std::size_t there = config.candidate ? 1 : 0;
-    for (const auto& [name, member] : view.members()) {
-        const Mark& mark = member.mark;
-        if (!mark.candidate || name == config.name || is_given_up(state, member)) {
-            continue;
-        }
-        if (mark.cluster != no_cluster) {
-            return {};
-        }
-        if (!is_listed(config, name)) {
-            continue;
-        }
-        if (who.empty()) {
-            who = name;
-            expect = mark.expect;
-        }
-        if (mark.expect != expect) {
-            std::string text = name;
-            text += member.alive ? " expects " : " (which is down) expects ";
-            text += mark.expect == 0 ? "no number of" : std::to_string(mark.expect);
-            text += " voters, " + who + " ";
-            text += expect == 0 ? "no number" : std::to_string(expect);
-            return text;
-        }
-        there += member.alive && !member.leaving ? 1 : 0;
-    }
-    const std::size_t wanted = config.list.empty() ? expect : config.list.size();
-    if (who.empty()) {
-        return {};
-    }
-    if (wanted == 0) {
-        return "nobody says how many voters it is to have (see musterd --expect)";
-    }
-    return there < wanted
-               ? std::to_string(there) + " of " + std::to_string(wanted) + " voters are there"
-               : "all " + std::to_string(wanted) +
-                     " voters are there, and are about to agree on it";
+// Returns a participant with the id that it has until the decision, or null if that is unknown. The
+// plan of a recovery contains new ids, so the old one comes from the record.
+const Voter* current_identity(const State& state, const Lock& lock, const Voter& participant) {
+    return lock.recover ? state.record->voter_named(participant.name) : &participant;
 }
 
-void Founding::look(TimePoint now, const Config& config, const State& state, const View& view,
-                    bool joined) {
-    if (!joined || quorum_to_found(config, state, view).empty()) {
-        complete_since_ = never;
-        due_ = never;
-        return;
-    }
-    if (complete_since_ == never) {
-        complete_since_ = now;
-    }
-    due_ = std::max(complete_since_ + complete_for, not_before_);
-}
-
-void Founding::begin(TimePoint now, const State& state) {
-    due_ = never;
-    give_up_at_ = now + patience;
-    locked_.clear();
-    floor_ = 0;
-    greatest_.reset();
-    locked(state.name, std::max(state.term, state.term_floor), state.record);
-}
-
-void Founding::locked(BytesView name, Term term_floor, const std::optional<Record>& record) {
-    locked_.emplace(name);
-    floor_ = std::max(floor_, term_floor);
-    if (record && (!greatest_ || record->key > greatest_->key)) {
-        greatest_ = record;
-    }
-}
-
-bool Founding::complete(const Record& plan) const {
-    return std::all_of(plan.voters.begin(), plan.voters.end(),
-                       [this](const Voter& each) { return has_locked(each.name); });
-}
-
-Record Founding::decide(const Lock& lock) const {
-    if (!lock.recover || !greatest_) {
-        Record record = lock.plan;
-        record.key = {floor_ + 1, 1};
-        return record;
-    }
-    Record record = *greatest_;
-    const Term seen = std::max(floor_, greatest_->key.term);
-    record.key = {seen + recovery_step, greatest_->key.index + 1};
-    record.voters = lock.plan.voters;
-    record.target = lock.plan.target;
-    record.added.reset();
-    record.removed.reset();
-    record.lease_ms = greatest_->asked_lease_ms();
-    record.lease_before = 0;
-    return record;
-}
-
-void Founding::cancelled(TimePoint now, Random& random) {
-    settled();
-    const unsigned doublings = std::min(cancellations_++, most_doublings);
-    not_before_ = now + random.below(Duration(patience * (1U << doublings)));
-    complete_since_ = never;
-}
-
-void Founding::decided(TimePoint now, const Record& plan, BytesView self) {
-    give_up_at_ = never;
-    repeat_at_ = now;
-    for (const Voter& voter : plan.voters) {
-        if (voter.name != self) {
-            untold_.insert(voter.name);
-        }
-    }
-}
-
-std::string Founding::refusal(const Config& config, const State& state, const LockRequest& asked,
-                              bool alone) {
-    if (state.lock && state.lock->attempt != asked.attempt) {
+// Returns why this node refuses to lock itself to the attempt, or an empty string if it agrees.
+std::string lock_error(const Config& config, const State& state, const LockRequest& request,
+                       bool isolated) {
+    if (state.lock && state.lock->attempt != request.attempt) {
         return "it takes part in another attempt, of " + state.lock->founder_name +
                " (if that one has lost its state: `muster leader reset` on " + config.name + ")";
     }
-    const Voter* self = asked.plan.voter_named(config.name);
+    const Voter* self = request.plan.voter_named(config.name);
     if (self == nullptr) {
         return "it is not named";
     }
-    if (asked.recover) {
-        if (!state.record || state.record->cluster != asked.plan.cluster) {
+    if (request.recover) {
+        if (!state.record || state.record->cluster != request.plan.cluster) {
             return "it is not a voter of that cluster";
         }
-        // As the same voter it would be free to vote twice in a term.
+        // With the same id, this node could vote twice in one term.
         if (self->id == state.id) {
             return "the recovery gives it no new id";
         }
-        return alone ? "" : "it hears a leader, is bound by a promise, or reaches a majority";
+        return isolated ? "" : "it hears a leader, is bound by a promise, or reaches a majority";
     }
     if (state.record) {
         return "it belongs to a cluster";
@@ -223,7 +113,343 @@ std::string Founding::refusal(const Config& config, const State& state, const Lo
     if (!config.candidate || config.cluster || self->id != state.id) {
         return "it is not the candidate that is meant";
     }
-    return agrees(config, asked.plan) ? "" : "it expects another number of voters";
+    return matches_config(config, request.plan) ? "" : "it expects another number of voters";
+}
+
+}  // namespace
+
+bool Bootstrap::is_bootstrap_message(const Body& body) {
+    return std::holds_alternative<LockRequest>(body) || std::holds_alternative<LockAnswer>(body) ||
+           std::holds_alternative<Founded>(body) || std::holds_alternative<FoundedAnswer>(body) ||
+           std::holds_alternative<Cancel>(body) || std::holds_alternative<LockAsk>(body);
+}
+
+bool Bootstrap::matches_attempt(const State& state, const Body& body) {
+    const auto is_ours = [&state](ClusterId attempt) {
+        return attempt != no_cluster &&
+               (attempt == state.decided || (state.lock && state.lock->attempt == attempt));
+    };
+    if (const auto* decision = std::get_if<Founded>(&body)) {
+        return is_ours(decision->attempt);
+    }
+    if (const auto* ack = std::get_if<FoundedAnswer>(&body)) {
+        return is_ours(ack->attempt);
+    }
+    const auto* query = std::get_if<LockAsk>(&body);
+    return query != nullptr && is_ours(query->attempt);
+}
+
+bool Bootstrap::is_coordinator(const State& state) {
+    return state.lock && state.lock->founder == state.id;
+}
+
+std::string Bootstrap::blocked_reason(const Config& config, const State& state, const View& hints) {
+    if (state.record || config.cluster) {
+        return {};
+    }
+    if (state.lock) {
+        return "its voters are agreeing on it, asked by " + state.lock->founder_name;
+    }
+    // All candidates are compared with this node or, if it is not a candidate, with the first one.
+    Bytes reference = config.candidate ? "this host" : "";
+    std::size_t expect = config.expect;
+    std::size_t present = config.candidate ? 1 : 0;
+    for (const auto& [name, member] : hints.members()) {
+        const Mark& tag = member.mark;
+        if (!tag.candidate || name == config.name || is_abandoned(state, member)) {
+            continue;
+        }
+        if (tag.cluster != no_cluster) {
+            return {};
+        }
+        if (!is_listed(config, name)) {
+            continue;
+        }
+        if (reference.empty()) {
+            reference = name;
+            expect = tag.expect;
+        }
+        if (tag.expect != expect) {
+            std::string text = name;
+            text += member.alive ? " expects " : " (which is down) expects ";
+            text += tag.expect == 0 ? "no number of" : std::to_string(tag.expect);
+            text += " voters, " + reference + " ";
+            text += expect == 0 ? "no number" : std::to_string(expect);
+            return text;
+        }
+        present += member.alive && !member.leaving ? 1 : 0;
+    }
+    const std::size_t needed = config.list.empty() ? expect : config.list.size();
+    if (reference.empty()) {
+        return {};
+    }
+    if (needed == 0) {
+        return "nobody says how many voters it is to have (see musterd --expect)";
+    }
+    return present < needed
+               ? std::to_string(present) + " of " + std::to_string(needed) + " voters are there"
+               : "all " + std::to_string(needed) +
+                     " voters are there, and are about to agree on it";
+}
+
+// ---- Timers ----
+
+void Bootstrap::reschedule(TimePoint now, const Config& config, const State& state,
+                           const View& hints) {
+    if (!joined_ || initial_voters(config, state, hints).empty()) {
+        complete_since_ = never;
+        begin_at_ = never;
+        return;
+    }
+    if (complete_since_ == never) {
+        complete_since_ = now;
+    }
+    begin_at_ = std::max(complete_since_ + bootstrap_delay, not_before_);
+}
+
+TimePoint Bootstrap::next_deadline(const State& state) const {
+    TimePoint next = retransmit_at_;
+    if (is_coordinator(state)) {
+        next = std::min(next, timeout_at_);
+    }
+    return state.lock || state.record ? next : std::min(next, begin_at_);
+}
+
+bool Bootstrap::is_due(TimePoint now, const State& state) const {
+    return !state.lock && !state.record && now >= begin_at_;
+}
+
+bool Bootstrap::timed_out(TimePoint now, const State& state) const {
+    return is_coordinator(state) && now >= timeout_at_;
+}
+
+std::vector<Letter> Bootstrap::retransmit(TimePoint now, const Config& config, const State& state) {
+    if (now < retransmit_at_) {
+        return {};
+    }
+    if (is_coordinator(state)) {
+        return request_locks(now, state);
+    }
+    if (state.lock) {
+        return query_outcome(now, config, state);
+    }
+    if (state.record) {
+        return repeat_decision(now, state);
+    }
+    stop_timers();
+    return {};
+}
+
+void Bootstrap::reset() {
+    Bootstrap fresh;
+    fresh.joined_ = joined_;
+    *this = std::move(fresh);
+}
+
+// ---- As the coordinator ----
+
+std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const State& state,
+                                              const View& hints, Random& random) {
+    Lock lock;
+    lock.attempt = ClusterId{random.next() | 1U};
+    lock.founder = state.id;
+    lock.founder_name = config.name;
+    lock.plan.cluster = lock.attempt;
+    lock.plan.voters = initial_voters(config, state, hints);
+    lock.plan.key = {1, 1};
+    lock.plan.target = static_cast<std::uint8_t>(lock.plan.voters.size());
+    lock.plan.lease_ms = config.timing.lease_ms;
+    lock.plan.drift_ppm = config.timing.drift_ppm;
+    if (!flaw(lock.plan).empty() || !fits(lock.plan)) {
+        return std::nullopt;
+    }
+    return lock;
+}
+
+Result<Lock> Bootstrap::plan_recovery(const Config& config, const State& state, const View& hints,
+                                      const std::vector<Bytes>& names, Random& random) {
+    Lock lock;
+    lock.attempt = ClusterId{random.next() | 1U};
+    lock.recover = true;
+    lock.founder = state.id;
+    lock.founder_name = config.name;
+    lock.plan = *state.record;
+    lock.plan.voters.clear();
+    for (const Bytes& name : names) {
+        const Voter* voter = state.record->voter_named(name);
+        if (voter == nullptr) {
+            return Error{name +
+                         " is not a voter of this cluster (if none of its voters is left: `muster "
+                         "leader reset` on each spare, and they found a new one)"};
+        }
+        // Prefer the priority from gossip: the operator may have raised it for this recovery.
+        const Seen* member = hints.find(name);
+        const bool same = member != nullptr && member->mark.id == voter->id;
+        lock.plan.voters.push_back(
+            {name, VoterId{random.next() | 1U}, same ? member->mark.priority : voter->priority});
+    }
+    if (std::all_of(lock.plan.voters.begin(), lock.plan.voters.end(),
+                    [](const Voter& voter) { return voter.priority == 0; })) {
+        return Error{
+            "none of these may lead: raise election.priority on one, and restart musterd there"};
+    }
+    lock.plan.target = static_cast<std::uint8_t>(std::min(names.size(), max_voters));
+    lock.plan.added.reset();
+    lock.plan.removed.reset();
+    lock.plan.lease_before = 0;
+    if (lock.plan.voter_named(config.name) == nullptr) {
+        return Error{"this node is not among the named: ask one of them"};
+    }
+    if (std::string error = flaw(lock.plan); !error.empty()) {
+        return Error{std::move(error)};
+    }
+    return lock;
+}
+
+std::vector<Letter> Bootstrap::begin(TimePoint now, const State& state) {
+    begin_at_ = never;
+    timeout_at_ = now + attempt_timeout;
+    locked_.clear();
+    term_floor_ = 0;
+    newest_record_.reset();
+    count_lock(state.name, std::max(state.term, state.term_floor), state.record);
+    return request_locks(now, state);
+}
+
+std::vector<Letter> Bootstrap::request_locks(TimePoint now, const State& state) {
+    retransmit_at_ = now + lock_retry_interval;
+    const Lock& lock = *state.lock;
+    std::vector<Letter> messages;
+    for (const Voter& voter : lock.plan.voters) {
+        if (has_locked(voter.name)) {
+            continue;
+        }
+        if (const Voter* current = current_identity(state, lock, voter)) {
+            messages.push_back(
+                {current->id, voter.name, LockRequest{lock.attempt, lock.recover, lock.plan}});
+        }
+    }
+    return messages;
+}
+
+void Bootstrap::count_lock(BytesView name, Term term_floor, const std::optional<Record>& record) {
+    locked_.emplace(name);
+    term_floor_ = std::max(term_floor_, term_floor);
+    if (record && (!newest_record_ || record->key > newest_record_->key)) {
+        newest_record_ = record;
+    }
+}
+
+bool Bootstrap::all_locked(const Record& plan) const {
+    return std::all_of(plan.voters.begin(), plan.voters.end(),
+                       [this](const Voter& each) { return has_locked(each.name); });
+}
+
+Record Bootstrap::decide(const Lock& lock) const {
+    if (!lock.recover || !newest_record_) {
+        Record record = lock.plan;
+        record.key = {term_floor_ + 1, 1};
+        return record;
+    }
+    Record record = *newest_record_;
+    const Term highest_term = std::max(term_floor_, newest_record_->key.term);
+    record.key = {highest_term + recovery_step, newest_record_->key.index + 1};
+    record.voters = lock.plan.voters;
+    record.target = lock.plan.target;
+    record.added.reset();
+    record.removed.reset();
+    record.lease_ms = newest_record_->asked_lease_ms();
+    record.lease_before = 0;
+    return record;
+}
+
+std::vector<Letter> Bootstrap::announce(TimePoint now, const Config& config, const State& state,
+                                        const Record& plan) {
+    timeout_at_ = never;
+    for (const Voter& voter : plan.voters) {
+        if (voter.name != config.name) {
+            unacked_.insert(voter.name);
+        }
+    }
+    return repeat_decision(now, state);
+}
+
+std::vector<Letter> Bootstrap::repeat_decision(TimePoint now, const State& state) {
+    retransmit_at_ = unacked_.empty() ? never : now + outcome_retry_interval;
+    std::vector<Letter> messages;
+    for (const Bytes& name : unacked_) {
+        if (const Voter* voter = state.record->voter_named(name)) {
+            messages.push_back({voter->id, name, Founded{state.decided, *state.record}});
+        }
+    }
+    return messages;
+}
+
+std::vector<Letter> Bootstrap::cancel(TimePoint now, const Config& config, const State& state,
+                                      const Lock& lock, Random& random) {
+    back_off(now, random);
+    std::vector<Letter> messages;
+    for (const Voter& voter : lock.plan.voters) {
+        const Voter* current = current_identity(state, lock, voter);
+        if (voter.name != config.name && current != nullptr) {
+            messages.push_back({current->id, voter.name, Cancel{lock.attempt}});
+        }
+    }
+    return messages;
+}
+
+void Bootstrap::back_off(TimePoint now, Random& random) {
+    stop_timers();
+    const unsigned doublings = std::min(cancellations_++, max_backoff_doublings);
+    not_before_ = now + random.below(Duration(attempt_timeout * (1U << doublings)));
+    complete_since_ = never;
+}
+
+// ---- As a participant ----
+
+LockAnswer Bootstrap::respond(const Config& config, const State& state, const LockRequest& request,
+                              bool isolated) {
+    LockAnswer response;
+    response.attempt = request.attempt;
+    response.reason = lock_error(config, state, request, isolated);
+    response.locked = response.reason.empty();
+    response.term_floor = std::max(state.term, state.term_floor);
+    if (response.locked && request.recover) {
+        response.record = state.record;
+    }
+    return response;
+}
+
+// Any node that has the decision returns it. A node that does not know the attempt returns Cancel,
+// but the participant obeys that only if it comes from the coordinator.
+std::optional<Body> Bootstrap::respond(const State& state, const LockAsk& request) {
+    const bool decided = state.record && (state.decided == request.attempt ||
+                                          state.record->cluster == request.attempt);
+    if (decided) {
+        return Founded{request.attempt, *state.record};
+    }
+    if (!state.lock || state.lock->attempt != request.attempt) {
+        return Cancel{request.attempt};
+    }
+    return std::nullopt;
+}
+
+void Bootstrap::await_outcome(TimePoint now) {
+    retransmit_at_ = now + outcome_retry_interval;
+}
+
+std::vector<Letter> Bootstrap::query_outcome(TimePoint now, const Config& config,
+                                             const State& state) {
+    await_outcome(now);
+    const Lock& lock = *state.lock;
+    std::vector<Letter> messages;
+    for (const Voter& voter : lock.plan.voters) {
+        if (voter.name != config.name) {
+            const VoterId id = voter.name == lock.founder_name ? lock.founder : voter.id;
+            messages.push_back({id, voter.name, LockAsk{lock.attempt}});
+        }
+    }
+    return messages;
 }
 
 }  // namespace muster::election

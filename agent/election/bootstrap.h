@@ -1,11 +1,13 @@
-// How a cluster of voters comes to be, once, and how it is founded again from what is left of it
+// Bootstrap creates a cluster of voters, and recovers one that has lost its majority
 // (docs/election.md, "Founding, recovery, reset").
 //
-// All of S must have locked themselves to one attempt before its founder decides. A majority is not
-// enough: of five hosts that expect three, two threes would each have one (F2). The founder's write
-// of the record is the decision; before it, it may cancel, and after it, never.
+// A coordinator (Lock::founder) sends a plan to the participants. All of them must durably lock
+// themselves to that attempt before the coordinator decides. A majority is not enough: five hosts
+// that expect three voters could form two clusters (F2). The coordinator's write of the record is
+// the decision. It may cancel the attempt before that write, but never after it.
 //
-// Keeps what an attempt has come to; the lock itself is in the durable state. Sends nothing.
+// This class owns the timers and the coordinator's tally. The lock itself is part of the hard
+// state, which this class only reads. Election changes it and enqueues the returned messages.
 #pragma once
 
 #include <cstdint>
@@ -19,70 +21,107 @@
 #include "agent/election/hard_state.h"
 #include "agent/election/messages.h"
 #include "swim/base/random.h"
+#include "swim/base/result.h"
 
 namespace muster::election {
 
-class Founding {
+class Bootstrap {
 public:
-    // A recovered cluster's first term is so far above all that were seen that its first write
-    // fences an old side which is not dead (F23).
+    // A recovered cluster's first term is this far above every term that its voters have seen. Its
+    // first write to a resource therefore fences off the old majority, if that is alive (F23).
     static constexpr Term recovery_step = Term{1} << 20U;
 
-    // ---- the founder ----
+    // Returns true for the message types of this protocol.
+    static bool is_bootstrap_message(const Body& body);
+    // Returns true if the message concerns the decision of the attempt that this node is locked to
+    // or last saw decided. A recovery gives its voters new ids, so the ids in the header depend on
+    // who has the decision already. Such messages are matched by attempt instead.
+    static bool matches_attempt(const State& state, const Body& body);
+    static bool is_coordinator(const State& state);
+    // Returns a human-readable reason why there is no cluster yet, such as "2 of 3 voters are
+    // there". Returns an empty string if there is a cluster, or if no candidate is known.
+    static std::string blocked_reason(const Config& config, const State& state, const View& hints);
 
-    // The members to found with: all of a configured list, or the lowest names of at least `expect`
-    // candidates that expect the same. Empty: not (yet) to be founded, not by this node.
-    static std::vector<Voter> quorum_to_found(const Config& config, const State& state,
-                                              const View& view);
-    // Why there is no cluster yet, for a person: "2 of 3 voters are there". Empty: there is one, or
-    // nobody is seen who would found it.
-    static std::string hindrance(const Config& config, const State& state, const View& view);
-    // Looks at the view again; founding is due when it has been complete for 3 s.
-    void look(TimePoint now, const Config& config, const State& state, const View& view,
-              bool joined);
-    // An attempt began; the founder's own part is counted from its `state`.
-    void begin(TimePoint now, const State& state);
-    // REQUIRES: this node's lock is of the attempt.
-    void locked(BytesView name, Term term_floor, const std::optional<Record>& record);
-    // Whether everybody in the plan has locked.
-    bool complete(const Record& plan) const;
-    bool has_locked(BytesView name) const { return locked_.count(Bytes(name)) != 0; }
-    // What is then decided.
+    // ---- Timers ----
+
+    // Records that this node has joined its seeds. No bootstrap is scheduled before that.
+    void set_joined() { joined_ = true; }
+    // Schedules a bootstrap for when all participants have been present for 3 s, or unschedules it
+    // if one is missing. Call after the hints or the lock have changed.
+    void reschedule(TimePoint now, const Config& config, const State& state, const View& hints);
+    TimePoint next_deadline(const State& state) const;
+    // Returns true if this node should begin a bootstrap now.
+    bool is_due(TimePoint now, const State& state) const;
+    // Returns true if this node coordinates an attempt that has taken too long.
+    bool timed_out(TimePoint now, const State& state) const;
+    // Returns the messages that are due to be sent again.
+    std::vector<Letter> retransmit(TimePoint now, const Config& config, const State& state);
+    // Stops the timeout and the retransmissions. Call when the lock is released.
+    void stop_timers() { timeout_at_ = retransmit_at_ = never; }
+    // Forgets everything except that this node has joined.
+    void reset();
+
+    // ---- As the coordinator ----
+
+    // Returns the lock for a new cluster, or nullopt if the present candidates form no valid
+    // record.
+    static std::optional<Lock> plan_bootstrap(const Config& config, const State& state,
+                                              const View& hints, Random& random);
+    // Returns the lock for a recovery with the named voters, each with a new id.
+    // REQUIRES: `state` has a record.
+    static Result<Lock> plan_recovery(const Config& config, const State& state, const View& hints,
+                                      const std::vector<Bytes>& names, Random& random);
+    // Begins the attempt in `state.lock` and counts this node as locked. Returns the lock requests.
+    std::vector<Letter> begin(TimePoint now, const State& state);
+    // Counts a participant as locked. REQUIRES: it has locked itself to the current attempt.
+    void count_lock(BytesView name, Term term_floor, const std::optional<Record>& record);
+    bool all_locked(const Record& plan) const;
+    // Returns the record that the attempt results in. REQUIRES: all_locked(lock.plan)
     Record decide(const Lock& lock) const;
-    // It is off; the next attempt after U[0, 3 s] * 2^k.
-    void cancelled(TimePoint now, Random& random);
+    // Returns the messages that announce the decision. They are retransmitted until acknowledged.
+    // REQUIRES: `state` contains the decided record.
+    std::vector<Letter> announce(TimePoint now, const Config& config, const State& state,
+                                 const Record& plan);
+    void count_ack(BytesView name) { unacked_.erase(Bytes(name)); }
+    // Calls back_off() and returns the messages that cancel the attempt in `lock`.
+    std::vector<Letter> cancel(TimePoint now, const Config& config, const State& state,
+                               const Lock& lock, Random& random);
+    // Delays the next bootstrap by U[0, 3 s] * 2^k, where k counts the earlier calls, up to 6.
+    void back_off(TimePoint now, Random& random);
 
-    // Decided: everybody is told until they have it.
-    void decided(TimePoint now, const Record& plan, BytesView self);
-    void told(BytesView name) { untold_.erase(Bytes(name)); }
-    const std::set<Bytes, std::less<>>& untold() const { return untold_; }
+    // ---- As a participant ----
 
-    // ---- time ----
-
-    TimePoint due() const { return due_; }  // of an attempt
-    TimePoint give_up_at() const { return give_up_at_; }
-    TimePoint repeat_at() const { return repeat_at_; }  // of messages, the founder's or a member's
-    void repeat_after(TimePoint at) { repeat_at_ = at; }
-    void settled() { give_up_at_ = repeat_at_ = never; }
-
-    // ---- a member ----
-
-    // Why this node does not lock itself to the attempt; empty if it does. `alone`: it hears no
-    // leader, is bound by no promise, and reaches no majority.
-    static std::string refusal(const Config& config, const State& state, const LockRequest& asked,
-                               bool alone);
+    // Returns the response to a lock request. If it grants the lock, the caller must store the lock
+    // before it sends the response. `isolated` means that this node hears no leader, is bound by no
+    // promise and reaches no majority.
+    static LockAnswer respond(const Config& config, const State& state, const LockRequest& request,
+                              bool isolated);
+    // Returns the response to a participant that asks for the outcome of an attempt, or nullopt if
+    // this node is waiting for that outcome too.
+    static std::optional<Body> respond(const State& state, const LockAsk& request);
+    // Schedules periodic queries for the outcome. Call after this node has taken a lock.
+    void await_outcome(TimePoint now);
+    // Like await_outcome(), but the first query is due at once. Call for a lock loaded at startup.
+    void resume(TimePoint now) { retransmit_at_ = now; }
 
 private:
-    TimePoint complete_since_ = never;
+    bool has_locked(BytesView name) const { return locked_.count(Bytes(name)) != 0; }
+    // These return one round of messages and schedule the next round.
+    std::vector<Letter> request_locks(TimePoint now, const State& state);
+    std::vector<Letter> repeat_decision(TimePoint now, const State& state);
+    std::vector<Letter> query_outcome(TimePoint now, const Config& config, const State& state);
+
+    bool joined_ = false;
+    TimePoint complete_since_ = never;  // all participants have been present since then
     TimePoint not_before_ = TimePoint::min();
-    TimePoint due_ = never;
-    TimePoint give_up_at_ = never;
-    TimePoint repeat_at_ = never;
+    TimePoint begin_at_ = never;
+    TimePoint timeout_at_ = never;
+    TimePoint retransmit_at_ = never;
     unsigned cancellations_ = 0;
     std::set<Bytes, std::less<>> locked_;
-    Term floor_ = 0;
-    std::optional<Record> greatest_;
-    std::set<Bytes, std::less<>> untold_;
+    Term term_floor_ = 0;                   // the highest among the locked participants
+    std::optional<Record> newest_record_;   // the newest among the locked participants
+    std::set<Bytes, std::less<>> unacked_;  // participants that have not acknowledged the decision
 };
 
 }  // namespace muster::election

@@ -7,7 +7,7 @@ namespace muster::election {
 
 namespace {
 
-// A spread of nothing would have a candidate ask without a pause.
+// With a spread of zero, a candidate would retry without a pause.
 constexpr Duration min_spread = std::chrono::milliseconds(1);
 constexpr unsigned failures_before_wider = 4;
 constexpr unsigned most_widenings = 3;  // 2^3 = 8
@@ -17,7 +17,7 @@ bool holds(const std::vector<VoterId>& ids, VoterId id) {
     return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
-// This node as a voter that may take part in an election; null if it is none.
+// Returns this node's entry in the record, or null if it is not a voter or is locked.
 const Voter* self_in(const State& state) {
     return state.record && !state.lock ? state.record->voter(state.id) : nullptr;
 }

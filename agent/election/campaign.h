@@ -1,17 +1,17 @@
-// One voter's candidacy: when it asks, whom it counts, and when it tries again (docs/election.md,
-// "Votes and promises").
+// Campaign is one voter's election timer and vote count (docs/election.md, "Votes and promises").
 //
-//     due = max(promise.until, wait_until, hold-off, since) + U[0, J] (+ J if another is preferred)
-//                                                                     (+ 4 J if it is drained)
+//     due = max(promise.until, wait_until, hold-off, since) + U[0, J]
+//           + J if another voter has a higher priority
+//           + 4 J if this node is drained
 //
-// An attempt is a pre-vote, then, with a majority, a vote in a new term. One that fails is followed
-// by another after J + U[0, J]; J doubles after every 4 failures, to 8 J at most, so that
-// candidates who keep colliding part.
+// An attempt is a pre-vote and then, if a majority grants it, a vote in a new term. A failed
+// attempt is retried after J + U[0, J]. J doubles after every 4 failures, up to 8 J, to separate
+// candidates that keep colliding.
 //
-// A voter that may not lead asks too, and goes no further than the pre-vote: so it knows whether a
-// majority is there.
+// A voter with priority 0 also sends pre-votes, but goes no further. That tells it whether a
+// majority is reachable.
 //
-// Knows no message and no disk: its owner sends, stores and tells.
+// Campaign handles no messages and no writes. Election does that.
 #pragma once
 
 #include <cstdint>
@@ -30,49 +30,52 @@ public:
     enum class Phase : std::uint8_t {
         Waiting,
         PreVoting,
-        Standing,  // its vote for itself is being stored
+        Standing,  // this node's vote for itself is being written
         Voting,
     };
 
     Campaign(Duration spread, TimePoint start) : spread_(spread), since_(start) {}
 
     Phase phase() const { return phase_; }
-    // What an attempt of ours carries; 0 but for the one that a transfer began.
+    // Returns the term whose leader started this attempt by a transfer, or 0.
     Term transfer_of() const { return transfer_of_; }
 
-    // When to begin the next attempt; the running one has failed by then.
+    // Returns when the next attempt begins. An attempt that is still running then has failed.
     TimePoint due(const Ballot& ballot) const;
-    // Whether this voter may lead at all.
+    // Returns true if this node may be elected: it is a voter, is not locked, and has a priority
+    // above 0.
     static bool eligible(const State& state);
 
     void digest(const Ballot& ballot, Digest& digest) const;
 
-    // ---- attempts ----
+    // ---- Attempts ----
 
-    // Begins with a pre-vote, counting `self`. Notes a failure if one was running.
+    // Begins a pre-vote that this node has granted. Counts a failure if an attempt was running.
     void begin(TimePoint now, const State& state, Random& random);
-    // Begins with the vote itself: a leader handed over.
+    // Begins an attempt without a pre-vote, because the leader has transferred leadership.
     void begin_transfer(TimePoint now, Term transfer_of, Random& random);
-    // The pre-vote has its majority: the vote for itself is to be stored...
+    // Call when the pre-vote has a majority. This node's own vote must be stored next.
     void stand() { phase_ = Phase::Standing; }
-    // ...and has been.
+    // Call when this node's own vote has been stored.
     void stood(VoterId self);
-    // An answer to what this phase asks. True if it makes a majority.
+    // Counts a response in the current phase. Returns true if a majority has granted the request.
     bool count(VoterId from, bool granted, const Record& record);
-    // Whether it has answered this attempt, or the one before: what a person is told.
+    // Returns true if the voter has responded in this round or the previous one. Used only for
+    // status output.
     bool reached(VoterId id) const;
-    // Whether a majority has answered at all, this time.
+    // Returns true if a majority has responded in this round, granting or not.
     bool heard_majority(const Record& record) const;
 
-    // ---- ends of a candidacy ----
+    // ---- The election timer ----
 
-    // A leader was heard, or a vote given: wait anew, as after a first failure if `long_wait`.
+    // Ends any attempt and restarts the timer, for example after hearing a leader or granting a
+    // vote. With `long_wait`, waits as long as after a first failure.
     void stand_back(TimePoint now, bool long_wait, Random& random);
-    // Stay in the audience until then.
+    // Prevents attempts before `until`.
     void hold_off(TimePoint until) { hold_off_ = std::max(hold_off_, until); }
-    // Another voter of the record is preferred to us.
+    // Sets whether another voter in the record has a higher priority.
     void prefer_others(bool others) { others_preferred_ = others; }
-    // A person wants others to lead: we stand when none of them has come forward.
+    // Sets whether this node is drained. A drained node campaigns late, so that others go first.
     void set_drained(bool drained) { drained_ = drained; }
 
 private:

@@ -1,5 +1,5 @@
-// What the election of one node is configured with. The lease and the clock bound are here only for
-// a founding: from then on they stand in the record.
+// One node's election settings. The lease and the drift bound apply only at bootstrap. After that,
+// the values in the record apply.
 #pragma once
 
 #include <cstdint>
@@ -17,17 +17,17 @@ enum class Mode : std::uint8_t { Auto, Quorum, View, Off };
 struct Config {
     Bytes name;
     Mode mode = Mode::Auto;
-    bool candidate = false;  // may become a voter: has a data directory, and was told to
+    bool candidate = false;  // may become a voter; requires a data directory
     std::uint8_t priority = 100;
-    std::uint8_t expect = 0;  // found with so many candidates; 0: not by number
-    std::vector<Bytes> list;  // or with exactly these
+    std::uint8_t expect = 0;  // bootstrap with this many candidates; 0 if not set
+    std::vector<Bytes> list;  // or bootstrap with exactly these candidates
     Timing timing = standard_timing;
-    std::optional<ClusterId> cluster;                  // the only one to belong to
-    Duration settle = std::chrono::seconds(30);        // before a spare counts as ready
+    std::optional<ClusterId> cluster;                  // if set, join only this cluster
+    Duration settle = std::chrono::seconds(30);        // until a spare counts as ready
     Duration change_pause = std::chrono::seconds(10);  // between changes of the voter set
-    std::optional<Duration> replace_after;             // a silent voter, by a ready spare
+    std::optional<Duration> replace_after;  // replace a voter that is silent for this long
 
-    // How many found a cluster; 0: it is not founded by configuration.
+    // Returns the number of voters to bootstrap with, or 0 if no bootstrap is configured.
     std::size_t founders() const { return list.empty() ? expect : list.size(); }
 };
 

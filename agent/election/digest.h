@@ -1,7 +1,8 @@
-// What distinguishes one state of an election from another, as bytes: for those who explore all of
-// them, and remember where they have been. Times count from `now`, and those long past as one.
+// Digest builds a fingerprint of an election's state. The state explorer in the tests uses it to
+// recognize states that it has visited. Times are relative to `now`, and all times in the distant
+// past count as equal.
 //
-// Not for storing, and never read back.
+// A digest is never stored or parsed.
 #pragma once
 
 #include <algorithm>
@@ -26,12 +27,12 @@ public:
         add(key.index);
     }
     void add(VoterId id) { add(static_cast<std::uint64_t>(id)); }
-    // A deadline: once passed, it matters no more when.
+    // Adds a deadline. All deadlines that have passed count as equal.
     void add_deadline(TimePoint at) {
         const Duration left = at <= now_ ? Duration::zero() : at - now_;
         add(static_cast<std::uint64_t>(left.count()));
     }
-    // A moment in the past: what is older than `horizon` is as good as never.
+    // Adds a time in the past. Times older than `horizon` count as unset.
     void add_moment(TimePoint at, Duration horizon) {
         const bool old = at == TimePoint::min() || now_ - at > horizon;
         add(old ? ~std::uint64_t{0} : static_cast<std::uint64_t>((now_ - at).count()));

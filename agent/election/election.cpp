@@ -1,21 +1,16 @@
 #include "agent/election/election.h"
 
 #include <algorithm>
-#include <type_traits>
 #include <utility>
 
 #include "swim/base/assert.h"
 
 namespace muster::election {
 
-namespace {
+using std::chrono::milliseconds;
+using Phase = Campaign::Phase;
 
-constexpr std::size_t max_waiting = 64;
-constexpr std::size_t max_addresses = 64;
-constexpr Duration write_patience = std::chrono::seconds(10);
-// Who has been silent for so long may have moved, and would never learn that we call it where it
-// was: gossip knows better then.
-constexpr Duration address_lasts = std::chrono::seconds(5);
+namespace {
 
 State first_state(const Config& config, const Found& found, Random& random) {
     if (found.slot) {
@@ -29,13 +24,7 @@ State first_state(const Config& config, const Found& found, Random& random) {
     return state;
 }
 
-// These neither change this voter's state nor depend on it: they never wait for its disk.
-bool of_founding(const Body& body) {
-    return std::holds_alternative<LockRequest>(body) || std::holds_alternative<LockAnswer>(body) ||
-           std::holds_alternative<Founded>(body) || std::holds_alternative<FoundedAnswer>(body) ||
-           std::holds_alternative<Cancel>(body) || std::holds_alternative<LockAsk>(body);
-}
-
+// Returns true for messages that can be handled while a write is running.
 bool waits_for_no_disk(const Body& body) {
     return std::holds_alternative<AppendAnswer>(body) || std::holds_alternative<LeaderAsk>(body) ||
            std::holds_alternative<LeaderAnswer>(body);
@@ -48,8 +37,9 @@ void note_two_clusters(BytesView name, Output& out) {
                                "one of them)"});
 }
 
-// One message to the end of all terms would be the end of elections. Recoveries leap too, by 2^20.
-// Who has no record yet is told of a cluster of any age.
+// Returns true if the message carries an implausibly high term. Adopting a term near the maximum
+// would end all elections. The limit leaves room for recoveries, which add 2^20 each. A node
+// without a record accepts any term, because the cluster may be of any age.
 bool leaps(const State& state, const Message& message) {
     constexpr Term longest = Term{1} << 32U;
     return state.record && greatest_term(message) > state.term + longest;
@@ -78,13 +68,14 @@ Election::Election(Config config, const Found& found, TimePoint start, Random ra
     : config_(std::move(config)),
       random_(random),
       ballot_(first_state(config_, found, random_), start),
-      ledger_(found),
+      write_gate_(found),
+      mailbox_(config_.name),
       campaign_(spread(), start) {
     if (config_.candidate) {
         return;
     }
-    // Who is a voter stays one, whatever it is told now, with the priority that the others know.
-    // Who was one is told nothing any more, and what it knows grows old.
+    // A voter remains a candidate regardless of its configuration, and keeps the priority that is
+    // in the record. A former voter drops its record, because it receives no more updates to it.
     config_.candidate = state().is_bound();
     if (voter()) {
         config_.priority = state().record->voter(state().id)->priority;
@@ -93,15 +84,17 @@ Election::Election(Config config, const Found& found, TimePoint start, Random ra
     }
 }
 
+// ---- Inputs ----
+
 void Election::start(TimePoint now, Output& out) {
     campaign_.stand_back(now, /*long_wait=*/false, random_);
-    prefer(out);
-    if (founder()) {
-        cancel(now, out);  // undecided: its write was the decision
+    prefer();
+    if (Bootstrap::is_coordinator(state())) {
+        cancel_attempt(now, out);  // undecided, because the decision would have removed the lock
     } else if (state().lock) {
-        founding_.repeat_after(now);
+        bootstrap_.resume(now);
     }
-    look_around(now);
+    reschedule_bootstrap(now);
     settle(now, out);
 }
 
@@ -116,14 +109,9 @@ void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Out
         }
         return;
     }
-    if (addresses_.size() < max_addresses || addresses_.count(message->head.from) != 0) {
-        addresses_[message->head.from] = {from, now};
-    }
-    if (ledger_.busy() && !waits_for_no_disk(message->body)) {
-        if (waiting_.size() == max_waiting) {
-            waiting_.pop_front();
-        }
-        waiting_.push_back(*message);
+    mailbox_.remember_address(now, message->head.from, from);
+    if (write_gate_.busy() && !waits_for_no_disk(message->body)) {
+        write_gate_.queue(*message);
         return;
     }
     dispatch(now, *message, out);
@@ -131,7 +119,7 @@ void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Out
 }
 
 void Election::dispatch(TimePoint now, const Message& message, Output& out) {
-    if (ledger_.failed()) {
+    if (write_gate_.failed()) {
         ++out.refused;
         return;
     }
@@ -140,7 +128,7 @@ void Election::dispatch(TimePoint now, const Message& message, Output& out) {
 
 bool Election::meant_for_us(const Message& message) const {
     const Head& head = message.head;
-    if (of_our_attempt(message.body)) {
+    if (Bootstrap::matches_attempt(state(), message.body)) {
         return true;
     }
     if (head.to != state().id || head.from == state().id) {
@@ -152,7 +140,8 @@ bool Election::meant_for_us(const Message& message) const {
     if (!config_.candidate) {
         return false;
     }
-    if (of_founding(message.body) || std::holds_alternative<LeaderAsk>(message.body)) {
+    if (Bootstrap::is_bootstrap_message(message.body) ||
+        std::holds_alternative<LeaderAsk>(message.body)) {
         return true;
     }
     if (state().record) {
@@ -161,69 +150,51 @@ bool Election::meant_for_us(const Message& message) const {
     if (state().lock) {
         return false;
     }
-    // Without a record: a spare, that the leader of some cluster wants. Of two clusters that met,
-    // the one that a person took this node out of may still have a leader, which misses a voter and
-    // finds it here. With no other in sight it is taken back, as one that lost its disk.
+    // A node without a record is a spare, and accepts an Append from a leader that wants to add it.
+    // The exception is the cluster that it was reset out of after two clusters met. That cluster
+    // may still have a leader, which would take the node back as a voter that lost its disk. The
+    // node allows this only if it sees no other cluster.
     const auto* append = std::get_if<Append>(&message.body);
     return append != nullptr && append->record && append->record->cluster == head.cluster &&
            (!config_.cluster || *config_.cluster == head.cluster) &&
            (state().forsaken != head.cluster || !view_.sees_another(head.cluster));
 }
 
-// A recovery gives its voters new ids: who has its decision yet or not is known by the attempt.
-bool Election::of_our_attempt(const Body& body) const {
-    const auto known = [this](ClusterId attempt) {
-        return attempt != no_cluster &&
-               (attempt == state().decided || (state().lock && state().lock->attempt == attempt));
-    };
-    if (const auto* founded = std::get_if<Founded>(&body)) {
-        return known(founded->attempt);
-    }
-    if (const auto* answer = std::get_if<FoundedAnswer>(&body)) {
-        return known(answer->attempt);
-    }
-    const auto* ask = std::get_if<LockAsk>(&body);
-    return ask != nullptr && known(ask->attempt);
-}
-
-// What a leader of another cluster, or its voters, say to us by mistake shows that there are two.
+// Detects a second cluster from a message that one of its voters addressed to this node.
 void Election::note_stranger(TimePoint now, const Message& message, Output& out) {
     const Head& head = message.head;
     if (head.to != state().id || !state().record || head.cluster == state().record->cluster ||
-        head.cluster == no_cluster || of_founding(message.body)) {
+        head.cluster == no_cluster || Bootstrap::is_bootstrap_message(message.body)) {
         return;
     }
     greatest_foreign_term_ = std::max(greatest_foreign_term_, head.term);
-    const bool leads = std::holds_alternative<Append>(message.body);
-    if (knowledge_.seen(head.cluster, leads ? head.term : 0, leads ? head.from_name : "", now)) {
+    if (lookup_.on_foreign_message(now, message)) {
         note_two_clusters(head.from_name, out);
     }
 }
 
-// What the marks say: which clusters there are, and who leads the others.
+// Updates the known clusters from gossip. If `member` belongs to another cluster, asks it who leads
+// that one.
 void Election::note_marks(const Seen& member, Output& out) {
-    const std::vector<ClusterId> found = knowledge_.marked(view_.clusters());
+    const std::vector<ClusterId> added = lookup_.update_clusters(view_);
     const Mark& mark = member.mark;
     if (!state().record || !member.alive || !mark.candidate || mark.cluster == no_cluster ||
         mark.cluster == state().record->cluster) {
         return;
     }
-    if (std::find(found.begin(), found.end(), mark.cluster) != found.end()) {
+    if (std::find(added.begin(), added.end(), mark.cluster) != added.end()) {
         note_two_clusters(member.name, out);
     }
-    send({mark.id, member.name, LeaderAsk{++questions_}}, out);
+    send(lookup_.query(mark.id, member.name), out);
 }
 
 void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
-    if (!ledger_.stored(ticket)) {
+    if (!write_gate_.complete_write(ticket)) {
         return;
     }
-    const std::vector<Letter> due = std::exchange(gated_, {});
-    for (const Letter& letter : due) {
-        send(letter, out);
-    }
-    if (campaign_.phase() == Campaign::Phase::Standing) {
+    mailbox_.send_deferred(state(), out);
+    if (campaign_.phase() == Phase::Standing) {
         ask_votes(now, out);
     }
     if (tenure_) {
@@ -235,11 +206,10 @@ void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
 
 void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
-    if (!ledger_.fail(ticket)) {
+    if (!write_gate_.fail_write(ticket)) {
         return;
     }
-    gated_.clear();
-    waiting_.clear();
+    mailbox_.drop_deferred();
     out.notices.push_back({Notice::Level::Error,
                            "the election state could not be written: this node does not vote or "
                            "lead until musterd is restarted (is its disk failing?)"});
@@ -249,37 +219,37 @@ void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
     }
 }
 
-// What waited for the disk, until one of them needs it again.
+// Handles the queued messages in order, until one of them changes the hard state again.
 void Election::drain(TimePoint now, Output& out) {
-    while (!waiting_.empty() && ledger_.holds(ballot_.state)) {
-        const Message next = std::move(waiting_.front());
-        waiting_.pop_front();
-        if (meant_for_us(next)) {
-            dispatch(now, next, out);
+    while (const std::optional<Message> next = write_gate_.dequeue(state())) {
+        if (meant_for_us(*next)) {
+            dispatch(now, *next, out);
         }
     }
 }
 
+// Carries out a pending reset, and begins a write if the hard state has changed. Must follow every
+// step that can change the hard state.
 void Election::settle(TimePoint now, Output& out) {
-    if (resetting_ && !tenure_ && !ledger_.busy()) {
+    if (resetting_ && !tenure_ && !write_gate_.busy()) {
         forget_cluster(now);
     }
-    if (config_.candidate && !ledger_.busy() && !ledger_.failed() &&
-        !ledger_.holds(ballot_.state)) {
-        out.write = ledger_.write(ballot_.state);
-        writing_since_ = now;
+    if (config_.candidate && !write_gate_.busy() && !write_gate_.failed() &&
+        !write_gate_.is_durable(state())) {
+        out.write = write_gate_.begin_write(now, state());
     }
 }
 
-// A lease that has run out stays so, however late it is noticed and whatever answers come now.
+// Applies the passage of time before an input is handled. An expired lease stays expired, however
+// late this is noticed and whatever responses arrive afterwards (F12).
 void Election::catch_up(TimePoint now, Output& out) {
-    std::erase_if(addresses_,
-                  [now](const auto& each) { return now - each.second.heard > address_lasts; });
+    mailbox_.expire_addresses(now);
     if (tenure_ && tenure_->acquired && now >= lease_end()) {
         step_down(now, "its lease ran out: no majority answered in time", out);
     }
-    // Its commit may take longer than a lease, where disks are slow or many wait.
-    if (is_leader(now) && !once_.empty()) {
+    // A holder that waits for a --once key cannot renew its hold. The commit may take longer than a
+    // lease if disks are slow or many keys are queued.
+    if (is_leader(now) && reconfigurator_.has_pending_once()) {
         handover_.keep(now, lease_end());
     }
 }
@@ -289,8 +259,8 @@ void Election::tick(TimePoint now, Output& out) {
     if (tenure_ && !tenure_->acquired && now >= acquisition_due()) {
         step_down(now, "no majority accepted it", out);
     }
-    // It could change nothing any more, and what waits here to lead would wait in vain.
-    if (tenure_ && ledger_.busy() && now - writing_since_ >= write_patience) {
+    // A leader whose disk hangs cannot commit anything, so its local clients would wait in vain.
+    if (tenure_ && write_gate_.stalled(now)) {
         out.notices.push_back({Notice::Level::Error,
                                "the election state has not been written for 10 s: this node does "
                                "not vote or lead until it is (does its disk hang?)"});
@@ -307,30 +277,26 @@ void Election::tick(TimePoint now, Output& out) {
     }
     if (tenure_) {
         consider_changes(now, out);
-        consider_successor(now, out);
+        consider_transfer(now, out);
     }
-    if (!ledger_.busy() && !ledger_.failed()) {
-        tick_founding(now, out);
+    if (!write_gate_.busy() && !write_gate_.failed()) {
+        tick_bootstrap(now, out);
     }
-    if (!tenure_ && !ledger_.busy() && !ledger_.failed() && now >= campaign_.due(ballot_)) {
+    if (!tenure_ && !write_gate_.busy() && !write_gate_.failed() && now >= campaign_.due(ballot_)) {
         attempt(now, out);
     }
     settle(now, out);
 }
 
 TimePoint Election::next_deadline() const {
-    if (ledger_.failed()) {
+    if (write_gate_.failed()) {
         return never;
     }
     if (!tenure_) {
-        if (ledger_.busy()) {
+        if (write_gate_.busy()) {
             return never;
         }
-        TimePoint next = std::min(campaign_.due(ballot_), founding_.repeat_at());
-        if (founder()) {
-            next = std::min(next, founding_.give_up_at());
-        }
-        return state().lock || state().record ? next : std::min(next, founding_.due());
+        return std::min(campaign_.due(ballot_), bootstrap_.next_deadline(state()));
     }
     TimePoint next = std::min(renewal_due(), tenure_->acquired ? lease_end() : acquisition_due());
     if (handover_.giving_up()) {
@@ -339,7 +305,7 @@ TimePoint Election::next_deadline() const {
     return next;
 }
 
-// ---- hints ----
+// ---- Hints ----
 
 void Election::saw(TimePoint now, const Seen& member, Output& out) {
     catch_up(now, out);
@@ -347,10 +313,10 @@ void Election::saw(TimePoint now, const Seen& member, Output& out) {
         return;
     }
     note_marks(member, out);
-    look_around(now);
+    reschedule_bootstrap(now);
 }
 
-// That a person has made a voter leave is not forgotten: a spare may still take its place.
+// A voter that was forced out stays in the hints, so that a spare can still replace it.
 void Election::gone(TimePoint now, BytesView name, bool forced_out, Output& out) {
     const Seen* known = view_.find(name);
     if (forced_out && known != nullptr && state().record && state().record->voter_named(name)) {
@@ -360,47 +326,48 @@ void Election::gone(TimePoint now, BytesView name, bool forced_out, Output& out)
         return saw(now, last, out);
     }
     catch_up(now, out);
-    // One that was lost, not taken away: with the last of them gone, each part that is cut off
-    // would name a leader of its own (F20).
+    // Keep the last candidate unless it left or was forced out. Without any candidate, each side of
+    // a partition would fall back to view mode and name its own leader (F20).
     if (known != nullptr && !known->leaving && !forced_out && view_.is_last_candidate(name)) {
         return;
     }
     if (view_.gone(name)) {
         note_marks({}, out);
-        look_around(now);
+        reschedule_bootstrap(now);
     }
 }
 
 void Election::joined(TimePoint now, Output& out) {
     catch_up(now, out);
-    joined_ = true;
-    look_around(now);
+    bootstrap_.set_joined();
+    reschedule_bootstrap(now);
 }
 
-// ---- sending ----
+// ---- Sending ----
 
-void Election::send(const Letter& letter, Output& out) {
-    Message message;
-    message.head.cluster = state().record ? state().record->cluster : no_cluster;
-    message.head.from = state().id;
-    message.head.from_name = config_.name;
-    message.head.to = letter.to;
-    message.head.term = state().term;
-    message.body = letter.body;
-    Outgoing outgoing{letter.to, letter.to_name, {}, encode(message)};
-    const auto known = addresses_.find(letter.to);
-    if (known != addresses_.end()) {
-        outgoing.address = known->second.endpoint;
+// Sends a message at once, without waiting for the disk.
+void Election::send(const Letter& letter, Output& out) const {
+    mailbox_.send(state(), letter, out);
+}
+
+void Election::send_all(const std::vector<Letter>& envelopes, Output& out) const {
+    for (const Letter& envelope : envelopes) {
+        send(envelope, out);
     }
-    out.messages.push_back(std::move(outgoing));
 }
 
-// Sends what tells of this voter's state: when that state is on the disk.
+// Sends a message that depends on the hard state, as soon as that state is on disk (I7).
 void Election::post(const Letter& letter, Output& out) {
-    if (ledger_.holds(ballot_.state)) {
+    if (write_gate_.is_durable(state())) {
         send(letter, out);
     } else {
-        gated_.push_back(letter);
+        mailbox_.defer(letter);
+    }
+}
+
+void Election::enqueue_all(const std::vector<Letter>& envelopes, Output& out) {
+    for (const Letter& envelope : envelopes) {
+        post(envelope, out);
     }
 }
 
@@ -413,7 +380,7 @@ void Election::report(Event::Kind kind, Term term, BytesView leader, Output& out
     out.events.push_back({kind, cluster, term, Bytes(leader)});
 }
 
-// This node as a voter: what it answers, and whom it follows.
+// ---- As a voter ----
 
 void Election::handle(TimePoint now, const Message& from, const PreVote& body, Output& out) {
     if (voting()) {
@@ -449,7 +416,7 @@ void Election::handle(TimePoint now, const Message& from, const Append& body, Ou
     AppendAnswer answer = ballot_.append(now, from.head.from, from.head.term, body);
     term_rose(now, before, out);
     if (state().key() != key_before) {
-        prefer(out);
+        prefer();
     }
     if (from.head.term == state().term && is_new) {
         heard_leader(now, from, body, out);
@@ -461,20 +428,13 @@ void Election::handle(TimePoint now, const Message& from, const Append& body, Ou
 }
 
 void Election::heard_leader(TimePoint now, const Message& from, const Append& body, Output& out) {
-    const bool another = heard_.term != from.head.term;
-    if (another || campaign_.phase() != Campaign::Phase::Waiting) {
+    const ObservedLeader& observed = lookup_.observed();
+    if (observed.term != from.head.term || campaign_.phase() != Phase::Waiting) {
         campaign_.stand_back(now, /*long_wait=*/false, random_);
     }
-    if (another) {
-        heard_ = {from.head.term, from.head.from, from.head.from_name, now, false, {}};
-    }
-    heard_.at = now;
-    heard_.answering = body.answering;
-    note_quorum(/*there=*/true, out);
-    committed_ = std::max(committed_, body.committed);
-    if (!heard_.acquired && body.committed.term == from.head.term) {
-        heard_.acquired = true;
-        report(Event::Kind::NewLeader, heard_.term, heard_.name, out);
+    note_quorum(/*reachable=*/true, out);
+    if (lookup_.on_append(now, from.head, body)) {
+        report(Event::Kind::NewLeader, observed.term, observed.name, out);
     }
 }
 
@@ -483,8 +443,8 @@ void Election::handle(TimePoint now, const Message& from, const Release& /*body*
     ballot_.release(now, from.head.from, from.head.term);
 }
 
-// The leader of our term hands over to us. A copy that comes a term later finds a greater one, and
-// does nothing (F14).
+// Starts an election without a pre-vote, because the current leader transfers leadership to this
+// node. A delayed copy finds a higher term and has no effect (F14).
 void Election::handle(TimePoint now, const Message& from, const TransferNow& /*body*/,
                       Output& out) {
     const Promise& promise = ballot_.promise();
@@ -503,7 +463,7 @@ void Election::handle(TimePoint now, const Message& from, const TransferNow& /*b
     ballot_.stand(from.head.term + 1);
 }
 
-// Whoever was candidate or leader of a lower term is neither any more.
+// Ends any campaign or leadership if the term has risen above `before`.
 void Election::term_rose(TimePoint now, Term before, Output& out) {
     if (state().term == before) {
         return;
@@ -511,22 +471,20 @@ void Election::term_rose(TimePoint now, Term before, Output& out) {
     if (tenure_) {
         step_down(now, "a higher term began", out);
     }
-    if (campaign_.phase() != Campaign::Phase::Waiting) {
+    if (campaign_.phase() != Phase::Waiting) {
         campaign_.stand_back(now, /*long_wait=*/true, random_);
     }
 }
 
-// This node as a candidate: pre-vote, vote, and what refusals teach.
-
-using Phase = Campaign::Phase;
+// ---- As a candidate ----
 
 void Election::attempt(TimePoint now, Output& out) {
     if (campaign_.phase() != Phase::Waiting && !campaign_.heard_majority(*state().record)) {
-        note_quorum(/*there=*/false, out);
+        note_quorum(/*reachable=*/false, out);
     }
     campaign_.begin(now, state(), random_);
     if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
-        return stand(now, out);
+        return stand(now);
     }
     for (const Voter& voter : state().record->electorate()) {
         if (voter.id != state().id) {
@@ -543,17 +501,18 @@ void Election::handle(TimePoint now, const Message& from, const PreVoteAnswer& b
     }
     const bool elected = campaign_.count(from.head.from, body.granted, *state().record);
     if (campaign_.heard_majority(*state().record)) {
-        note_quorum(/*there=*/true, out);
+        note_quorum(/*reachable=*/true, out);
     }
     if (elected) {
-        stand(now, out);
+        stand(now);
     } else if (!body.granted) {
         refused(now, from, body.record, out);
     }
 }
 
-// A majority would vote for us. Our own vote is first: it is stored before anyone is asked.
-void Election::stand(TimePoint now, Output& /*out*/) {
+// Votes for this node in a new term, after a successful pre-vote. stored() requests the other votes
+// once this one is on disk.
+void Election::stand(TimePoint now) {
     if (!ballot_.free(now) || !Campaign::eligible(state())) {
         return;
     }
@@ -564,7 +523,7 @@ void Election::stand(TimePoint now, Output& /*out*/) {
 void Election::ask_votes(TimePoint now, Output& out) {
     campaign_.stood(state().id);
     if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
-        return lead(now, out);
+        return lead(now);
     }
     const Vote vote{state().key(), campaign_.transfer_of()};
     for (const Voter& voter : state().record->electorate()) {
@@ -580,14 +539,14 @@ void Election::handle(TimePoint now, const Message& from, const VoteAnswer& body
         return;
     }
     if (campaign_.count(from.head.from, body.granted, *state().record)) {
-        return lead(now, out);
+        return lead(now);
     }
     if (!body.granted) {
         refused(now, from, body.record, out);
     }
 }
 
-// A refusal may know more than we do: a greater record, or a higher term.
+// Adopts a newer record or a higher term from a rejected vote or pre-vote.
 void Election::refused(TimePoint now, const Message& from, const std::optional<Record>& record,
                        Output& out) {
     const Term before = state().term;
@@ -595,7 +554,7 @@ void Election::refused(TimePoint now, const Message& from, const std::optional<R
     ballot_.adopt(now, from.head.term);
     term_rose(now, before, out);
     if (learnt) {
-        prefer(out);
+        prefer();
         campaign_.stand_back(now, /*long_wait=*/false, random_);
     }
 }
@@ -608,8 +567,8 @@ void Election::note_quorum(bool there, Output& out) {
     }
 }
 
-// The preferred voter goes first, by a spread.
-void Election::prefer(Output& /*out*/) {
+// Delays this node's campaigns by one spread if another voter has a higher priority.
+void Election::prefer() {
     if (!state().record) {
         return;
     }
@@ -620,55 +579,48 @@ void Election::prefer(Output& /*out*/) {
                     [self](const Voter& other) { return other.priority > self->priority; }));
 }
 
-// This node as the leader: its first record, its renewals, and its end.
+// ---- As the leader ----
 
-using std::chrono::milliseconds;
-
-namespace {
-
-constexpr Duration spare_renewal = std::chrono::seconds(2);
-
-}  // namespace
-
-// Nothing of an older term is ever committed by counting: the first act is a record of its own
-// term, with the same contents (F4, F5).
-void Election::lead(TimePoint now, Output& out) {
+// A record from an older term is never committed by counting. A new leader therefore first proposes
+// the same contents in its own term (F4, F5).
+void Election::lead(TimePoint now) {
     campaign_.stand_back(now, /*long_wait=*/false, random_);
     tenure_.emplace(state().term, now);
     handover_.begin_term();
-    spares_asked_ = TimePoint::min();
+    reconfigurator_.begin_term();
     Record record = *state().record;
     record.key = {state().term, record.key.index + 1};
-    propose(now, std::move(record), out);
+    propose(std::move(record));
 }
 
-void Election::propose(TimePoint /*now*/, Record record, Output& out) {
-    MUSTER_ASSERT(!ledger_.busy() && fits(record));
+// Makes `record` this node's record. It is committed once a majority has stored it.
+void Election::propose(Record record) {
+    MUSTER_ASSERT(!write_gate_.busy() && fits(record));
     State& mine = ballot_.state;
     mine.longest_promise_ms = std::max(mine.longest_promise_ms, record.asked_promise_ms());
     mine.record = std::move(record);
-    prefer(out);
+    prefer();
 }
 
 TimePoint Election::renewal_due() const {
     if (tenure_->last_round() == TimePoint::min()) {
-        return never;  // its first record is being stored
+        return never;  // the first record is still being written
     }
     return tenure_->last_round() + renewal(state().record->counted_lease_ms());
 }
 
-// Who was elected and is not accepted by then gives way.
+// Returns when a newly elected leader steps down if it has not acquired the lease.
 TimePoint Election::acquisition_due() const {
     return tenure_->began() + 3 * milliseconds(state().record->asked_promise_ms());
 }
 
-// Each round is the leader's promise to itself as well (F7): in its next life, or in a later term,
-// it does not vote while a command of this one may still be running.
+// Sends a round of Appends. The leader also makes the promise to itself (F7), so that it does not
+// vote, after a restart or in a later term, while a command from this term may still be running.
 void Election::renew(TimePoint now, Output& out) {
     const Record& record = *state().record;
     const std::uint64_t seq = tenure_->begin_round(now, record);
     ballot_.promise_self(now + milliseconds(record.asked_promise_ms()));
-    if (ledger_.stored().longest_promise_ms >= record.asked_promise_ms()) {
+    if (write_gate_.stored().longest_promise_ms >= record.asked_promise_ms()) {
         tenure_->promised_self();
     }
     for (const Voter& voter : record.electorate()) {
@@ -676,16 +628,8 @@ void Election::renew(TimePoint now, Output& out) {
             ask(now, voter, seq, out);
         }
     }
-    if (courted_ && !record.counts(courted_->id)) {
-        ask(now, *courted_, seq, out);
-    }
-    if (spares_asked_ == TimePoint::min() || now - spares_asked_ >= spare_renewal) {
-        spares_asked_ = now;
-        for (const Voter& spare : spares(standing())) {
-            if (!courted_ || courted_->id != spare.id) {
-                ask(now, spare, seq, out);
-            }
-        }
+    for (const Voter& spare : reconfigurator_.spares_to_renew(now, leader_context())) {
+        ask(now, spare, seq, out);
     }
 }
 
@@ -719,24 +663,24 @@ void Election::handle(TimePoint now, const Message& from, const AppendAnswer& bo
     }
 }
 
-// What follows from an answer, or from a write of our own that was stored.
+// Commits the record and acquires the lease when a majority allows it. Called after each response
+// to an Append and after each completed write.
 void Election::advance(TimePoint now, Output& out) {
     if (tenure_->last_round() == TimePoint::min()) {
-        if (!ledger_.holds(ballot_.state)) {
+        if (!write_gate_.is_durable(state())) {
             return;
         }
         renew(now, out);
     }
     const Record& record = *state().record;
     if (tenure_->committed != record.key &&
-        tenure_->accepted(record, state().id, ledger_.stored().key())) {
+        tenure_->accepted(record, state().id, write_gate_.stored().key())) {
         tenure_->committed = record.key;
-        committed_ = record.key;
     }
     if (!tenure_->acquired && tenure_->committed.term == tenure_->term() && now < lease_end()) {
         tenure_->acquired = true;
-        heard_ = {tenure_->term(), state().id, config_.name, now, true, {}};
-        note_quorum(/*there=*/true, out);
+        lookup_.on_acquired(now, tenure_->term(), state().id, config_.name);
+        note_quorum(/*reachable=*/true, out);
         report(Event::Kind::LeaderAcquired, tenure_->term(), config_.name, out);
         report(Event::Kind::NewLeader, tenure_->term(), config_.name, out);
         out.announce = Announcement{record.cluster, tenure_->term(), config_.name};
@@ -749,15 +693,14 @@ TimePoint Election::lease_end() const {
 }
 
 bool Election::is_leader(TimePoint now) const {
-    return tenure_ && tenure_->acquired && !handover_.giving_up() && !ledger_.failed() &&
+    return tenure_ && tenure_->acquired && !handover_.giving_up() && !write_gate_.failed() &&
            now < lease_end();
 }
 
 void Election::step_down(TimePoint now, const char* why, Output& out) {
     const Term term = tenure_->term();
     const bool led = tenure_->acquired;
-    heard_.at = now;
-    heard_.answering = tenure_->answering(*state().record, state().id, now);
+    lookup_.on_step_down(now, tenure_->answering(*state().record, state().id, now));
     tenure_.reset();
     campaign_.stand_back(now, /*long_wait=*/false, random_);
     if (const auto& departure = handover_.departure(); departure && departure->request) {
@@ -766,7 +709,7 @@ void Election::step_down(TimePoint now, const char* why, Output& out) {
         out.done.push_back(std::move(done));
     }
     handover_.end_term();
-    fail_requests(out);
+    reconfigurator_.end_term(out);
     if (led) {
         report(Event::Kind::LeaderLost, term, config_.name, out);
         out.notices.push_back({Notice::Level::Info, "no longer the leader of term " +
@@ -774,7 +717,7 @@ void Election::step_down(TimePoint now, const char* why, Output& out) {
     }
 }
 
-// ---- giving up ----
+// ---- Holders and resigning ----
 
 std::optional<std::uint32_t> Election::hold(TimePoint now, HolderId holder, BytesView name,
                                             Output& out) {
@@ -811,8 +754,8 @@ std::string Election::give_up(TimePoint now, const Departure& departure, Output&
     return "";
 }
 
-// Nobody acts any more: the voters may be told. The other order starts a second command while the
-// first still has most of its lease (F13).
+// Releases the voters from their promises. REQUIRES: no holder is acting. Otherwise the next leader
+// could start a command while the previous one is still running (F13).
 void Election::finish_giving_up(TimePoint now, Output& out) {
     const Record record = *state().record;
     const Departure departure = *handover_.departure();
@@ -833,6 +776,440 @@ void Election::finish_giving_up(TimePoint now, Output& out) {
     ballot_.release(now, state().id, tenure_->term());
     campaign_.hold_off(now + std::max(departure.hold_off, 2 * (promise + spread())));
     step_down(now, "it was given up", out);
+}
+
+// ---- Reconfiguration ----
+
+// REQUIRES: lease_ is set. The result refers to this object, so do not keep it.
+Standing Election::leader_context() const {
+    return {config_, *state().record, *tenure_, view_, state().id};
+}
+
+std::optional<VoterId> Election::replacement(TimePoint now) const {
+    return is_leader(now) ? election::replacement(now, leader_context()) : std::nullopt;
+}
+
+std::string Election::change(TimePoint now, RequestId request, const Change& change, Output& out) {
+    catch_up(now, out);
+    if (!is_leader(now)) {
+        return "this node does not lead";
+    }
+    std::string error = reconfigurator_.request_change(now, leader_context(), request, change);
+    if (error.empty()) {
+        consider_changes(now, out);
+        settle(now, out);
+    }
+    return error;
+}
+
+std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out) {
+    catch_up(now, out);
+    if (!is_leader(now)) {
+        return "this node does not lead";
+    }
+    std::string error = reconfigurator_.request_once(request, key);
+    if (error.empty()) {
+        consider_changes(now, out);
+        settle(now, out);
+    }
+    return error;
+}
+
+// Proposes the next record, if there is one. The current record must be stored and committed first,
+// so that only one change is in flight at a time (F3).
+void Election::consider_changes(TimePoint now, Output& out) {
+    if (!tenure_ || !tenure_->acquired || write_gate_.busy() || !write_gate_.is_durable(state()) ||
+        tenure_->committed != state().record->key) {
+        return;
+    }
+    if (state().record->in_flight()) {
+        return propose_and_send(now, reconfigurator_.complete_change(now, *state().record), out);
+    }
+    reconfigurator_.finish_committed(tenure_->committed, is_leader(now), out);
+    if (handover_.giving_up() || now >= lease_end()) {
+        return;
+    }
+    if (auto record = reconfigurator_.next_record(now, leader_context(), wall_, out)) {
+        propose_and_send(now, std::move(*record), out);
+    }
+}
+
+void Election::propose_and_send(TimePoint now, Record record, Output& out) {
+    propose(std::move(record));
+    renew(now, out);
+}
+
+void Election::consider_transfer(TimePoint now, Output& out) {
+    const Reconfigurator::Usage usage{
+        .is_leader = is_leader(now), .held = handover_.anybody(now), .wanted = wants_};
+    if (const auto target = reconfigurator_.consider_transfer(now, leader_context(), usage)) {
+        Departure departure;
+        departure.target = *target;
+        give_up(now, departure, out);
+    }
+}
+
+// ---- Bootstrap, recovery and reset ----
+
+void Election::reschedule_bootstrap(TimePoint now) {
+    bootstrap_.reschedule(now, config_, state(), view_);
+}
+
+void Election::tick_bootstrap(TimePoint now, Output& out) {
+    if (bootstrap_.timed_out(now, state())) {
+        cancel_attempt(now, out);
+    }
+    if (bootstrap_.is_due(now, state())) {
+        if (auto lock = Bootstrap::plan_bootstrap(config_, state(), view_, random_)) {
+            begin_attempt(now, std::move(*lock), out);
+        } else {
+            bootstrap_.back_off(now, random_);
+            reschedule_bootstrap(now);
+        }
+    }
+    enqueue_all(bootstrap_.retransmit(now, config_, state()), out);
+}
+
+// Returns true if this node may take part in a recovery: it does not lead, is bound by no promise,
+// and either reaches no majority or cannot be elected.
+bool Election::is_isolated(TimePoint now) const {
+    return !tenure_ && ballot_.free(now) && (!quorum_there_ || !Campaign::eligible(state()));
+}
+
+void Election::begin_attempt(TimePoint now, Lock lock, Output& out) {
+    campaign_.stand_back(now, /*long_wait=*/false, random_);  // a locked node must not be elected
+    ballot_.state.lock = std::move(lock);
+    enqueue_all(bootstrap_.begin(now, state()), out);
+    if (bootstrap_.all_locked(state().lock->plan)) {
+        decide_attempt(now, out);
+    }
+}
+
+void Election::handle(TimePoint now, const Message& from, const LockRequest& body, Output& out) {
+    LockAnswer response = Bootstrap::respond(config_, state(), body, is_isolated(now));
+    if (response.locked && !state().lock) {
+        ballot_.state.lock =
+            Lock{body.attempt, body.recover, from.head.from, from.head.from_name, body.plan};
+        campaign_.stand_back(now, /*long_wait=*/false, random_);
+        bootstrap_.await_outcome(now);
+    }
+    reply(from, std::move(response), out);
+}
+
+void Election::handle(TimePoint now, const Message& from, const LockAnswer& body, Output& out) {
+    if (!Bootstrap::is_coordinator(state()) || state().lock->attempt != body.attempt) {
+        return;
+    }
+    const Voter* member = state().lock->plan.voter_named(from.head.from_name);
+    if (member == nullptr || (!state().lock->recover && member->id != from.head.from)) {
+        ++out.refused;
+        return;
+    }
+    if (!body.locked) {
+        out.notices.push_back(
+            {Notice::Level::Warning,
+             from.head.from_name + " does not take part in the founding: " + body.reason});
+        return cancel_attempt(now, out);
+    }
+    bootstrap_.count_lock(from.head.from_name, body.term_floor, body.record);
+    if (bootstrap_.all_locked(state().lock->plan)) {
+        decide_attempt(now, out);
+    }
+}
+
+// The decision takes effect when the new hard state is written. The announcements wait for that.
+void Election::decide_attempt(TimePoint now, Output& out) {
+    const Lock lock = *state().lock;
+    const Record record = bootstrap_.decide(lock);
+    if (!flaw(record).empty() || !fits(record)) {
+        return cancel_attempt(now, out);
+    }
+    adopt_decision(now, lock, record);
+    enqueue_all(bootstrap_.announce(now, config_, state(), lock.plan), out);
+}
+
+// REQUIRES: `lock` is a copy, because this removes the lock from the hard state.
+void Election::adopt_decision(TimePoint now, const Lock& lock, const Record& record) {
+    State& mine = ballot_.state;
+    if (lock.recover) {
+        // This node becomes a different voter, so the old voter set can no longer count it.
+        if (const Voter* self = lock.plan.voter_named(config_.name)) {
+            mine.id = self->id;
+        }
+    }
+    mine.term = std::max(mine.term, record.key.term);
+    mine.voted_for = no_voter;
+    mine.record = record;
+    mine.lock.reset();
+    mine.decided = lock.attempt;
+    bootstrap_.stop_timers();
+    prefer();
+    campaign_.stand_back(now, /*long_wait=*/false, random_);
+}
+
+void Election::cancel_attempt(TimePoint now, Output& out) {
+    const Lock lock = *state().lock;
+    ballot_.state.lock.reset();
+    enqueue_all(bootstrap_.cancel(now, config_, state(), lock, random_), out);
+    reschedule_bootstrap(now);  // there may be no change in gossip to trigger the next attempt
+}
+
+void Election::handle(TimePoint now, const Message& from, const Founded& body, Output& out) {
+    const auto& lock = state().lock;
+    if (lock && lock->attempt == body.attempt && body.record.cluster == lock->plan.cluster &&
+        body.record.key > state().key()) {
+        adopt_decision(now, Lock(*lock), body.record);
+    }
+    if (state().decided == body.attempt) {
+        reply(from, FoundedAnswer{body.attempt}, out);
+    }
+}
+
+void Election::handle(TimePoint /*now*/, const Message& from, const FoundedAnswer& body,
+                      Output& /*out*/) {
+    if (body.attempt == state().decided) {
+        bootstrap_.count_ack(from.head.from_name);
+    }
+}
+
+// Only the coordinator can cancel an attempt.
+void Election::handle(TimePoint now, const Message& from, const Cancel& body, Output& /*out*/) {
+    const auto& lock = state().lock;
+    if (lock && lock->attempt == body.attempt && lock->founder == from.head.from) {
+        ballot_.state.lock.reset();
+        bootstrap_.stop_timers();
+        reschedule_bootstrap(now);
+    }
+}
+
+void Election::handle(TimePoint /*now*/, const Message& from, const LockAsk& body, Output& out) {
+    if (std::optional<Body> response = Bootstrap::respond(state(), body)) {
+        reply(from, std::move(*response), out);
+    }
+}
+
+std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out) {
+    catch_up(now, out);
+    if (write_gate_.failed()) {
+        return "the election state could not be written: see to the disk, and restart musterd";
+    }
+    if (!state().record || state().lock || write_gate_.busy()) {
+        return "this node cannot recover voters: it has no record, or is busy with one";
+    }
+    if (!is_isolated(now)) {
+        return "a leader is heard, or a majority is reached: use `muster voters replace`";
+    }
+    Result<Lock> lock = Bootstrap::plan_recovery(config_, state(), view_, names, random_);
+    if (!lock) {
+        return lock.error().text;
+    }
+    begin_attempt(now, std::move(*lock), out);
+    settle(now, out);
+    return "";
+}
+
+std::string Election::reset(TimePoint now, bool force, Output& out) {
+    catch_up(now, out);
+    if (write_gate_.failed()) {
+        return "the election state cannot be written: restart musterd, on a disk that works";
+    }
+    if (!force && tenure_) {
+        return "this node leads its cluster; --force gives that up first";
+    }
+    if (!force && now < ballot_.promise().until) {
+        return "it hears its own cluster's leader; --force drops it from that cluster all the same";
+    }
+    resetting_ = true;
+    if (tenure_ && !handover_.giving_up()) {
+        give_up(now, Departure{}, out);
+    }
+    settle(now, out);
+    return "";
+}
+
+// Becomes a new voter without a cluster. The new Ballot waits out the old id's promises.
+void Election::forget_cluster(TimePoint now) {
+    State fresh;
+    fresh.name = config_.name;
+    fresh.id = VoterId{random_.next() | 1U};
+    fresh.longest_promise_ms = state().longest_promise_ms;
+    fresh.term_floor = std::max({state().term, state().term_floor, greatest_foreign_term_});
+    fresh.forsaken = state().record ? std::optional(state().record->cluster) : state().forsaken;
+    ballot_ = Ballot(std::move(fresh), now);
+    mailbox_.drop_deferred();  // these messages belong to the old id
+    write_gate_.drop_queued();
+    campaign_.stand_back(now, /*long_wait=*/false, random_);
+    bootstrap_.reset();
+    lookup_.forget_observed();
+    resetting_ = false;
+    reschedule_bootstrap(now);
+}
+
+// ---- Leader status and queries ----
+
+Mode Election::mode() const {
+    if (config_.mode != Mode::Auto) {
+        return config_.mode;
+    }
+    // If the cluster has any candidates, all of its members use quorum mode (F20).
+    return config_.candidate || state().record || view_.any_voters() ? Mode::Quorum : Mode::View;
+}
+
+bool Election::voter() const {
+    return state().record && state().record->voter(state().id) != nullptr;
+}
+
+Mark Election::mark() const {
+    Mark tag;
+    tag.candidate = config_.candidate && write_gate_.stored().id == state().id;
+    tag.id = state().id;
+    tag.cluster = state().record ? state().record->cluster : no_cluster;
+    tag.expect = config_.expect;
+    tag.priority = config_.priority;
+    return tag;
+}
+
+LeaderView Election::leader(TimePoint now) const {
+    LeaderView status;
+    status.mode = mode();
+    if (status.mode == Mode::View) {
+        if (const Seen* winner = view_.bully()) {
+            status.leader = winner->name;
+            status.self = winner->name == config_.name;
+        }
+        return status;
+    }
+    if (status.mode == Mode::Off) {
+        return status;
+    }
+    status.fenced = true;
+    const ClusterId ours = state().record ? state().record->cluster : no_cluster;
+    status.conflict = lookup_.other_clusters(now, ours);
+    if (voter()) {
+        fill_voter_status(now, status);
+    } else {
+        lookup_.fill_non_voter_status(now, config_, state(), view_, status);
+    }
+    return status;
+}
+
+void Election::fill_voter_status(TimePoint now, LeaderView& status) const {
+    const Record& record = *state().record;
+    const ObservedLeader& observed = lookup_.observed();
+    status.cluster = record.cluster;
+    status.version = record.key.index;
+    status.target = record.target;
+    status.needed = static_cast<std::uint8_t>(record.voters.size() / 2 + 1);
+    // Use the last leader's list of responding voters until a successor could have been elected.
+    const bool recent =
+        observed.term != 0 && now - observed.seen_at < 3 * milliseconds(record.asked_promise_ms());
+    const std::vector<VoterId> answering = tenure_  ? tenure_->answering(record, state().id, now)
+                                           : recent ? observed.answering
+                                                    : std::vector<VoterId>();
+    bool some_may_lead = false;
+    for (const Voter& voter : record.voters) {
+        const bool reachable =
+            voter.id == state().id || (!tenure_ && campaign_.reached(voter.id)) ||
+            std::find(answering.begin(), answering.end(), voter.id) != answering.end();
+        status.voters.push_back({voter.name, reachable, voter.id});
+        status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
+        some_may_lead = some_may_lead || (reachable && voter.priority > 0);
+    }
+    if (is_leader(now)) {
+        status.leader = config_.name;
+        status.self = true;
+        status.term = tenure_->term();
+        status.lease_ms =
+            static_cast<std::uint32_t>(std::chrono::floor<milliseconds>(lease_end() - now).count());
+    } else if (!tenure_ && now < ballot_.promise().until && observed.term != 0 &&
+               observed.id != state().id && observed.term == ballot_.promise().term) {
+        status.leader = observed.name;
+        status.term = observed.term;
+        status.age_ms = age_in_ms(now, observed.seen_at);
+        status.lease_ms = std::min(ballot_.promise_left_ms(now), record.counted_lease_ms());
+    } else if (status.reachable >= status.needed && some_may_lead) {
+        status.reason = "an election is under way";
+    } else {
+        status.reason = std::to_string(status.reachable) + " of " +
+                        std::to_string(record.voters.size()) + " voters reachable" +
+                        (some_may_lead ? "" : ", and none of them may lead (priority 0)");
+        // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
+        for (const LeaderView::VoterSeen& each : status.voters) {
+            if (!each.reachable && voting()) {
+                status.missing.push_back(each.name);
+            }
+        }
+    }
+}
+
+void Election::ask_strangers(Output& out) {
+    send_all(lookup_.query_foreign_voters(state(), view_), out);
+}
+
+std::uint64_t Election::ask_leader(TimePoint /*now*/, Asked asked, Output& out) {
+    send_all(lookup_.query_voters(config_, state(), view_, asked, random_), out);
+    return lookup_.last_query_seq();
+}
+
+void Election::handle(TimePoint now, const Message& from, const LeaderAsk& body, Output& out) {
+    if (!voter()) {
+        return;
+    }
+    const LeaderView status = leader(now);
+    LeaderAnswer response;
+    response.seq = body.seq;
+    if (status.leader && status.term) {
+        response.leader = status.self ? state().id : lookup_.observed().id;
+        response.leader_term = *status.term;
+        response.leader_name = *status.leader;
+        response.self = status.self;
+        response.age_ms = status.age_ms;
+    }
+    for (const LeaderView::VoterSeen& voter : status.voters) {
+        response.voters.push_back(voter.name);
+        if (voter.reachable) {
+            response.answering.push_back(voter.name);
+        }
+    }
+    send({from.head.from, from.head.from_name, std::move(response)}, out);
+}
+
+void Election::handle(TimePoint now, const Message& from, const LeaderAnswer& body,
+                      Output& /*out*/) {
+    lookup_.on_response(now, config_, state(), view_, from.head, body);
+}
+
+// Only a leader with a valid lease can confirm that a token is the newest, because what any other
+// node knows may be stale (F18). A token is old only if a higher term has had a leader.
+TokenVerdict Election::check_token(TimePoint now, Term token) const {
+    if (is_leader(now)) {
+        if (token == tenure_->term()) {
+            return TokenVerdict::Newest;
+        }
+        return token < tenure_->term() ? TokenVerdict::Old : TokenVerdict::Unknown;
+    }
+    return lookup_.newest_leader_term(config_, state()) > token ? TokenVerdict::Old
+                                                                : TokenVerdict::Unknown;
+}
+
+Bytes Election::digest(TimePoint now) const {
+    Digest digest(now);
+    digest.add(state());
+    digest.add_deadline(ballot_.promise().until);
+    digest.add_deadline(ballot_.wait_until());
+    digest.add(ballot_.promise().term);
+    digest.add(ballot_.promise().leader);
+    digest.add(ballot_.promise().seq);
+    digest.add(ballot_.released_term());
+    write_gate_.digest_writes(digest);
+    campaign_.digest(ballot_, digest);
+    digest.add(std::uint64_t{handover_.giving_up()} + 2 * std::uint64_t{resetting_});
+    if (tenure_) {
+        tenure_->digest(2 * milliseconds(state().record->asked_lease_ms()), digest);
+    }
+    write_gate_.digest_queue(digest);
+    digest.add(mailbox_.deferred_count());
+    return digest.bytes();
 }
 
 }  // namespace muster::election

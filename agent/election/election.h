@@ -1,22 +1,32 @@
-// One node's part in electing a leader: voters, terms and leases (docs/election.md).
+// Election is one node's part in leader election: voters, terms and leases (docs/election.md).
 //
-// It routes: each rule is in a part of its own. Ballot votes and promises, Campaign stands, Tenure
-// counts a leader's lease, Handover gives it up, Ledger knows the disk. Nothing here reads a clock,
-// a disk or gossip; gossip's view comes in as hints (addresses, who is there), and never as a vote.
+// The voter, candidate and leader roles form one state machine, and the safety argument spans all
+// three. This class orders their steps and delegates the rest:
 //
-// One write runs at a time. While it does, messages that could change this voter's state wait, a
-// bounded number of them; a leader's renewals, the answers to them and questions never do. What
-// depends on a write leaves from stored().
+//     Ballot          the hard state, and the rules for votes and promises
+//     Campaign        the election timer and the vote count
+//     LeaderLease     the leader's lease and commit point
+//     Handover        the clients that act under the lease, and resigning
+//     Reconfigurator  what the leader proposes next
+//     Bootstrap       creating and recovering a cluster
+//     LeaderLookup    what is known about leaders
+//     WriteGate       the write in progress, and the incoming messages that wait for it
+//     Mailbox         outgoing messages
 //
-// Pure, deterministic, single-threaded, and a value: a copy behaves as the original. `now` never
-// goes back, and is read after what is handed in was received (F10). is_leader() is computed at the
-// question: an answer kept for later is worth nothing.
+// Gossip provides hints, such as addresses and which members are alive. It never counts as a vote.
+//
+// One write of the hard state runs at a time. While it runs, messages that could change the state
+// wait in a bounded queue. A leader's own renewals, the responses to them, and leader queries do
+// not wait. Messages that depend on a write are sent from stored().
+//
+// Election is pure, deterministic and not thread-safe. It is a value: a copy behaves exactly like
+// the original, which the state explorer in the tests relies on. `now` must never decrease, and the
+// caller must read it after receiving the input (F10).
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "agent/election/ballot.h"
@@ -25,11 +35,13 @@
 #include "agent/election/config.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/election/handover.h"
-#include "agent/election/knowledge.h"
 #include "agent/election/leader_lease.h"
+#include "agent/election/leader_lookup.h"
 #include "agent/election/leader_status.h"
+#include "agent/election/mailbox.h"
 #include "agent/election/messages.h"
 #include "agent/election/output.h"
+#include "agent/election/reconfigurator.h"
 #include "agent/election/voter_change.h"
 #include "agent/election/write_gate.h"
 #include "swim/base/random.h"
@@ -38,105 +50,117 @@ namespace muster::election {
 
 class Election {
 public:
-    // `found`: what the election file said. Without a slot this is a new voter, whose id is drawn
-    // from `random`. `start`: this process's, from which a former life's promises are waited for.
+    // `loaded` is the content of the election file. If it has no slot, this is a new voter and its
+    // id is drawn from `random`. `start` is the start of this process; the wait for the previous
+    // run's promises counts from then.
     Election(Config config, const Found& found, TimePoint start, Random random);
 
-    // ---- inputs ----
+    // ---- Inputs ----
 
-    // Once, before anything else.
+    // Call once, before any other input.
     void start(TimePoint now, Output& out);
-    // A user message of type 4D. `now` is read after it was received.
+    // Handles a memberlist user message of type 0x4D.
     void receive(TimePoint now, const Endpoint& from, BytesView bytes, Output& out);
+    // These report the outcome of Output::write.
     void stored(TimePoint now, std::uint64_t ticket, Output& out);
     void store_failed(TimePoint now, std::uint64_t ticket, Output& out);
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
 
-    // ---- requests ----
+    // ---- Requests ----
+    // Those that return a string return an error message, or an empty string if they are accepted.
 
-    // Acts by this leadership under `name`, or goes on: for so many milliseconds from when it
-    // *asked*; none when this node does not lead or gives up, or the name is another's.
+    // Lets `holder` act under the lease as `name`, or extends its time. Returns how many
+    // milliseconds it may act, counted from when it *sent* the request. Returns nullopt if this
+    // node is not the leader, is resigning, or cannot give it that name.
     std::optional<std::uint32_t> hold(TimePoint now, HolderId holder, BytesView name, Output& out);
-    // All that it started has ended.
+    // Reports that everything `holder` started has stopped.
     void released(TimePoint now, HolderId holder, Output& out);
-    // Gives leadership up once no holder acts. An error if there is none to give.
+    // Resigns as soon as no holder is acting. Leader only.
     std::string give_up(TimePoint now, const Departure& departure, Output& out);
 
-    // Leader only. Done (Output::done) when committed; the error if it cannot even wait for that.
+    // Requests a change of the record. The outcome is reported in Output::done. Leader only.
     std::string change(TimePoint now, RequestId request, const Change& change, Output& out);
-    // Leader only. Done without an error: the command may start, and the key is used up.
+    // Requests a --once key. If Output::done reports success, the key is used up and the command
+    // may start. Leader only.
     std::string use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out);
-    // Founds the cluster again with these of its voters, whose majority is lost.
+    // Begins to recover a cluster that has lost its majority, with the named voters.
     std::string recover(TimePoint now, const std::vector<Bytes>& names, Output& out);
-    // Becomes another voter, of no cluster: has done so when no longer writing().
+    // Leaves the cluster and takes a new voter id. The reset is complete when writing() is false.
     std::string reset(TimePoint now, bool force, Output& out);
-    // Asks voters who leads. What they answer is in leader() then, and what the leader itself said
-    // in confirmed(). The number of the question.
+    // Asks voters who the leader is, and returns the query's sequence number. Responses show up in
+    // leader(), and the leader's own response also in confirmed().
     std::uint64_t ask_leader(TimePoint now, Asked asked, Output& out);
-    void ask_strangers(Output& out);  // the voters of other clusters that are seen
+    // Sends the same query to the voters of other clusters.
+    void ask_strangers(Output& out);
 
-    // ---- hints ----
+    // ---- Hints ----
 
-    // What gossip says of a member with the mark, ourselves too; and that one is forgotten.
+    // These report a new or changed member that has the muster tag, this node included, and a
+    // member that has been removed.
     void saw(TimePoint now, const Seen& member, Output& out);
     void gone(TimePoint now, BytesView name, bool forced_out, Output& out);
-    // Has joined its seeds, or has none.
+    // Reports that this node has joined its seeds, or has none.
     void joined(TimePoint now, Output& out);
-    // Seconds since 1970, for what expires by the calendar.
+    // Sets the wall clock, in Unix seconds. It is used only to expire --once keys.
     void set_wall(std::uint64_t seconds) { wall_ = seconds; }
-    // Somebody waits here to lead; this node leaves for good; a person wants others to lead.
+    // Sets whether a local client is waiting to lead.
     void set_wants(bool wants) { wants_ = wants; }
+    // Sets whether this node is leaving permanently.
     void set_departing(bool departing) { departing_ = departing; }
+    // Sets whether the operator has drained this node, so that others should lead.
     void set_drained(bool drained) { campaign_.set_drained(drained); }
 
-    // ---- questions ----
+    // ---- Accessors ----
 
     LeaderView leader(TimePoint now) const;
     TokenVerdict check_token(TimePoint now, Term token) const;
-    const Confirmed& confirmed() const { return confirmed_; }
+    const Confirmed& confirmed() const { return lookup_.confirmed(); }
     Mode mode() const;
     bool voter() const;
-    // What the reserved tag is to say.
+    // Returns the election's part of this node's muster tag.
     Mark mark() const;
 
-    // May this node act as the leader at this very moment?
+    // Returns true if this node may act as the leader at `now`. Never cache the result.
     bool is_leader(TimePoint now) const;
-    std::optional<VoterId> replacement(TimePoint now) const;  // who could lead in its place
-    // Of the tenure, current or lapsing; 0 when this node holds none.
+    // Returns a voter that could take over from this leader, or nullopt.
+    std::optional<VoterId> replacement(TimePoint now) const;
+    // Returns the term that this node was elected in, or 0 if it has stepped down or was never
+    // elected. The lease is not necessarily valid.
     Term tenure_term() const { return tenure_ ? tenure_->term() : 0; }
     TimePoint lease_end() const;
     const State& state() const { return ballot_.state; }
-    const State& stored_state() const { return ledger_.stored(); }
+    const State& stored_state() const { return write_gate_.stored(); }
     const Ballot& ballot() const { return ballot_; }
     const Campaign& campaign() const { return campaign_; }
     const std::optional<Tenure>& tenure() const { return tenure_; }
     const Handover& handover() const { return handover_; }
-    bool writing() const { return ledger_.busy() || resetting_; }  // or is about to
-    // What tells this state from another, for those who explore all of them.
+    // Returns true if a write is running, or if a reset has yet to be written.
+    bool writing() const { return write_gate_.busy() || resetting_; }
+    // Returns a fingerprint of the state, for the state explorer.
     Bytes digest(TimePoint now) const;
-    // Its disk failed: it takes no part until it is restarted.
-    bool mute() const { return ledger_.failed(); }
+    // Returns true if a write has failed. The node then takes no part until it is restarted.
+    bool mute() const { return write_gate_.failed(); }
 
 private:
-    // election.cpp: inputs, and the order in which things happen
+    // Inputs
     void catch_up(TimePoint now, Output& out);
     void dispatch(TimePoint now, const Message& message, Output& out);
     void settle(TimePoint now, Output& out);
     void drain(TimePoint now, Output& out);
     bool meant_for_us(const Message& message) const;
-    bool of_our_attempt(const Body& body) const;
     void note_stranger(TimePoint now, const Message& message, Output& out);
     void note_marks(const Seen& member, Output& out);
+
+    // Sending
+    void send(const Letter& letter, Output& out) const;
+    void send_all(const std::vector<Letter>& envelopes, Output& out) const;
     void post(const Letter& letter, Output& out);
-    void send(const Letter& letter, Output& out);
+    void enqueue_all(const std::vector<Letter>& envelopes, Output& out);
     void reply(const Message& to, Body body, Output& out);
     void report(Event::Kind kind, Term term, BytesView leader, Output& out) const;
-    // Candidates that gossip shows in a cluster, this one excepted.
-    std::vector<std::pair<VoterId, Bytes>> marked_voters(ClusterId but) const;
-    bool is_there(BytesView name) const;  // alive, as gossip has it
 
-    // election_voter.cpp: this node as a voter
+    // As a voter
     void handle(TimePoint now, const Message& from, const PreVote& body, Output& out);
     void handle(TimePoint now, const Message& from, const Vote& body, Output& out);
     void handle(TimePoint now, const Message& from, const Append& body, Output& out);
@@ -145,20 +169,20 @@ private:
     void heard_leader(TimePoint now, const Message& from, const Append& body, Output& out);
     void term_rose(TimePoint now, Term before, Output& out);
 
-    // election_candidate.cpp: this node as a candidate
+    // As a candidate
     void attempt(TimePoint now, Output& out);
-    void stand(TimePoint now, Output& out);
+    void stand(TimePoint now);
     void ask_votes(TimePoint now, Output& out);
     void handle(TimePoint now, const Message& from, const PreVoteAnswer& body, Output& out);
     void handle(TimePoint now, const Message& from, const VoteAnswer& body, Output& out);
     void refused(TimePoint now, const Message& from, const std::optional<Record>& record,
                  Output& out);
     void note_quorum(bool there, Output& out);
-    void prefer(Output& out);
+    void prefer();
 
-    // election_leader.cpp: this node as the leader
-    void lead(TimePoint now, Output& out);
-    void propose(TimePoint now, Record record, Output& out);
+    // As the leader
+    void lead(TimePoint now);
+    void propose(Record record);
     void renew(TimePoint now, Output& out);
     void ask(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out);
     void handle(TimePoint now, const Message& from, const AppendAnswer& body, Output& out);
@@ -168,29 +192,20 @@ private:
     TimePoint renewal_due() const;
     TimePoint acquisition_due() const;
 
-    // election_changes.cpp: this node as the leader of changes
-    Standing standing() const;
+    // Reconfiguration
+    Standing leader_context() const;
     void consider_changes(TimePoint now, Output& out);
     void propose_and_send(TimePoint now, Record record, Output& out);
-    void end_committed(TimePoint now, Output& out);
-    bool propose_once(TimePoint now, Output& out);
-    void propose_change(TimePoint now, Output& out);
-    void consider_successor(TimePoint now, Output& out);
-    void fail_requests(Output& out);
+    void consider_transfer(TimePoint now, Output& out);
 
-    // election_founding.cpp: this node in a founding or a recovery
-    void look_around(TimePoint now);
-    bool alone(TimePoint now) const;
-    bool founder() const;
-    void found(TimePoint now, Output& out);
+    // Bootstrap, recovery and reset
+    void reschedule_bootstrap(TimePoint now);
+    void tick_bootstrap(TimePoint now, Output& out);
+    bool is_isolated(TimePoint now) const;
     void begin_attempt(TimePoint now, Lock lock, Output& out);
-    void send_locks(Output& out);
-    void decide(TimePoint now, Output& out);
-    void adopt_founded(TimePoint now, const Lock& lock, const Record& record, Output& out);
-    void tell_founded(TimePoint now, Output& out);
-    void cancel(TimePoint now, Output& out);
-    void ask_founder(TimePoint now, Output& out);
-    void tick_founding(TimePoint now, Output& out);
+    void decide_attempt(TimePoint now, Output& out);
+    void cancel_attempt(TimePoint now, Output& out);
+    void adopt_decision(TimePoint now, const Lock& lock, const Record& record);
     void forget_cluster(TimePoint now);
     void handle(TimePoint now, const Message& from, const LockRequest& body, Output& out);
     void handle(TimePoint now, const Message& from, const LockAnswer& body, Output& out);
@@ -199,52 +214,33 @@ private:
     void handle(TimePoint now, const Message& from, const Cancel& body, Output& out);
     void handle(TimePoint now, const Message& from, const LockAsk& body, Output& out);
 
-    // election_view.cpp: who leads
-    void voters_answer(TimePoint now, LeaderView& answer) const;
-    void others_answer(TimePoint now, LeaderView& answer) const;
+    // Leader status and queries
+    void fill_voter_status(TimePoint now, LeaderView& status) const;
     void handle(TimePoint now, const Message& from, const LeaderAsk& body, Output& out);
     void handle(TimePoint now, const Message& from, const LeaderAnswer& body, Output& out);
 
-    bool voting() const { return !ledger_.failed() && !(state().lock && state().record); }
+    // A voter takes no part in elections after a failed write, or while locked to a recovery.
+    bool voting() const { return !write_gate_.failed() && !(state().lock && state().record); }
     Duration spread() const { return std::chrono::milliseconds(config_.timing.spread_ms); }
 
     Config config_;
     Random random_;
     Ballot ballot_;
-    Ledger ledger_;
+    WriteGate write_gate_;
+    Mailbox mailbox_;
     Campaign campaign_;
-    std::optional<Tenure> tenure_;
+    std::optional<Tenure> tenure_;  // set from winning an election until stepping down
     Handover handover_;
-    Founding founding_;
-    Knowledge knowledge_;
+    Reconfigurator reconfigurator_;
+    Bootstrap bootstrap_;
+    LeaderLookup lookup_;
     View view_;
-    Heard heard_;
-    bool joined_ = false;
     bool wants_ = false;
     bool departing_ = false;
     bool resetting_ = false;
-    std::uint64_t wall_ = 0;
-    std::uint64_t questions_ = 0;
-    Confirmed confirmed_;
-    Term greatest_foreign_term_ = 0;
-    std::optional<WantedChange> wanted_;
-    std::vector<WantedOnce> once_;
-    std::optional<Voter> courted_;  // is to be added: asked at each renewal
-    TimePoint last_change_ = never;
-    TimePoint unused_since_ = never;  // nobody has acted by this leadership
-    TimePoint next_courtesy_ = TimePoint::min();
-    Duration courtesy_{};
-    TimePoint spares_asked_ = TimePoint::min();
-    TimePoint writing_since_ = never;
     bool quorum_there_ = true;
-    Key committed_;                // the greatest that a leader has said to be
-    std::deque<Message> waiting_;  // for the write that is running
-    std::vector<Letter> gated_;    // until it is stored
-    struct Address {
-        Endpoint endpoint;
-        TimePoint heard;
-    };
-    std::map<VoterId, Address> addresses_;  // from which voters spoke lately
+    std::uint64_t wall_ = 0;
+    Term greatest_foreign_term_ = 0;  // becomes part of the term floor on a reset
 };
 
 }  // namespace muster::election

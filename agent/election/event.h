@@ -1,5 +1,5 @@
-// What an election tells those outside the deciding code: writes for its file, and changes of who
-// leads. Plain values, so that whoever hands them on need not know the election.
+// Values that the election passes to other layers: writes of its file, and leadership events. They
+// are separate from Election so that those layers need not include it.
 #pragma once
 
 #include <cstddef>
@@ -10,19 +10,20 @@
 
 namespace muster::election {
 
-// Write `slot` into both slots, one after the other and synchronously, then report the ticket.
+// A request to write `slot` synchronously to both slots of the file, one after the other. The
+// caller then reports `ticket` to the election.
 struct Write {
     std::uint64_t ticket = 0;
-    std::size_t first = 0;  // the slot to begin with: 0 or 1
+    std::size_t first = 0;  // the slot to write first: 0 or 1
     Bytes slot;
 };
 
 struct Event {
     enum class Kind : std::uint8_t {
-        LeaderAcquired,  // this node leads
-        LeaderLost,      // this node led
-        NewLeader,       // somebody leads, in a term that was not known to have a leader
-        QuorumLost,      // fewer than a majority of the voters answer this one
+        LeaderAcquired,  // this node has become the leader
+        LeaderLost,      // this node has stopped being the leader
+        NewLeader,       // a term that had no known leader now has one
+        QuorumLost,      // this node reaches fewer than a majority of the voters
         QuorumRegained,
     };
     Kind kind;
@@ -32,10 +33,10 @@ struct Event {
 };
 const char* to_string(Event::Kind kind);  // "leader-acquired", ...
 
-// Whether a token is the newest: only a leader with a valid lease can say so.
+// Whether a fencing token is the newest. Only a leader with a valid lease returns Newest.
 enum class TokenVerdict : std::uint8_t { Newest, Old, Unknown };
 
-// A client that leads by this node's leadership, in its own naming.
+// Identifies a client that acts under this node's lease. The caller chooses the value.
 using HolderId = std::uint64_t;
 
 }  // namespace muster::election

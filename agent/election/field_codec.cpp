@@ -25,50 +25,6 @@ bool decode_value(MsgpackReader& reader, Bytes& value) {
     return true;
 }
 
-namespace {
-
-bool read_tuple(MsgpackReader& reader, std::size_t elements) {
-    std::size_t count = 0;
-    return reader.read_array(count) && count == elements;
-}
-
-}  // namespace
-
-void encode_value(const Key& value, Bytes& out) {
-    swim::write_array(2, out);
-    encode_value(value.term, out);
-    encode_value(value.index, out);
-}
-
-bool decode_value(MsgpackReader& reader, Key& value) {
-    return read_tuple(reader, 2) && decode_value(reader, value.term) &&
-           decode_value(reader, value.index);
-}
-
-void encode_value(const Voter& value, Bytes& out) {
-    swim::write_array(3, out);
-    encode_value(value.name, out);
-    encode_value(value.id, out);
-    encode_value(value.priority, out);
-}
-
-bool decode_value(MsgpackReader& reader, Voter& value) {
-    return read_tuple(reader, 3) && decode_value(reader, value.name) &&
-           decode_value(reader, value.id) && decode_value(reader, value.priority) &&
-           !value.name.empty() && value.name.size() <= max_name && value.id != no_voter;
-}
-
-void encode_value(const OnceKey& value, Bytes& out) {
-    swim::write_array(2, out);
-    encode_value(value.hash, out);
-    encode_value(value.expiry, out);
-}
-
-bool decode_value(MsgpackReader& reader, OnceKey& value) {
-    return read_tuple(reader, 2) && decode_value(reader, value.hash) &&
-           decode_value(reader, value.expiry);
-}
-
 void FieldWriter::raw(const char* key, BytesView value) {
     swim::write_string(key, body_);
     body_ += value;

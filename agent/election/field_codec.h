@@ -1,27 +1,33 @@
-// Maps of named fields in msgpack, described once for both directions: the description calls a
-// FieldWriter or a FieldReader with each key and value in turn, so what is written and what is read
-// cannot drift apart. For the election's own bytes (record, durable state, messages); Serf's, which
-// others write, are in agent/cluster.
+// Encodes and decodes msgpack maps of named fields. One description serves both directions: it
+// calls a FieldWriter or a FieldReader with each key and value, so the two cannot diverge. This is
+// used for the election's own formats (record, hard state, messages). Serf's formats are in
+// agent/cluster.
 //
-// Reading is strict: every field must be there once, of its type, in its range, and nothing may
-// follow. Entries that no description names are passed over, or kept by who asks for them.
+// Decoding is strict. Each field that is not optional must appear exactly once, with the right type
+// and within its range, and no bytes may follow the map. Unknown entries are skipped, unless the
+// description keeps them with rest().
+//
+// To support another type, declare encode_value() and decode_value() next to it, as record.h does.
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <limits>
 #include <optional>
+#include <string>
 #include <type_traits>
 #include <vector>
 
-#include "agent/election/record.h"
+#include "swim/base/bytes.h"
 #include "swim/wire/msgpack.h"
 
 namespace muster::election {
 
 inline constexpr std::size_t max_text = 255;
 inline constexpr std::size_t max_fields = 32;
+inline constexpr std::size_t max_list_size = 16;
 
-// ---- values ----
+// ---- Values ----
 
 template <class T>
 using IfNumber =
@@ -50,14 +56,7 @@ void encode_value(const bool& value, Bytes& out);
 bool decode_value(swim::MsgpackReader& reader, bool& value);
 void encode_value(const Bytes& value, Bytes& out);
 bool decode_value(swim::MsgpackReader& reader, Bytes& value);
-void encode_value(const Key& value, Bytes& out);
-bool decode_value(swim::MsgpackReader& reader, Key& value);
-void encode_value(const Voter& value, Bytes& out);
-bool decode_value(swim::MsgpackReader& reader, Voter& value);
-void encode_value(const OnceKey& value, Bytes& out);
-bool decode_value(swim::MsgpackReader& reader, OnceKey& value);
 
-// At most max_once elements: no list of ours is longer.
 template <class T>
 void encode_value(const std::vector<T>& values, Bytes& out) {
     swim::write_array(values.size(), out);
@@ -68,7 +67,7 @@ void encode_value(const std::vector<T>& values, Bytes& out) {
 template <class T>
 bool decode_value(swim::MsgpackReader& reader, std::vector<T>& values) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || count > max_once) {
+    if (!reader.read_array(count) || count > max_list_size) {
         return false;
     }
     values.assign(count, T{});
@@ -80,7 +79,7 @@ bool decode_value(swim::MsgpackReader& reader, std::vector<T>& values) {
     return true;
 }
 
-// ---- maps ----
+// ---- Maps ----
 
 class FieldWriter {
 public:
@@ -96,9 +95,9 @@ public:
             (*this)(key, *value);
         }
     }
-    // A value that has been encoded.
+    // Adds a value that is already encoded.
     void raw(const char* key, BytesView value);
-    // Entries that have been encoded, keys too.
+    // Adds entries whose keys and values are already encoded.
     void rest(BytesView entries, std::uint8_t count);
 
     void finish(Bytes& out) const;
@@ -110,7 +109,7 @@ private:
 
 class FieldReader {
 public:
-    // Keeps views into `map`.
+    // `map` must outlive the reader.
     explicit FieldReader(BytesView map);
 
     template <class T>
@@ -132,14 +131,14 @@ public:
             (*this)(key, value.emplace());
         }
     }
-    // The value as it came; empty when it is not there.
+    // Returns the encoded value, or an empty view if the key is absent.
     BytesView take(const char* key);
     bool has(const char* key) const;
-    // Entries that were not asked for, as they came.
+    // Appends the encoded entries that have not been read, and counts them.
     void rest(Bytes& entries, std::uint8_t& count) const;
     void fail(const char* key, const char* reason);
 
-    // Empty: all is well.
+    // Returns the first error, or an empty string.
     const std::string& error() const { return error_; }
 
 private:

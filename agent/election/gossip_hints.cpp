@@ -52,7 +52,7 @@ std::optional<Mark> decode_mark(BytesView text) {
     }
     Mark mark;
     text.remove_prefix(1);
-    if (text.empty() || text == "d") {  // drained (agent/cluster/muster_tag.h)
+    if (text.empty() || text == "d") {  // "d" means drained (agent/cluster/muster_tag.h)
         return mark;
     }
     std::uint64_t id = 0;
@@ -63,7 +63,7 @@ std::optional<Mark> decode_mark(BytesView text) {
                      read_number(text, 'p', 3, 10, mark.priority) && id != 0;
     mark.id = VoterId{id};
     mark.cluster = ClusterId{cluster};
-    // What a newer version appends is its own.
+    // Trailing text is ignored, because a newer version may append fields.
     return mark.candidate ? std::optional(mark) : std::nullopt;
 }
 
@@ -136,7 +136,7 @@ const Seen* View::bully() const {
         const bool stands =
             member.alive && !member.leaving && !member.held_out && member.mark.priority > 0;
         if (stands && (best == nullptr || rank(member) > rank(*best))) {
-            best = &member;  // by name, ascending: the first of a rank is its lowest
+            best = &member;  // members are sorted by name, so the lowest name wins a tie
         }
     }
     return best;

@@ -1,7 +1,7 @@
-// What gossip says about the members that carry the muster mark: hints, never votes. Who is there
-// to found with, who is a spare, where a voter's zone is, who would lead by the bully rule.
+// GossipHints is what gossip reports about the members that have the muster tag. The election uses
+// it to find bootstrap participants, spares and zones, and to pick the leader in view mode.
 //
-// A value that its owner keeps up to date; nothing in here decides a quorum.
+// These are only hints, and never count toward a quorum. The owner keeps them up to date.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,8 @@
 
 namespace muster::election {
 
-// The reserved tag `muster` of every musterd: "1", then for candidates its election id, its
-// cluster, how many it expects and its priority.
+// The election's part of the reserved tag `muster`, which every musterd has. It is "1", followed
+// for a candidate by its voter id, cluster id, expected number of voters and priority.
 struct Mark {
     bool candidate = false;
     VoterId id = no_voter;
@@ -26,10 +26,10 @@ struct Mark {
     std::uint8_t priority = 100;
     bool operator==(const Mark&) const = default;
 };
-// "1", or "1v0123456789abcdef c.. n3 p100" without spaces: at most 50 bytes.
+// Returns "1", or "1v<id>c<cluster>n3p100" with 16 hex digits per id. At most 50 bytes.
 Bytes encode(const Mark& mark);
 std::optional<Mark> decode_mark(BytesView text);
-// What room there must be for beside a member's tags.
+// Returns the longest possible value, so that room can be reserved next to a member's own tags.
 Bytes longest_mark(bool candidate);
 
 struct Seen {
@@ -38,29 +38,31 @@ struct Seen {
     bool alive = true;  // alive or suspect
     bool leaving = false;
     bool held_out = false;
-    bool forced_out = false;  // a person has made it leave
-    bool drained = false;     // a person has taken leadership from it: it votes
+    bool forced_out = false;  // the operator has forced it to leave
+    bool drained = false;     // it still votes, but should not lead
     Bytes zone;
     bool operator==(const Seen&) const = default;
 };
 
 class View {
 public:
-    // True if anything changed.
+    // These add, update or remove a member. They return true if anything changed.
     bool saw(const Seen& member);
     bool gone(BytesView name);
 
     const Seen* find(BytesView name) const;
     const std::map<Bytes, Seen, std::less<>>& members() const { return members_; }
-    // Whether anyone, in any state, belongs to a cluster of voters: then this is no matter of views
+    // Returns true if any member is a candidate, even a failed one. View mode must then not be used
     // (F20).
     bool any_voters() const;
     bool is_last_candidate(BytesView name) const;
-    // The bully rule: highest priority, then lowest name; of members alive, staying, not held out.
-    // One that is drained only where all of these are.
+    // Returns the leader in view mode, or null: the member with the highest priority, then the
+    // lowest name, among those that are alive, not leaving and not held out. A drained member wins
+    // only if all of them are drained.
     const Seen* bully() const;
 
-    // The clusters that marks of members alive name, and how many do.
+    // Returns the clusters that appear in the tags of live members, with the number of such
+    // members.
     const std::map<ClusterId, std::size_t>& clusters() const { return clusters_; }
     bool sees_another(ClusterId cluster) const;
 

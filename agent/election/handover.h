@@ -1,11 +1,13 @@
-// Who acts by this node's leadership, and how it is given up without two acting at once
-// (docs/election.md, "Giving up").
+// Handover tracks the clients that act under this node's lease (holders), so that the leader can
+// resign without two of them acting at once (docs/election.md, "Giving up").
 //
-// A holder was told how long it may act; it is waited for until it has said that it ended, or that
-// time has passed, also when its connection broke. A name has one holder at a time, and after one
-// that vanished none in this term: what it sent last may still arrive, under the same token.
+// Each holder is told how long it may act. The leader waits until the holder reports that it has
+// stopped or until that time has passed, even if its connection breaks. A name has one holder at a
+// time. If a holder vanishes, its name is unavailable for the rest of the term, because its last
+// requests may still arrive with the same token (F12).
 //
-// INVARIANT: no holder acts after its end here, and no end is after the lease's.
+// INVARIANT: no holder acts after the end that is recorded here, and no end is later than the
+// lease's.
 #pragma once
 
 #include <cstdint>
@@ -19,38 +21,42 @@
 
 namespace muster::election {
 
-// Why, and for whom, leadership is being given up.
+// A request to resign.
 struct Departure {
     std::optional<RequestId> request;
-    VoterId target = no_voter;  // whom to tell to lead; no_voter: whoever is first
-    Duration hold_off{};        // at least so long without standing again
+    VoterId target = no_voter;  // the voter to transfer to; no_voter for an ordinary election
+    Duration hold_off{};        // do not campaign again for at least this long
 };
 
 class Handover {
 public:
-    // A new tenure: nobody holds.
+    // Forgets all holders. Call when this node wins an election.
     void begin_term();
-    // The tenure is over; who still holds has its own end, and is no longer waited for.
+    // Call when this node steps down. Remaining holders stop at their own end, and are not waited
+    // for.
     void end_term() { departure_.reset(); }
-    // Holds `name` until the lease's end, or goes on holding it. False: another holds it, or did
-    // until it vanished, or too many hold.
+    // Gives `name` to the holder until `lease_end`, or extends its hold. Returns false if another
+    // holder has the name or vanished with it, if this holder has another name, or if there are too
+    // many holders.
     bool hold(HolderId holder, BytesView name, TimePoint lease_end);
-    // Who acts now cannot ask to go on, since it waits for another answer: it has until then, too.
+    // Extends all active holds to `lease_end`. Used while a holder waits for another response and
+    // cannot renew its hold.
     void keep(TimePoint now, TimePoint lease_end);
-    // It has ended everything.
+    // Removes a holder that has stopped everything it started.
     void released(HolderId holder);
     bool anybody(TimePoint now) const;
-    // Nobody acts, and somebody did who never said that it ended: only a new term frees its name.
+    // Returns true if no holder is active and at least one has vanished. Only a new term frees its
+    // name.
     bool deserted(TimePoint now) const { return !holders_.empty() && !anybody(now); }
     bool holding(HolderId holder, TimePoint now) const;
-    // Its holder may act no more, and never said that it ended: nobody has the name in this term.
+    // Returns true if the hold on `name` has expired without being released.
     bool vanished(BytesView name, TimePoint now) const;
     std::vector<HolderId> holders() const;
 
     void give_up(const Departure& departure) { departure_ = departure; }
     bool giving_up() const { return departure_.has_value(); }
     const std::optional<Departure>& departure() const { return departure_; }
-    // When nobody can be acting any more, if nobody says so before.
+    // Returns when the last hold expires.
     TimePoint ends() const;
 
 private:
@@ -60,7 +66,7 @@ private:
     };
     static constexpr std::size_t max_holders = 256;
 
-    std::map<HolderId, Holder> holders_;  // of this term; not who has said that it ended
+    std::map<HolderId, Holder> holders_;  // of this term, except those that have released
     std::optional<Departure> departure_;
 };
 

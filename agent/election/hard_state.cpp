@@ -133,7 +133,7 @@ Bytes encode_slot(const State& state, std::uint64_t counter) {
 
 namespace {
 
-// Of a slot that is whole.
+// Returns the slot's format version, or nullopt if the slot is not intact.
 std::optional<unsigned> version_of(BytesView bytes) {
     const std::size_t at = magic.size() - 1;
     if (bytes.size() != slot_size || bytes.substr(0, at) != magic.substr(0, at) ||

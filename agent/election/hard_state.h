@@ -1,13 +1,14 @@
-// What a voter must not forget, and its bytes: one file of two slots of 4 KiB.
+// HardState is what a voter must remember across restarts. This file defines it and its format on
+// disk: one file with two slots of 4 KiB.
 //
-// A slot is magic, version, counter, length, the state as msgpack, zeros, and a checksum over all
-// of it. Each state is written into both slots, one after the other, before its ticket counts as
-// stored; at start the greater whole one counts. So one bad slot, torn or rotten (they look alike),
-// hides nothing that was acknowledged (schedule F22); at start they are made equal first. Both
-// damaged, or another node's name inside: another voter, with a new id, which never gave the lost
-// promises (F1).
+// A slot contains magic, version, counter, length, the state as msgpack, zero padding, and a
+// checksum over all of that. A state counts as stored once it has been written to both slots, one
+// after the other. At startup, the intact slot with the higher counter wins, and the slots are made
+// equal before the state is used. One torn or corrupted slot therefore loses nothing that was
+// acknowledged (F22). If both slots are damaged, or belong to another node name, the node becomes a
+// new voter with a new id, which never made the lost promises (F1).
 //
-// Values and pure functions; the file itself is the agent's.
+// These functions are pure. agent/store performs the I/O.
 #pragma once
 
 #include <cstdint>
@@ -18,60 +19,61 @@
 
 namespace muster::election {
 
-// This candidate takes part in one founding or recovery, and in no other until it is decided.
+// Binds a candidate to one bootstrap or recovery until that is decided or cancelled.
 struct Lock {
-    ClusterId attempt = no_cluster;  // names the attempt; the new cluster's id when founding
+    ClusterId attempt = no_cluster;  // identifies the attempt; in a bootstrap, also the new cluster
     bool recover = false;
+    // The coordinator of the attempt.
     VoterId founder = no_voter;
     Bytes founder_name;
-    Record plan;  // what would be founded; its key is set by the decision
+    Record plan;  // the proposed record; the decision sets its key
     bool operator==(const Lock&) const = default;
 };
 
 struct State {
-    Bytes name;  // the node whose state it is
+    Bytes name;  // the node that this state belongs to
     VoterId id = no_voter;
     Term term = 0;
     VoterId voted_for = no_voter;
     std::optional<Record> record;
     std::optional<Lock> lock;
-    std::uint32_t longest_promise_ms = 0;  // a restart waits for so long
-    Term term_floor = 0;                   // a founding starts above it
-    ClusterId decided = no_cluster;        // the last attempt that it saw decided
-    std::optional<ClusterId> forsaken;     // the cluster that it was last reset out of
+    std::uint32_t longest_promise_ms = 0;  // after a restart, the voter waits this long
+    Term term_floor = 0;                   // a new cluster's first term must be higher than this
+    ClusterId decided = no_cluster;        // the last attempt that this node saw decided
+    std::optional<ClusterId> forsaken;     // the cluster that this node was last reset out of
     bool operator==(const State&) const = default;
 
     Key key() const { return record ? record->key : Key{}; }
-    // Others count on this voter: it is in its record, or has locked itself to one.
+    // Returns true if other nodes rely on this one, because it is in its record or is locked.
     bool is_bound() const { return lock || (record && record->counts(id)); }
 };
 
 inline constexpr std::size_t slot_size = 4096;
 
-// Exactly slot_size bytes. REQUIRES: record and plan fit.
+// Returns exactly slot_size bytes. REQUIRES: the record and the plan satisfy fits().
 Bytes encode_slot(const State& state, std::uint64_t counter);
 
 struct Slot {
     State state;
     std::uint64_t counter = 0;
 };
-// The error says which part is damaged.
+// Decodes one slot. The error says which part is damaged.
 Result<Slot> decode_slot(BytesView bytes);
 
-// What a file says at start.
+// The content of the election file at startup.
 struct Found {
     std::optional<Slot> slot;
-    // Both slots hold it. Otherwise it stands on one of them, and the next torn write could take it
-    // back: it is written into both again before anything is said that rests on it.
+    // Both slots are identical. Otherwise the next torn write could destroy the only copy, so the
+    // state is written to both slots again before any message that depends on it is sent.
     bool twice = false;
-    std::size_t worse = 0;  // the slot to be written first
-    std::string complaint;  // for the log: what was damaged; empty when all is well, or new
-    // A slot is whole and of a later version than ours: nobody may vote by this file but the
-    // musterd that wrote it, and no `slot` is given.
+    std::size_t worse = 0;  // the slot to write first
+    std::string complaint;  // describes any damage, for the log; empty if there is none
+    // Set if an intact slot has a newer format version. `slot` is then empty, and only the musterd
+    // that wrote the file may vote with it.
     std::optional<unsigned> newer;
 };
-// `first` and `second` as read: shorter when the file is, empty when there is none. A slot of zeros
-// was never written.
+// Picks the state from the two slots as they were read. A slot is short or empty if the file is
+// truncated or missing. A slot of zeros has never been written.
 Found choose(BytesView first, BytesView second, BytesView node_name);
 
 }  // namespace muster::election

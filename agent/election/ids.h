@@ -1,8 +1,8 @@
-// The names of things that an election counts: voters by id, clusters, terms, and the key that
-// orders records.
+// Identifiers of the election: voters, clusters, terms, and the key that orders records.
 //
-// A voter id is made with a data directory's election state and dies with it: the same node name
-// with another id is another voter, which never gave the promises and votes of the first.
+// A voter id is created with the election state in a data directory, and is lost with it. The same
+// node name with a different id is a different voter, which is not bound by the first one's votes
+// and promises.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,10 @@ inline constexpr VoterId no_voter{0};
 enum class ClusterId : std::uint64_t {};
 inline constexpr ClusterId no_cluster{0};
 
-// Also the fencing token, within one cluster id. 0: none.
+// A term is also the fencing token within one cluster. 0 means none.
 using Term = std::uint64_t;
 
-// Orders records: the term of the leader that wrote it, then its index.
+// Orders records: first by the term of the leader that wrote them, then by index.
 struct Key {
     Term term = 0;
     std::uint64_t index = 0;

@@ -1,14 +1,17 @@
-// One leader's time in office: what it asked and was answered, how long its lease holds, and what
-// is committed (docs/election.md, "The lease").
+// LeaderLease is the leader's bookkeeping for one term: the Appends it sent, the responses, when
+// its lease ends, and what is committed (docs/election.md, "The lease").
 //
-//     lease_end = min over {voters, before} of the (floor(n/2) + 1)-th greatest (s + L) of that set
+//     lease_end = min over {voters, previous voters} of the (floor(n/2) + 1)-th greatest (s + L)
 //
-// s is when the newest request that a voter answered with a promise was *sent*, never when the
-// answer came; L the lease that request asked promises for, or the record's if that is shorter. One
-// tenure is one token: when the lease has run out once, it never holds again in this term (F12).
+// s is when the newest Append that a voter responded to with a promise was *sent*, never when the
+// response arrived (F10). L is the lease that this Append requested promises for, or the record's
+// lease if that is shorter. A lease that has expired never becomes valid again in the same term, so
+// that one token stands for one period of leadership (F12). Election enforces this by stepping
+// down.
 //
-// Bookkeeping, and no message: its owner sends. INVARIANT: nothing but record() of its own term is
-// ever counted as committed (F4).
+// This class sends no messages.
+//
+// INVARIANT: only a record of this term is ever committed by counting (F4).
 #pragma once
 
 #include <array>
@@ -27,16 +30,16 @@ namespace muster::election {
 
 class Tenure {
 public:
-    // What the leader knows of one voter or spare.
+    // What the leader knows about one voter or spare.
     struct Peer {
-        TimePoint sent = TimePoint::min();      // s of the newest answered request
-        std::uint32_t lease_ms = 0;             // the lease that it was asked under
-        std::uint64_t answered = 0;             // its seq
-        std::uint64_t asked = 0;                // seq of the last request
-        TimePoint asked_at = TimePoint::min();  // when that was
-        TimePoint heard = TimePoint::min();     // the last answer, promised or not
-        TimePoint steady_since = never;         // has answered everything since then
-        Key key;                                // accepted in this term
+        TimePoint sent = TimePoint::min();      // s: send time of the newest Append it promised on
+        std::uint32_t lease_ms = 0;             // the lease that this Append requested
+        std::uint64_t answered = 0;             // seq of the newest Append it responded to
+        std::uint64_t asked = 0;                // seq of the last Append sent to it
+        TimePoint asked_at = TimePoint::min();  // when that was sent
+        TimePoint heard = TimePoint::min();     // its last response, with or without a promise
+        TimePoint steady_since = never;         // it has responded to every Append since then
+        Key key;  // the newest record it has acknowledged in this term
         bool ready = false;
         bool wants = false;
         bool departing = false;
@@ -50,35 +53,37 @@ public:
 
     void digest(Duration horizon, Digest& digest) const;
 
-    // ---- renewals ----
+    // ---- Renewals ----
 
-    // A round of requests leaves now. Answers its seq.
+    // Records that a round of Appends is being sent now. Returns its seq.
     std::uint64_t begin_round(TimePoint now, const Record& record);
-    // The leader's own part of that round; if the disk holds a promise that long.
+    // Counts the leader's own promise in the current round.
+    // REQUIRES: a promise of that length is on disk.
     void promised_self();
-    // The last round was sent to this peer, too. Whoever was asked last the longest time ago is
-    // forgotten for it, if too many are known: hosts that were replaced long since.
+    // Records that the current round was sent to this peer. If too many peers are known, evicts the
+    // one that was last sent to longest ago, which is typically a host that has been replaced.
     void asked(VoterId id, TimePoint now);
-    // REQUIRES: the answer is of this term.
+    // Records a response. REQUIRES: it belongs to this term.
     void answered(TimePoint now, VoterId id, const AppendAnswer& answer);
     TimePoint last_round() const { return last_round_; }
 
-    // ---- what follows ----
+    // ---- Lease and commit ----
 
-    // When the lease ends, by the record's sets; with `self` in them by its own part. In the
-    // distant past while no majority has answered.
+    // Returns when the lease ends, given the voter sets in `record`. `self` counts with its own
+    // promise. Returns TimePoint::min() until a majority has promised.
     TimePoint lease_end(const Record& record, VoterId self) const;
-    // Whether this very record is accepted by a majority; `durable` is the leader's own key.
+    // Returns true if a majority has stored exactly this record. `durable` is the key of the record
+    // on the leader's own disk.
     bool accepted(const Record& record, VoterId self, Key durable) const;
 
-    // The greatest record that was committed in this tenure.
+    // The newest record that was committed in this term.
     Key committed;
     bool acquired = false;
 
     const Peer* peer(VoterId id) const;
-    // Whether it has answered within this time.
+    // Returns true if the peer has responded within the given duration.
     bool hears(VoterId id, TimePoint now, Duration within) const;
-    // The voters that answer its renewals, `self` among them.
+    // Returns the voters that currently respond to renewals, including `self`.
     std::vector<VoterId> answering(const Record& record, VoterId self, TimePoint now) const;
 
 private:
@@ -87,7 +92,7 @@ private:
         TimePoint sent = TimePoint::min();
         std::uint32_t lease_ms = 0;
     };
-    static constexpr std::size_t rounds_kept = 64;  // far beyond a lease of them
+    static constexpr std::size_t rounds_kept = 64;  // far more than are sent during one lease
     static constexpr std::size_t max_peers = 64;
 
     TimePoint end_of(const std::vector<Voter>& set, const Record& record, VoterId self) const;

@@ -1,5 +1,6 @@
-// An answer to "who leads?", as one node can give it: in quorum mode by vote and lease, or by what
-// voters have told; in view mode by the bully rule. A value: true at the moment it was asked.
+// LeaderStatus is one node's view of who leads. In quorum mode it is based on votes and leases, or
+// on the responses of voters. In view mode it is based on the bully rule. It is a snapshot, valid
+// only at the time it was taken.
 #pragma once
 
 #include <cstdint>
@@ -10,66 +11,73 @@
 #include "agent/election/config.h"
 #include "agent/election/event.h"
 #include "agent/election/ids.h"
-#include "agent/election/knowledge.h"
+#include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 
-// Whom to ask who leads: three voters at random, or all that are known.
+// Which voters a leader query goes to: three at random, or all that are known.
 enum class Asked : std::uint8_t { Three, All };
 
-// The newest question that the leader itself answered, its lease valid: it led this term at a
-// moment after the question.
+// The newest query that the leader itself responded to while its lease was valid. It proves that
+// `term` had a leader at some time after the query was sent.
 struct Confirmed {
     std::uint64_t question = 0;
     Term term = 0;
 };
 
-// A leader that a voter has heard.
-struct Heard {
+// What a node has learned about one cluster and its leader from that cluster's voters.
+struct KnownLeader {
+    ClusterId cluster = no_cluster;
     Term term = 0;
-    VoterId leader = no_voter;
-    Bytes name;
-    TimePoint at = TimePoint::min();
-    bool acquired = false;
-    std::vector<VoterId> answering;  // those that it hears
+    Bytes leader;                                 // empty if no voter has named one
+    TimePoint leader_seen_at = TimePoint::min();  // when the leader was last known to be active
+    TimePoint responded_at = TimePoint::min();    // when any voter last responded
+    std::vector<Bytes> voters;
+    std::vector<Bytes> answering;  // the voters that are reachable
+    bool tagged = false;           // the cluster appears in the tag of a live member
+};
+
+struct Knowledge {
+    using Known = KnownLeader;
 };
 
 struct LeaderView {
     struct VoterSeen {
         Bytes name;
         bool reachable = false;
-        VoterId id = no_voter;  // no_voter: not known to this node
+        VoterId id = no_voter;  // no_voter if this node does not know it
     };
     Mode mode = Mode::View;
     bool fenced = false;
     std::optional<Bytes> leader;
-    std::optional<Endpoint> address;  // of the leader, as gossip has it
+    std::optional<Endpoint> address;  // of the leader, according to gossip
     bool self = false;
-    std::optional<Term> term;  // the token
+    std::optional<Term> term;  // the fencing token
     std::uint32_t lease_ms = 0;
     std::uint32_t age_ms = 0;
     std::uint8_t needed = 0;
     std::uint8_t reachable = 0;
     std::vector<VoterSeen> voters;
     ClusterId cluster = no_cluster;
-    std::uint64_t version = 0;  // of the voter set: the record's index; 0: not known
-    std::uint8_t target = 0;    // voters wanted; 0: not known
-    std::string reason;         // why there is none
-    bool unfounded = false;     // there is none because the cluster has not been founded yet
-    // The voters that are missing, if so many are that nobody can lead; to a non-voter by what
-    // gossip says of them.
+    std::uint64_t version = 0;  // of the voter set: the record's index; 0 if unknown
+    std::uint8_t target = 0;    // desired number of voters; 0 if unknown
+    std::string reason;         // why there is no leader
+    bool unfounded = false;     // there is no leader because no cluster exists yet
+    // The missing voters, if so many are missing that no leader can be elected. A non-voter bases
+    // this on gossip.
     std::vector<Bytes> missing;
-    // The last that a non-voter has heard of, if that member is there. Nobody vouches for it: a
-    // non-voter asks when somebody wants to know, or when a new leader is announced.
+    // The last leader that a non-voter has learned of, if that is still a member. It may be stale,
+    // because a non-voter queries only on demand or when a new leader is announced.
     struct Last {
         Bytes name;
         std::optional<Term> term;
     };
     std::optional<Last> last_leader;
-    std::vector<Knowledge::Known> conflict;  // other clusters that are seen
+    std::vector<KnownLeader> conflict;  // other clusters that this node sees
 
-    // Who leads, or else the last that was heard of: to be named, not to be relied on.
+    // Returns the leader, or else the last known one. Use it for display only.
     std::optional<Last> presumed() const { return leader ? Last{*leader, term} : last_leader; }
 };
 

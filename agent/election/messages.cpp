@@ -10,14 +10,14 @@
 
 namespace muster::election {
 
-// Records inside messages, as values of fields.
+// Lets a record be the value of a field.
 static void encode_value(const Record& record, Bytes& out) {
     encode(record, out);
 }
 
 namespace {
 
-// Reads like FieldReader, and records too: they are decoded by their own rules.
+// A FieldReader that also reads records, which have their own decoder and validation.
 class MessageReader : public FieldReader {
 public:
     using FieldReader::FieldReader;
@@ -45,7 +45,7 @@ public:
 template <class M, class T>
 constexpr bool is = std::is_same_v<std::remove_const_t<M>, T>;
 
-// The fields of each kind, for both directions.
+// These describe the fields of each kind of message, for both encoding and decoding.
 template <class Fields, class M>
 void describe_vote(Fields& field, M& body) {
     if constexpr (is<M, PreVote> || is<M, Vote>) {
@@ -138,7 +138,7 @@ constexpr std::array<const char*, 17> kind_names = {
     "LeaderAsk",  "LeaderAnswer"};
 static_assert(std::variant_size_v<Body> + 1 == kind_names.size());
 
-// A body of the kind that stands in a message; false when there is none.
+// Constructs the alternative of `body` for `kind`. Returns false if the kind is unknown.
 template <std::size_t... I>
 bool make_body(std::uint8_t kind, Body& body, std::index_sequence<I...> /*all*/) {
     return ((std::variant_alternative_t<I, Body>::kind == kind && (body.emplace<I>(), true)) ||

@@ -1,12 +1,12 @@
-// What voters say to each other, as values and as bytes.
+// The election's messages and their encoding.
 //
-// A memberlist user message: the type byte 4D, a version, a kind, and a msgpack map. Serf's agents
-// never see it: it goes to members with the muster mark alone. Every message names its cluster, who
-// speaks and who is meant: a copy that reaches another voter, or another life of the one meant,
-// changes nothing.
+// Each is a memberlist user message: the type byte 0x4D, a version, a kind, and a msgpack map. Serf
+// agents never receive one, because they are sent only to members that have the muster tag. Every
+// message names its cluster, sender and recipient. A copy that reaches another voter, or the same
+// node under a new id, therefore has no effect.
 //
-// Decoding is strict, and whole before anything is applied. Only form is checked here; what a
-// message means is decided by those who handle it.
+// Decoding is strict, and completes before anything is applied. It checks only the format. The
+// meaning is checked by Election.
 #pragma once
 
 #include <cstdint>
@@ -21,10 +21,10 @@ namespace muster::election {
 
 inline constexpr char message_type = '\x4D';
 inline constexpr std::uint8_t message_version = 1;
-// An Append with the largest record, and room for its other fields.
+// Fits an Append with the largest record.
 inline constexpr std::size_t max_message_size = 1380;
 
-// Would you vote for me in that term? Changes nothing at the one who is asked.
+// Asks whether the recipient would vote for the sender in term `asked`. Changes no state.
 struct PreVote {
     static constexpr std::uint8_t kind = 1;
     Term asked = 0;
@@ -32,15 +32,16 @@ struct PreVote {
 };
 struct PreVoteAnswer {
     static constexpr std::uint8_t kind = 2;
-    Term asked = 0;  // the term that was asked about
+    Term asked = 0;  // copied from the request
     bool granted = false;
     std::uint32_t promise_left_ms = 0;
-    std::optional<Record> record;  // if greater than the candidate's
+    std::optional<Record> record;  // set if it is newer than the candidate's
 };
 struct Vote {
     static constexpr std::uint8_t kind = 3;
     Key key;
-    Term transfer_of = 0;  // the leader of this term handed over; 0: an ordinary election
+    // The term whose leader transferred leadership; 0 in an ordinary election.
+    Term transfer_of = 0;
 };
 struct VoteAnswer {
     static constexpr std::uint8_t kind = 4;
@@ -54,28 +55,29 @@ struct Append {
     std::uint64_t seq = 0;
     std::uint32_t promise_ms = 0;
     Key key;
-    std::optional<Record> record;  // until the peer has it
+    std::optional<Record> record;  // included until the peer has acknowledged it
     Key committed;
-    std::vector<VoterId> answering;  // voters that the leader hears
+    std::vector<VoterId> answering;  // the voters that respond to the leader
 };
 struct AppendAnswer {
     static constexpr std::uint8_t kind = 6;
     std::uint64_t seq = 0;
-    Key key;  // durable
+    Key key;  // of the record on the sender's disk
     bool promised = false;
-    bool ready = false;      // past the wait after its start
-    bool wants = false;      // somebody waits at it to lead
-    bool departing = false;  // leaves for good
-    std::uint64_t wall = 0;  // its wall clock, seconds since 1970
+    bool ready = false;      // its wait after startup is over
+    bool wants = false;      // one of its clients is waiting to lead
+    bool departing = false;  // it is leaving permanently
+    std::uint64_t wall = 0;  // its wall clock, in Unix seconds
 };
-// The tenure of head.term is over.
+// The leader of header.term has resigned, and releases the recipient from its promise.
 struct Release {
     static constexpr std::uint8_t kind = 7;
 };
-// And you are to lead next.
+// Tells the recipient to start an election at once. Sent after Release.
 struct TransferNow {
     static constexpr std::uint8_t kind = 8;
 };
+// Asks the recipient to lock itself to a bootstrap or recovery.
 struct LockRequest {
     static constexpr std::uint8_t kind = 9;
     ClusterId attempt = no_cluster;
@@ -87,9 +89,10 @@ struct LockAnswer {
     ClusterId attempt = no_cluster;
     bool locked = false;
     Term term_floor = 0;
-    std::optional<Record> record;  // of a recovery: the voter's own
-    Bytes reason;                  // why not
+    std::optional<Record> record;  // in a recovery, the sender's current record
+    Bytes reason;                  // why the sender did not lock itself
 };
+// Announces the decision of a bootstrap or recovery.
 struct Founded {
     static constexpr std::uint8_t kind = 11;
     ClusterId attempt = no_cluster;
@@ -103,22 +106,23 @@ struct Cancel {
     static constexpr std::uint8_t kind = 13;
     ClusterId attempt = no_cluster;
 };
+// Asks for the outcome of an attempt. The response is Founded or Cancel.
 struct LockAsk {
     static constexpr std::uint8_t kind = 14;
     ClusterId attempt = no_cluster;
 };
-// Who leads? Anyone may ask.
+// Asks a voter who the leader is. Any member may send it.
 struct LeaderAsk {
     static constexpr std::uint8_t kind = 15;
     std::uint64_t seq = 0;
 };
 struct LeaderAnswer {
     static constexpr std::uint8_t kind = 16;
-    std::uint64_t seq = 0;      // of the question: an answer to an earlier one says nothing of now
-    VoterId leader = no_voter;  // no_voter: none that I know of
+    std::uint64_t seq = 0;      // of the query, so that stale responses can be recognized
+    VoterId leader = no_voter;  // no_voter if the sender knows of no leader
     Term leader_term = 0;
     Bytes leader_name;
-    bool self = false;  // I am the leader, and my lease holds
+    bool self = false;  // the sender is the leader, and its lease is valid
     std::uint32_t age_ms = 0;
     std::vector<Bytes> voters;
     std::vector<Bytes> answering;
@@ -130,7 +134,7 @@ using Body = std::variant<PreVote, PreVoteAnswer, Vote, VoteAnswer, Append, Appe
 
 struct Head {
     ClusterId cluster = no_cluster;
-    VoterId from = no_voter;  // no_voter: one that does not vote
+    VoterId from = no_voter;
     Bytes from_name;
     VoterId to = no_voter;
     Term term = 0;
@@ -141,7 +145,7 @@ struct Message {
     Body body;
 };
 
-// A message of ours before it is encoded.
+// An outgoing message before it gets its header and is encoded.
 struct Letter {
     VoterId to = no_voter;
     Bytes to_name;
@@ -149,10 +153,10 @@ struct Letter {
 };
 
 Bytes encode(const Message& message);
-// The whole user message, type byte first. The error names the kind and the field.
+// Decodes a complete user message, including the type byte. The error names the kind and the field.
 Result<Message> decode_message(BytesView bytes);
 const char* to_string(const Body& body);
-// Of its sender, and of all that it tells.
+// Returns the highest term in the message's header, records, term floor and leader term.
 Term greatest_term(const Message& message);
 
 }  // namespace muster::election

@@ -1,7 +1,7 @@
-// What the election wants done: the one shape in which it answers.
+// Output collects everything that Election wants its caller to do.
 //
-// Messages may leave at once: what depends on a write is kept inside the election until that write
-// was reported as stored, so nobody else can let it out too early.
+// The caller may send the messages at once. Election keeps a message that depends on a write until
+// that write is reported as stored, so the caller cannot send one too early.
 #pragma once
 
 #include <cstdint>
@@ -18,15 +18,15 @@
 
 namespace muster::election {
 
-// One user message for one member, as a datagram.
+// A user message for one member, to be sent as a datagram.
 struct Outgoing {
     VoterId to = no_voter;
     Bytes to_name;
-    std::optional<Endpoint> address;  // where its last election message came from; else by the view
+    std::optional<Endpoint> address;  // source of its last election message, if recent
     Bytes bytes;
 };
 
-// The user event muster:new-leader: it only makes others ask.
+// The user event muster:new-leader. It only prompts other nodes to query the voters.
 struct Announcement {
     ClusterId cluster = no_cluster;
     Term term = 0;
@@ -35,16 +35,16 @@ struct Announcement {
 
 struct Output {
     std::vector<Outgoing> messages;
-    std::optional<Write> write;  // at most one is ever running
+    std::optional<Write> write;  // at most one write runs at a time
     std::vector<Event> events;
     std::optional<Announcement> announce;
-    std::vector<HolderId>
-        release;  // tell them that they must end; Election::released() when they have
+    std::vector<HolderId> release;  // holders that must stop, and then be reported as released()
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    unsigned refused = 0;  // messages that changed nothing: malformed, or not meant for this life
+    // Number of messages that were malformed, stale or meant for another voter.
+    unsigned refused = 0;
 
-    // Empties everything and keeps the memory.
+    // Empties all fields, but keeps the vectors' capacity.
     void clear();
 };
 

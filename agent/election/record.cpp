@@ -7,7 +7,14 @@
 
 namespace muster::election {
 
+static_assert(max_voters <= max_list_size && max_once <= max_list_size);
+
 namespace {
+
+bool read_tuple(swim::MsgpackReader& reader, std::size_t elements) {
+    std::size_t count = 0;
+    return reader.read_array(count) && count == elements;
+}
 
 const Voter* find(const std::vector<Voter>& voters, VoterId id) {
     const auto found = std::find_if(voters.begin(), voters.end(),
@@ -15,7 +22,7 @@ const Voter* find(const std::vector<Voter>& voters, VoterId id) {
     return found == voters.end() ? nullptr : &*found;
 }
 
-// The description of both directions; `rec` is const when written.
+// Describes the fields for both encoding and decoding. `rec` is const when encoding.
 template <class Fields, class Rec>
 void describe_record(Fields& field, Rec& rec) {
     field("k", rec.key);
@@ -129,6 +136,41 @@ std::string flaw(const Record& record) {
         return "nobody was a voter before";
     }
     return "";
+}
+
+void encode_value(const Key& value, Bytes& out) {
+    swim::write_array(2, out);
+    encode_value(value.term, out);
+    encode_value(value.index, out);
+}
+
+bool decode_value(swim::MsgpackReader& reader, Key& value) {
+    return read_tuple(reader, 2) && decode_value(reader, value.term) &&
+           decode_value(reader, value.index);
+}
+
+void encode_value(const Voter& value, Bytes& out) {
+    swim::write_array(3, out);
+    encode_value(value.name, out);
+    encode_value(value.id, out);
+    encode_value(value.priority, out);
+}
+
+bool decode_value(swim::MsgpackReader& reader, Voter& value) {
+    return read_tuple(reader, 3) && decode_value(reader, value.name) &&
+           decode_value(reader, value.id) && decode_value(reader, value.priority) &&
+           !value.name.empty() && value.name.size() <= max_name && value.id != no_voter;
+}
+
+void encode_value(const OnceKey& value, Bytes& out) {
+    swim::write_array(2, out);
+    encode_value(value.hash, out);
+    encode_value(value.expiry, out);
+}
+
+bool decode_value(swim::MsgpackReader& reader, OnceKey& value) {
+    return read_tuple(reader, 2) && decode_value(reader, value.hash) &&
+           decode_value(reader, value.expiry);
 }
 
 void encode(const Record& record, Bytes& out) {

@@ -1,23 +1,28 @@
-// The replicated record: the whole of what a cluster's voters agree on. It is replaced as one, by
-// the leader alone, one voter changed at a time; there is no log of commands.
+// Record is everything that a cluster's voters agree on. There is no log of commands. Only the
+// leader replaces the record, always as a whole, and it changes one voter at a time.
 //
-// A change that is in flight stands in the record itself (`added`, `removed`): from then until it
-// is committed a majority is more than half of the voters AND more than half of those before. It is
-// one rule, for votes, acceptances and leases alike, evaluated with the greatest record that a node
-// holds, committed or not (schedules F3 and F5 in docs/election.md break simpler ones).
+// A change that is in flight is stored in the record itself (`added`, `removed`). Until it is
+// complete, a majority is more than half of the new voters AND more than half of the previous ones.
+// This one rule applies to votes, commits and leases. A node evaluates it with the newest record
+// that it has, committed or not. Schedules F3 and F5 in docs/election.md break simpler rules.
 //
-// Pure values; the bytes are those of msgpack, at most max_record_size of them, so that the message
-// that carries one stays a single datagram.
+// A record is encoded as msgpack in at most max_record_size bytes, so that a message that carries
+// one fits in a single datagram.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "agent/election/ids.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
+
+namespace muster::swim {
+class MsgpackReader;
+}
 
 namespace muster::election {
 
@@ -29,52 +34,54 @@ inline constexpr std::size_t max_record_size = 1100;
 struct Voter {
     Bytes name;
     VoterId id = no_voter;
-    std::uint8_t priority = 100;  // 0: votes, and does not lead
+    std::uint8_t priority = 100;  // 0 is a witness, which votes but never leads
     bool operator==(const Voter&) const = default;
 };
 
-// A key of `--once` that has been used: it goes when the wall clocks of a majority have passed
+// A `--once` key that has been used. It is removed when the wall clocks of a majority have passed
 // `expiry`.
 struct OnceKey {
-    std::uint64_t hash = 0;
-    std::uint64_t expiry = 0;  // seconds since 1970
+    std::uint64_t hash = 0;    // XXH3 of the key; two keys that collide count as one
+    std::uint64_t expiry = 0;  // Unix seconds
     bool operator==(const OnceKey&) const = default;
 };
 
 struct Record {
     Key key;
     ClusterId cluster = no_cluster;
-    std::uint8_t target = 0;  // voters wanted
+    std::uint8_t target = 0;  // desired number of voters
     std::uint32_t lease_ms = 0;
     std::uint32_t drift_ppm = 0;
     std::vector<Voter> voters;
-    std::optional<Voter> added;      // is in voters, was not before
-    std::optional<Voter> removed;    // was before, is not in voters
-    std::uint32_t lease_before = 0;  // while a change of the lease is in flight; else 0
+    std::optional<Voter> added;      // in `voters`, but not in the previous set
+    std::optional<Voter> removed;    // in the previous set, but not in `voters`
+    std::uint32_t lease_before = 0;  // the previous lease while a change of it is in flight, else 0
     std::vector<OnceKey> once;
-    // Entries of a newer version, key and value as they came, and how many.
+    // The encoded entries that a newer version added, and their number. They are passed on
+    // unchanged.
     Bytes unknown;
     std::uint8_t unknown_entries = 0;
 
     bool operator==(const Record&) const = default;
 
     bool in_flight() const { return added || removed || lease_before != 0; }
-    // The leader counts with the shorter lease and asks promises for the longer, while one changes.
+    // While the lease is being changed, the leader counts on the shorter one and requests promises
+    // for the longer one.
     std::uint32_t counted_lease_ms() const;
     std::uint32_t asked_lease_ms() const;
     std::uint32_t asked_promise_ms() const;
 
-    // voters - added + removed.
+    // Returns the previous voter set: voters - added + removed.
     std::vector<Voter> before() const;
     const Voter* voter(VoterId id) const;
     const Voter* voter_named(BytesView name) const;
-    // In voters, or in those before.
+    // Returns true if `id` is in the current or the previous voter set.
     bool counts(VoterId id) const;
-    // Voters and those before, each once.
+    // Returns the union of the current and the previous voter set.
     std::vector<Voter> electorate() const;
 };
 
-// Whether more than half of `set` satisfy `has(id)`.
+// Returns true if more than half of `set` satisfy `has(id)`.
 template <class Has>
 bool most_of(const std::vector<Voter>& set, Has has) {
     const auto agreed =
@@ -82,19 +89,29 @@ bool most_of(const std::vector<Voter>& set, Has has) {
     return 2 * static_cast<std::size_t>(agreed) > set.size();
 }
 
-// The one rule of majorities.
+// Returns true if the voters that satisfy `has(id)` are a majority of the current set and, while a
+// change is in flight, of the previous set too.
 template <class Has>
 bool majority(const Record& record, Has has) {
     return most_of(record.voters, has) && (!record.in_flight() || most_of(record.before(), has));
 }
 
-// Why the record is none, in words; empty if it is one.
+// Returns why the record is invalid, or an empty string if it is valid.
 std::string flaw(const Record& record);
 
-// REQUIRES: the encoding fits (see fits()).
+// REQUIRES: fits(record)
 void encode(const Record& record, Bytes& out);
+// Returns true if the encoded record has at most max_record_size bytes.
 bool fits(const Record& record);
-// The whole of `bytes`. Never answers a record with a flaw.
+// Decodes all of `bytes`. Never returns a record that fails validate().
 Result<Record> decode_record(BytesView bytes);
+
+// These let the types be used as fields (field_codec.h).
+void encode_value(const Key& value, Bytes& out);
+bool decode_value(swim::MsgpackReader& reader, Key& value);
+void encode_value(const Voter& value, Bytes& out);
+bool decode_value(swim::MsgpackReader& reader, Voter& value);
+void encode_value(const OnceKey& value, Bytes& out);
+bool decode_value(swim::MsgpackReader& reader, OnceKey& value);
 
 }  // namespace muster::election

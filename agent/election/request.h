@@ -1,5 +1,5 @@
-// What is asked of a node about its leader, and how it ends: exactly one Answer each, at once or
-// later. Plain values; Node::lead() takes them.
+// Client requests about leadership, as passed to Node::leader_request(). Each gets exactly one
+// Reply, at once or later.
 #pragma once
 
 #include <cstdint>
@@ -14,61 +14,63 @@
 
 namespace muster::election {
 
-// Ends when Node::leader() says as much as this node can find out: at once, or, where voters must
-// be asked, within ask_patience.
+// Completes when Node::leader() is as current as this node can make it. That is immediate, or
+// within leader_query_timeout if voters must be queried.
 struct AskLeader {};
 inline constexpr Duration ask_patience = std::chrono::milliseconds(200);
 
-// Ends with a verdict within check_patience.
+// Completes with a verdict within token_check_timeout.
 struct CheckToken {
     Term token = 0;
 };
 inline constexpr Duration check_patience = std::chrono::seconds(1);
 
-// Acts by this node's leadership under `name`, or goes on: Answer::lease_ms says for how long,
-// counted from before the question. An error when this node does not lead, or gives it up: then the
-// holder ends what it started, and says Released.
+// Begins or continues to act under this node's lease as `name`. Reply::lease_ms says for how
+// long, counted from before the request was sent. Fails if this node is not the leader or is
+// resigning. The holder must then stop what it started and send Released.
 struct Hold {
     HolderId holder = 0;
     Bytes name;
-    bool waits = false;  // it would lead if it could: leadership may come here (docs/election.md)
-    bool unfenced = false;  // in view mode too, where nothing is promised
+    bool waits = false;     // the client is waiting to lead, so leadership may move here
+    bool unfenced = false;  // also allow view mode, which gives no guarantees
 };
-// All that it started has ended. With `resign` leadership goes too, if nobody else holds, and this
-// node does not stand for `hold_off`.
+// Reports that everything the holder started has stopped. With `resign`, the leader also resigns if
+// it has no other holder, and does not campaign for `hold_off`.
 struct Released {
     HolderId holder = 0;
     bool resign = false;
     Duration hold_off{};
 };
 
-// Leader only. Ends when leadership is given up: Answer::term is the one that ended.
+// Leader only. Completes when the leader has resigned. Reply::term is the term that ended.
 struct GiveUp {
-    Bytes target;  // a voter's name; empty: whoever is first
+    Bytes target;  // the voter to transfer to; empty for an ordinary election
     Duration hold_off{};
 };
 
-// Leader only. Ends when the change is committed.
+// Leader only. Completes when the change is committed.
 struct ChangeVoters {
     enum class Action : std::uint8_t { Add, Remove, Replace, Target };
     Action action = Action::Add;
-    Bytes name;               // who comes (Add, Replace), or goes (Remove)
-    Bytes old;                // Replace: who goes
+    Bytes name;               // the voter to add (Add, Replace) or remove (Remove)
+    Bytes old;                // Replace: the voter to remove
     std::uint8_t target = 0;  // Target: 1 to max_voters
 };
 
-// Leader only. Done without an error: the command may start, and the key is used up.
+// Leader only. On success the key is used up and the command may start.
 struct UseOnce {
     Bytes key;
-    std::uint64_t expiry = 0;  // seconds since 1970: until then the key stays used
+    std::uint64_t expiry = 0;  // Unix seconds; the key stays used until then
 };
 
-// Founds the cluster again with these of its voters. Ends when all of them have agreed, or not.
+// Recovers the cluster with the named voters. Completes when all of them have agreed, or the
+// attempt has failed.
 struct Recover {
     std::vector<Bytes> names;
 };
 
-// Becomes another voter, of no cluster: Answer::id, which waits for Answer::waits_ms.
+// Leaves the cluster and becomes a new voter with the id Reply::id. That voter does not vote for
+// Reply::waits_ms.
 struct Reset {
     bool force = false;
 };
@@ -78,14 +80,14 @@ using Request = std::variant<AskLeader, CheckToken, Hold, Released, GiveUp, Chan
 
 struct Answer {
     std::uint64_t request = 0;
-    std::string error;               // empty: done
-    bool not_leader = false;         // the error is that this node does not lead: another one may
-    Term term = 0;                   // of the leadership that was held, or given up; 0: unfenced
-    ClusterId cluster = no_cluster;  // in which that term counts
-    std::uint32_t lease_ms = 0;      // of Hold: what is left of it
-    std::uint32_t full_ms = 0;       // and how long one lease is
-    bool gives_up = false;           // of Hold: this node leads, and is giving that up
-    bool held = false;               // of Hold: it leads, and another client acts under that name
+    std::string error;               // empty on success
+    bool not_leader = false;         // the error is that this node is not the leader
+    Term term = 0;                   // the term that was held or resigned; 0 if unfenced
+    ClusterId cluster = no_cluster;  // the cluster that this term belongs to
+    std::uint32_t lease_ms = 0;      // Hold: the remaining time
+    std::uint32_t full_ms = 0;       // Hold: the length of a full lease
+    bool gives_up = false;           // Hold: this node is the leader, but is resigning
+    bool held = false;               // Hold: another client holds that name
     TokenVerdict verdict = TokenVerdict::Unknown;
     VoterId id = no_voter;
     std::uint32_t waits_ms = 0;

@@ -1,4 +1,4 @@
-// What one node's election begins with: its configuration, and what its file said.
+// Everything that a node's election starts with: its configuration and the content of its file.
 #pragma once
 
 #include "agent/election/config.h"
@@ -7,7 +7,7 @@
 namespace muster::election {
 
 struct Setup {
-    Config config;  // its name is the node's
+    Config config;  // `name` is set to the node's name
     Found found;
 };
 

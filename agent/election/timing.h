@@ -1,13 +1,15 @@
-// The times of an election, as numbers of the clock bound and the lease.
+// The election's durations, derived from the lease L and the bound rho on clock drift. A promise
+// lasts
 //
 //     P = ceil(L * (1 + rho) / (1 - rho)) + 1 ms
 //
-// L is counted by the leader from before it asked, P by the voter from when it answered. Both
-// clocks may be wrong, each within [1 - rho, 1 + rho] of true time: so a promise outlasts the lease
-// that stands on it, on any two of them. A bound on one side only is too short.
+// The leader counts L from before it sent the Append. The voter counts P from when it handled it.
+// Each clock runs at a rate within [1 - rho, 1 + rho] of true time, so a promise outlasts the lease
+// that depends on it for any two clocks. Allowing for drift on only one side would make P too
+// short.
 //
-// L and rho stand in the replicated record, never in one node's configuration: a node that was
-// configured for a shorter lease would vote while the old leader still has its longer one.
+// L and rho are part of the replicated record, not of a node's configuration. Otherwise a node that
+// is configured with a shorter lease would vote while the old leader's longer lease is still valid.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +20,7 @@ namespace muster::election {
 
 struct Timing {
     std::uint32_t lease_ms = 800;
-    std::uint32_t spread_ms = 300;    // J: over this the candidates' first attempts are strewn
+    std::uint32_t spread_ms = 300;    // J: candidates spread their first attempts over this time
     std::uint32_t drift_ppm = 10000;  // rho
 };
 
@@ -26,7 +28,7 @@ inline constexpr Timing standard_timing{};
 inline constexpr Timing steady_timing{5000, 2000, 10000};
 inline constexpr Timing fast_timing{150, 150, 10000};
 
-// What a record may say; beyond it a promise could be made to last for ever.
+// Limits on the values in a record. Without them, a promise could be made to last forever.
 inline constexpr std::uint32_t min_lease_ms = 8;
 inline constexpr std::uint32_t max_lease_ms = 60000;
 inline constexpr std::uint32_t max_drift_ppm = 200000;
@@ -40,7 +42,7 @@ constexpr std::uint32_t promise_ms(std::uint32_t lease_ms, std::uint32_t drift_p
 
 inline constexpr std::uint32_t max_promise_ms = promise_ms(max_lease_ms, max_drift_ppm);
 
-// H: how often a leader renews.
+// Returns H, the interval at which a leader renews its lease.
 constexpr Duration renewal(std::uint32_t lease_ms) {
     return std::chrono::milliseconds(lease_ms) / 8;
 }

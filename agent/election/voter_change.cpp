@@ -26,14 +26,14 @@ BytesView zone_of(const Standing& standing, BytesView name) {
     return seen == nullptr ? BytesView{} : BytesView(seen->zone);
 }
 
-// Neither a witness nor one that is drained leads for long.
+// Returns false for a witness, and for a drained voter, which would resign again at once.
 bool may_lead(const Standing& standing, const Voter& voter) {
     const Seen* seen = standing.view.find(voter.name);
     return voter.priority > 0 && (seen == nullptr || !seen->drained);
 }
 
-// A ready spare, from a zone without a voter if there is one.
-std::optional<Voter> replacement(TimePoint now, const Standing& standing, VoterId leaving) {
+// Returns a ready spare, preferably from a zone that has no other voter.
+std::optional<Voter> pick_spare(TimePoint now, const Standing& standing, VoterId leaving) {
     const std::vector<Voter> found = ready_spares(now, standing);
     const auto fresh = std::find_if(found.begin(), found.end(), [&](const Voter& spare) {
         return std::none_of(
@@ -48,7 +48,7 @@ std::optional<Voter> replacement(TimePoint now, const Standing& standing, VoterI
     return found.empty() ? std::nullopt : std::optional(found.front());
 }
 
-// A voter's name under another id: its data directory was lost.
+// Replaces a voter whose name has reappeared with a new id, because it lost its data directory.
 std::optional<Change> swap_wiped(TimePoint now, const Standing& standing) {
     for (const Voter& spare : spares(standing)) {
         const Voter* former = standing.record.voter_named(spare.name);
@@ -64,7 +64,7 @@ std::optional<Change> swap_departing(TimePoint now, const Standing& standing) {
     for (const Voter& voter : standing.record.voters) {
         const Tenure::Peer* peer = standing.tenure.peer(voter.id);
         if (peer != nullptr && peer->departing) {
-            if (const auto spare = replacement(now, standing, voter.id)) {
+            if (const auto spare = pick_spare(now, standing, voter.id)) {
                 return Change{spare, voter.id};
             }
         }
@@ -90,7 +90,7 @@ bool silent(TimePoint now, const Standing& standing, const Voter& voter) {
 std::optional<Change> swap_silent(TimePoint now, const Standing& standing) {
     for (const Voter& voter : standing.record.voters) {
         if (voter.id != standing.self && silent(now, standing, voter)) {
-            if (const auto spare = replacement(now, standing, voter.id)) {
+            if (const auto spare = pick_spare(now, standing, voter.id)) {
                 return Change{spare, voter.id};
             }
         }
@@ -98,7 +98,9 @@ std::optional<Change> swap_silent(TimePoint now, const Standing& standing) {
     return std::nullopt;
 }
 
-// From odd to even only on the way to odd, or if even is wanted: an even set tolerates no more.
+// Adds a spare if there are fewer voters than the target. An even set tolerates no more failures
+// than the odd set below it. An odd set therefore grows only if the target is even, or if a second
+// spare is ready to follow.
 std::optional<Change> add_missing(TimePoint now, const Standing& standing) {
     const Record& record = standing.record;
     if (record.voters.size() >= record.target) {

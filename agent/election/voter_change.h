@@ -1,12 +1,12 @@
-// Changes of the voter set: what one is, when it is safe to begin, and which ones the leader makes
-// of itself (docs/election.md, "Changing the voters").
+// The rules for changing the voter set: when a change is valid, when it is safe to begin, and which
+// changes the leader makes automatically (docs/election.md, "Changing the voters").
 //
-// One at a time, of one voter: add, remove, or swap. It stands in the record as in flight until a
-// majority of the set before AND of the set after holds it; then a second record says that it is
-// done. Silence is what the leader itself does not hear, never what gossip says (F15); no death and
-// no leaving ever shrinks the set (F16).
+// A change adds, removes or replaces one voter, and only one change runs at a time. It is in flight
+// until a majority of the previous set AND of the new set have stored it. A second record then
+// marks it as complete. A voter counts as silent only if the leader itself does not hear from it;
+// gossip alone never replaces one (F15). Failures and leaves never shrink the set (F16).
 //
-// Pure functions of the record, the tenure and the view.
+// These are pure functions of the record, the lease and the gossip hints.
 #pragma once
 
 #include <cstdint>
@@ -18,33 +18,20 @@
 #include "agent/election/gossip_hints.h"
 #include "agent/election/leader_lease.h"
 #include "agent/election/record.h"
-#include "swim/base/request.h"
 
 namespace muster::election {
 
 struct Change {
     std::optional<Voter> add;
     VoterId remove = no_voter;
-    std::uint32_t lease_ms = 0;          // 0: as it is
-    std::uint8_t target = 0;             // 0: as it is
-    std::vector<Voter> priorities = {};  // voters of the set whose priority is another one now
+    std::uint32_t lease_ms = 0;          // 0 means unchanged
+    std::uint8_t target = 0;             // 0 means unchanged
+    std::vector<Voter> priorities = {};  // voters whose priority changes
     bool operator==(const Change&) const = default;
 };
 
-// A change that was asked for; its key once proposed.
-struct WantedChange {
-    RequestId request = 0;
-    Change change;
-    TimePoint deadline;
-    Key proposed;
-};
-struct WantedOnce {
-    RequestId request = 0;
-    OnceKey key;
-    Key proposed;
-};
-
-// What the leader stands on when it thinks of changes.
+// The leader's state, as an argument for the functions below. It holds references, so do not keep
+// it.
 struct Standing {
     const Config& config;
     const Record& record;
@@ -53,34 +40,37 @@ struct Standing {
     VoterId self;
 };
 
-// The record that would be proposed. Its key is that of the next one.
+// Returns the record that begins the change, with the next key.
 Record changed(const Record& record, const Change& change, Term term);
-// The record that says that the change is done.
+// Returns the record that marks the change in flight as complete.
 Record completed(const Record& record);
 
-// Why it cannot be made, ever, as the record stands; empty if it can.
+// Returns why the change cannot be applied to `record`, or an empty string if it can.
 std::string objection(const Record& record, const Change& change, VoterId self);
-// Whether it may begin now: the one to be added answers, and the lease is good in both sets for
-// long enough, so that the change cannot cost the quorum that proposes it.
+// Returns true if the change may begin now. The voter to be added must be responding, and at least
+// half of the lease must remain under both the old and the new set. The change then cannot cost the
+// leader its quorum.
 bool safe_to_begin(TimePoint now, const Standing& standing, const Change& change);
 
-// Candidates outside the set that the view shows: those to be kept informed.
+// Returns the live candidates that are not voters. The leader keeps them up to date.
 std::vector<Voter> spares(const Standing& standing);
-// A spare that may become a voter; `settled`: after having answered everything for long enough.
+// Returns true if the spare may become a voter. With `settled`, it must also have responded to
+// every Append for Config::settle.
 bool ready(TimePoint now, const Standing& standing, const Voter& spare, bool settled);
 
-// To whom the leader hands over of itself, while nobody acts by its leadership: a voter of higher
-// priority that has long answered everything; or, when nobody at the leader has held or waited for
-// `quiet`, one at which somebody waits.
+// Returns the voter that an idle leader should transfer to, or nullopt. The first choice is a voter
+// with a higher priority that has responded steadily for 30 s. The second is a voter with a waiting
+// client, if no local client is waiting (`wanted_here`) and the lease has been unused
+// (`unused_for`) for 2 s.
 std::optional<VoterId> successor(TimePoint now, const Standing& standing, bool wanted_here,
                                  Duration quiet);
 
-// A voter that answers, and could lead in the leader's place.
+// Returns a responding voter that could take over from the leader, or nullopt.
 std::optional<VoterId> replacement(TimePoint now, const Standing& standing);
 
-// What the leader changes by itself, in order of urgency: a voter that came back with a new id, one
-// that leaves for good, one that is silent, one that is missing; priorities that were configured
-// anew.
+// Returns the most urgent automatic change, or nullopt. In order: replace a voter that came back
+// with a new id, one that is leaving permanently, or one that is silent; add a missing voter; apply
+// changed priorities.
 std::optional<Change> duty(TimePoint now, const Standing& standing);
 
 }  // namespace muster::election

@@ -1,33 +1,85 @@
 #include "agent/election/write_gate.h"
 
+#include <utility>
+
 #include "swim/base/assert.h"
 
 namespace muster::election {
 
-Write Ledger::write(const State& state) {
+namespace {
+
+constexpr std::size_t max_queued_messages = 64;
+constexpr Duration write_timeout = std::chrono::seconds(10);
+
+}  // namespace
+
+WriteGate::WriteGate(const Found& loaded)
+    : stored_(loaded.slot ? loaded.slot->state : State{}),
+      counter_(loaded.slot ? loaded.slot->counter : 0),
+      stale_slot_(loaded.worse),
+      in_both_slots_(loaded.slot && loaded.twice) {}
+
+bool WriteGate::stalled(TimePoint now) const {
+    return busy() && now - write_began_ >= write_timeout;
+}
+
+Write WriteGate::begin_write(TimePoint now, const State& state) {
     MUSTER_ASSERT(!busy() && !failed_);
     in_flight_ = state;
     ++counter_;
-    return {counter_, safe_ ? 0 : worse_, encode_slot(state, counter_)};
+    write_began_ = now;
+    return {counter_, in_both_slots_ ? 0 : stale_slot_, encode_slot(state, counter_)};
 }
 
-bool Ledger::stored(std::uint64_t ticket) {
+bool WriteGate::complete_write(std::uint64_t ticket) {
     if (!busy() || ticket != counter_) {
         return false;
     }
     stored_ = std::move(*in_flight_);
     in_flight_.reset();
-    safe_ = true;
+    in_both_slots_ = true;
     return true;
 }
 
-bool Ledger::fail(std::uint64_t ticket) {
+bool WriteGate::fail_write(std::uint64_t ticket) {
     if (!busy() || ticket != counter_) {
         return false;
     }
     in_flight_.reset();
     failed_ = true;
+    queued_.clear();
     return true;
+}
+
+void WriteGate::queue(const Message& message) {
+    if (queued_.size() == max_queued_messages) {
+        queued_.pop_front();
+    }
+    queued_.push_back(message);
+}
+
+std::optional<Message> WriteGate::dequeue(const State& state) {
+    if (queued_.empty() || !is_durable(state)) {
+        return std::nullopt;
+    }
+    Message next = std::move(queued_.front());
+    queued_.pop_front();
+    return next;
+}
+
+void WriteGate::digest_writes(Digest& digest) const {
+    digest.add(stored_);
+    digest.add(std::uint64_t{busy()} + 2 * std::uint64_t{failed_} +
+               4 * std::uint64_t{in_both_slots_});
+    if (in_flight_) {
+        digest.add(*in_flight_);
+    }
+}
+
+void WriteGate::digest_queue(Digest& digest) const {
+    for (const Message& message : queued_) {
+        digest.add(encode(message));
+    }
 }
 
 }  // namespace muster::election

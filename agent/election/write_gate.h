@@ -1,55 +1,64 @@
-// The voter's disk, as the deciding code sees it: which state is known to be on it, and which is on
-// its way. One write at a time.
+// WriteGate tracks which hard state is on disk and which is being written. One write runs at a
+// time. Incoming messages that could change the hard state are queued here until it completes.
 //
-// A write that failed is never retried: the kernel may have dropped the page, and a second fsync
-// would report success. From then on nothing is stored any more until the process is restarted.
+// A failed write is never retried, because the kernel may have dropped the dirty page and a second
+// fsync would then report success. After a failure nothing is written until the process restarts.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
-#include <utility>
 
 #include "agent/election/digest.h"
+#include "agent/election/event.h"
 #include "agent/election/hard_state.h"
-#include "agent/election/output.h"
+#include "agent/election/messages.h"
+#include "swim/base/time.h"
 
 namespace muster::election {
 
-class Ledger {
+class WriteGate {
 public:
-    explicit Ledger(const Found& found)
-        : stored_(found.slot ? found.slot->state : State{}),
-          counter_(found.slot ? found.slot->counter : 0),
-          worse_(found.worse),
-          safe_(found.slot && found.twice) {}
+    explicit WriteGate(const Found& loaded);
 
     bool busy() const { return in_flight_.has_value(); }
     bool failed() const { return failed_; }
+    // Returns true if the current write has been running for 10 s or more.
+    bool stalled(TimePoint now) const;
+    // Returns the last state that was written, or else the one that was loaded at startup.
     const State& stored() const { return stored_; }
-    // Whether everything in `state` has been stored.
-    bool holds(const State& state) const { return safe_ && !busy() && stored_ == state; }
-
-    void digest(Digest& digest) const {
-        digest.add(stored_);
-        digest.add(std::uint64_t{busy()} + 2 * std::uint64_t{failed_} + 4 * std::uint64_t{safe_});
-        if (in_flight_) {
-            digest.add(*in_flight_);
-        }
+    // Returns true if both slots contain `state` and no write is running.
+    bool is_durable(const State& state) const {
+        return in_both_slots_ && !busy() && stored_ == state;
     }
 
-    // REQUIRES: !busy() && !failed()
-    Write write(const State& state);
-    // True if that ended the write that is running.
-    bool stored(std::uint64_t ticket);
-    bool fail(std::uint64_t ticket);
+    // Returns the write that the caller must perform. REQUIRES: !busy() && !failed()
+    Write begin_write(TimePoint now, const State& state);
+    // These record the outcome of the current write. They return false, and do nothing, if `ticket`
+    // belongs to another write. A failure also drops the queued messages.
+    bool complete_write(std::uint64_t ticket);
+    bool fail_write(std::uint64_t ticket);
+
+    // Queues an incoming message. Drops the oldest one if the queue is full.
+    void queue(const Message& message);
+    // Removes and returns the oldest queued message. Returns nullopt if there is none, or if
+    // `state` has to be written first.
+    std::optional<Message> dequeue(const State& state);
+    void drop_queued() { queued_.clear(); }
+
+    void digest_writes(Digest& digest) const;
+    void digest_queue(Digest& digest) const;
 
 private:
     State stored_;
     std::optional<State> in_flight_;
-    std::uint64_t counter_;  // of the last write begun; its ticket, too
-    std::size_t worse_;      // of the slots that were found
-    bool safe_;              // both slots hold `stored_`
+    std::uint64_t counter_;   // of the last write that was begun; also its ticket
+    std::size_t stale_slot_;  // the slot that was older or damaged at startup
+    bool in_both_slots_;      // both slots contain `stored_`
     bool failed_ = false;
+    TimePoint write_began_ = never;
+    std::deque<Message> queued_;
 };
 
 }  // namespace muster::election

@@ -1,6 +1,7 @@
 // The schedules that break simpler rules, F13 to F24: giving up, changes, knowledge, disks,
 // recovery. And what somebody can send who has recorded messages, or makes them up.
 #include "agent/election/once.h"
+#include "swim/base/hash.h"
 #include "tests/unit/election/table.h"
 
 using namespace muster;
@@ -8,6 +9,11 @@ using namespace muster::election;
 using namespace muster::election::test;
 
 namespace {
+
+// Hashes a --once key as the node does before it calls the election.
+std::uint64_t once_hash(BytesView key) {
+    return xxh3_64(key);
+}
 
 Table led_by_a() {
     Table table;
@@ -365,7 +371,7 @@ TEST_CASE("F23: a recovered cluster begins far above whatever an old side may re
     CHECK(table.at("A").state().record->cluster == ClusterId{77});
     const std::string leader = table.leads("A") ? "A" : "B";
     REQUIRE(table.leads(leader));
-    CHECK(table.term(leader) >= old_term + Founding::recovery_step);
+    CHECK(table.term(leader) >= old_term + Bootstrap::recovery_step);
     // The old side asks ids that are no more.
     table.heal();
     const std::uint64_t refused = table.seat("A").refused;

@@ -1,0 +1,48 @@
+#include "agent/election/mailbox.h"
+
+namespace muster::election {
+
+namespace {
+
+constexpr std::size_t max_addresses = 64;
+// A voter that is silent for this long may have moved, and would never notice that messages still
+// go to its old address. From then on only the address from gossip is used.
+constexpr Duration address_ttl = std::chrono::seconds(5);
+
+}  // namespace
+
+void Mailbox::send(const State& state, const Letter& envelope, Output& out) const {
+    Message message;
+    message.head.cluster = state.record ? state.record->cluster : no_cluster;
+    message.head.from = state.id;
+    message.head.from_name = node_name_;
+    message.head.to = envelope.to;
+    message.head.term = state.term;
+    message.body = envelope.body;
+    Outgoing outgoing{envelope.to, envelope.to_name, {}, encode(message)};
+    const auto known = addresses_.find(envelope.to);
+    if (known != addresses_.end()) {
+        outgoing.address = known->second.endpoint;
+    }
+    out.messages.push_back(std::move(outgoing));
+}
+
+void Mailbox::send_deferred(const State& state, Output& out) {
+    const std::vector<Letter> due = std::exchange(deferred_, {});
+    for (const Letter& envelope : due) {
+        send(state, envelope, out);
+    }
+}
+
+void Mailbox::remember_address(TimePoint now, VoterId sender, const Endpoint& endpoint) {
+    if (addresses_.size() < max_addresses || addresses_.count(sender) != 0) {
+        addresses_[sender] = {endpoint, now};
+    }
+}
+
+void Mailbox::expire_addresses(TimePoint now) {
+    std::erase_if(addresses_,
+                  [now](const auto& each) { return now - each.second.received_at > address_ttl; });
+}
+
+}  // namespace muster::election

@@ -1,0 +1,215 @@
+#include "agent/election/reconfigurator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/election/once.h"
+
+namespace muster::election {
+
+namespace {
+
+constexpr Duration change_timeout = std::chrono::seconds(30);
+constexpr Duration spare_renewal_interval = std::chrono::seconds(2);
+constexpr Duration min_transfer_backoff = std::chrono::seconds(30);
+constexpr Duration max_transfer_backoff = std::chrono::minutes(10);
+
+void finish_request(RequestId request, std::string error, Output& out) {
+    RequestDone done;
+    done.request = request;
+    done.error = std::move(error);
+    out.done.push_back(std::move(done));
+}
+
+// Returns the wall clocks of this node and of the voters that have responded in this term.
+std::vector<std::uint64_t> known_wall_clocks(const Standing& context, std::uint64_t own_wall) {
+    std::vector<std::uint64_t> walls;
+    for (const Voter& voter : context.record.voters) {
+        const Tenure::Peer* peer = context.tenure.peer(voter.id);
+        if (voter.id == context.self) {
+            walls.push_back(own_wall);
+        } else if (peer != nullptr && peer->heard != TimePoint::min()) {
+            walls.push_back(peer->wall);
+        }
+    }
+    return walls;
+}
+
+}  // namespace
+
+void Reconfigurator::end_term(Output& out) {
+    if (pending_change_) {
+        finish_change("leadership was lost: the change may or may not have been made", out);
+    }
+    for (const PendingOnce& each : pending_once_) {
+        finish_request(each.request, "leadership was lost: not run", out);
+    }
+    pending_once_.clear();
+    pending_voter_.reset();
+    unused_since_ = never;
+    last_change_ = never;
+}
+
+// ---- Requests ----
+
+std::string Reconfigurator::request_change(TimePoint now, const Standing& context,
+                                           RequestId request, const Change& change) {
+    if (pending_change_) {
+        return "another change is waiting or in flight";
+    }
+    if (std::string error = objection(context.record, change, context.self); !error.empty()) {
+        return error;
+    }
+    pending_change_ = PendingChange{request, change, now + change_timeout, {}};
+    return "";
+}
+
+std::string Reconfigurator::request_once(RequestId request, const OnceKey& key) {
+    if (pending_once_.size() >= max_once) {
+        return "too many keys are waiting";
+    }
+    pending_once_.push_back({request, key, {}});
+    return "";
+}
+
+void Reconfigurator::finish_committed(Key committed, bool is_leader, Output& out) {
+    const auto is_committed = [committed](Key proposed) {
+        return proposed != Key{} && proposed <= committed;
+    };
+    if (pending_change_ && is_committed(pending_change_->proposed)) {
+        finish_change("", out);
+    }
+    std::erase_if(pending_once_, [&](const PendingOnce& each) {
+        const bool done = is_committed(each.proposed);
+        if (done) {
+            finish_request(each.request, is_leader ? "" : "leadership was lost: not run", out);
+        }
+        return done;
+    });
+}
+
+void Reconfigurator::finish_change(std::string error, Output& out) {
+    finish_request(pending_change_->request, std::move(error), out);
+    pending_change_.reset();
+}
+
+// ---- Proposals ----
+
+Record Reconfigurator::complete_change(TimePoint now, const Record& record) {
+    last_change_ = now;
+    return completed(record);
+}
+
+std::optional<Record> Reconfigurator::next_record(TimePoint now, const Standing& context,
+                                                  std::uint64_t own_wall, Output& out) {
+    if (std::optional<Record> record = next_once_record(context, own_wall, out)) {
+        return record;
+    }
+    return next_change_record(now, context, out);
+}
+
+std::optional<Record> Reconfigurator::next_once_record(const Standing& context,
+                                                       std::uint64_t own_wall, Output& out) {
+    while (!pending_once_.empty()) {
+        Record next = context.record;
+        ++next.key.index;
+        next.key.term = context.tenure.term();
+        std::vector<std::uint64_t> walls = known_wall_clocks(context, own_wall);
+        const std::uint64_t wall = majority_wall(walls, next.voters.size());
+        // The requested expiry is based on this host's clock, which is often wrong soon after a
+        // boot. Other hosts will evaluate it, so rebase it on the median of the voters' clocks.
+        OnceKey key = pending_once_.front().key;
+        const std::uint64_t median = middle_wall(std::move(walls));
+        const std::uint64_t lifetime = key.expiry - std::min(key.expiry, own_wall);
+        key.expiry = median + std::min(lifetime, UINT64_MAX - median);
+        std::string error = use_once(key, wall, next.once);
+        if (error.empty() && !fits(next)) {
+            error = "the record would be too large: fewer keys, or shorter names of voters";
+        }
+        if (error.empty()) {
+            pending_once_.front().proposed = next.key;
+            return next;
+        }
+        finish_request(pending_once_.front().request, std::move(error), out);
+        pending_once_.erase(pending_once_.begin());
+    }
+    return std::nullopt;
+}
+
+std::optional<Record> Reconfigurator::next_change_record(TimePoint now, const Standing& context,
+                                                         Output& out) {
+    pending_voter_.reset();
+    std::optional<Change> next;
+    const bool requested = pending_change_ && pending_change_->proposed == Key{};
+    if (requested) {
+        next = pending_change_->change;
+        if (std::string error = objection(context.record, *next, context.self); !error.empty()) {
+            finish_change(std::move(error), out);
+            return std::nullopt;
+        }
+    } else {
+        next = duty(now, context);
+    }
+    if (!next || !objection(context.record, *next, context.self).empty()) {
+        return std::nullopt;
+    }
+    pending_voter_ = next->add;
+    const bool too_soon = last_change_ != never && now - last_change_ < context.config.change_pause;
+    if (too_soon || !safe_to_begin(now, context, *next)) {
+        if (requested && now >= pending_change_->deadline) {
+            finish_change(
+                "not safe to change: too few voters answer, or the one to be added does not", out);
+        }
+        return std::nullopt;
+    }
+    Record record = changed(context.record, *next, context.tenure.term());
+    if (requested) {
+        pending_change_->proposed = record.key;
+    }
+    if (!record.in_flight()) {
+        last_change_ = now;  // otherwise the pause begins in complete_change()
+    }
+    return record;
+}
+
+// ---- Renewals and transfers ----
+
+std::vector<Voter> Reconfigurator::spares_to_renew(TimePoint now, const Standing& context) {
+    std::vector<Voter> targets;
+    if (pending_voter_ && !context.record.counts(pending_voter_->id)) {
+        targets.push_back(*pending_voter_);
+    }
+    if (spares_renewed_at_ == TimePoint::min() ||
+        now - spares_renewed_at_ >= spare_renewal_interval) {
+        spares_renewed_at_ = now;
+        for (const Voter& spare : spares(context)) {
+            if (!pending_voter_ || pending_voter_->id != spare.id) {
+                targets.push_back(spare);
+            }
+        }
+    }
+    return targets;
+}
+
+// Transfers back off from 30 s to 10 min, so that two nodes that both want to lead alternate
+// slowly. The back-off starts over after a quiet period.
+std::optional<VoterId> Reconfigurator::consider_transfer(TimePoint now, const Standing& context,
+                                                         Usage usage) {
+    if (usage.held || unused_since_ == never) {
+        unused_since_ = now;
+    }
+    if (!usage.is_leader || usage.held || now < next_transfer_) {
+        return std::nullopt;
+    }
+    const std::optional<VoterId> target =
+        successor(now, context, usage.wanted, now - unused_since_);
+    if (target) {
+        const bool was_quiet = now >= next_transfer_ + max_transfer_backoff;
+        transfer_backoff_ = was_quiet ? min_transfer_backoff
+                                      : std::min(2 * transfer_backoff_, max_transfer_backoff);
+        next_transfer_ = now + transfer_backoff_;
+    }
+    return target;
+}
+
+}  // namespace muster::election
