@@ -28,10 +28,10 @@ namespace {
 constexpr int second_input = 3;
 constexpr std::size_t turn_bytes = 64 * 1024;
 constexpr int patience_ms = 10;
-// Somebody else has waited for it.
+// Reported if other code has already reaped the child.
 constexpr int unknown_status = 255;
 
-// glibc 2.36 declares it without saying that it is C.
+// Uses the raw system call, because glibc 2.36 declares pidfd_open() without extern "C".
 int open_pidfd(pid_t pid) {
     return static_cast<int>(syscall(SYS_pidfd_open, pid, 0U));
 }
@@ -51,7 +51,7 @@ struct Pipe {
     Descriptor reading;
     Descriptor writing;
 
-    // False: errno says why.
+    // Returns false and sets errno on failure.
     bool open() {
         int ends[2];
         if (pipe2(ends, O_CLOEXEC) != 0)
@@ -61,8 +61,8 @@ struct Pipe {
         return lift(reading) && lift(writing);
     }
 
-    // Above those that the child is given: where ours were closed, a pipe could be one of these,
-    // and be overwritten by another before it is in its place.
+    // Moves a descriptor above 0 to 3, which the child receives. If the parent has closed one of
+    // those, a pipe could get its number and be overwritten by an earlier dup2() in the child.
     static bool lift(Descriptor& end) {
         if (end.get() > second_input)
             return true;
@@ -73,13 +73,13 @@ struct Pipe {
     }
 };
 
-// Of the one end only: the other is a description of its own.
+// Affects only this end of the pipe. The other end is a separate open file description.
 void do_not_block(const Descriptor& end) {
     if (end)
         fcntl(end.get(), F_SETFL, O_NONBLOCK);
 }
 
-// All signals are held back in this thread while it lives.
+// Blocks all signals in the calling thread for the object's lifetime.
 class SignalsHeld {
 public:
     SignalsHeld() {
@@ -95,7 +95,7 @@ private:
     sigset_t before_{};
 };
 
-// Killed, but not ended when its Child was destroyed.
+// Processes that were killed but had not exited when their Child was destroyed.
 class LeftBehind {
 public:
     void add(pid_t pid) {
@@ -117,7 +117,7 @@ LeftBehind& left_behind() {
     return all;
 }
 
-// What the child is given; -1: nothing.
+// The descriptors to pass to the child, or -1 for none.
 struct Given {
     int input = -1;
     int output = -1;
@@ -127,7 +127,7 @@ struct Given {
 void close_from(unsigned first) {
     if (close_range(first, ~0U, 0) == 0)
         return;
-    // Before Linux 5.9, or forbidden.
+    // close_range() is missing before Linux 5.9, and may be forbidden.
     rlimit limit{};
     constexpr rlim_t most = 65536;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur > most)
@@ -136,8 +136,8 @@ void close_from(unsigned first) {
         close(static_cast<int>(fd));
 }
 
-// In the child: only calls that are safe after fork() in a process that has threads. The parent's
-// handlers must not run here, as what they write to is the parent's: signals are let in last.
+// Runs in the child and uses only async-signal-safe calls. Signals are unblocked last, because the
+// parent's handlers would write to descriptors that the parent uses.
 [[noreturn]] void become(Program& program, const Given& given) {
     setpgid(0, 0);
     struct sigaction as_usual {};
@@ -158,9 +158,9 @@ void close_from(unsigned first) {
     program.execute();
 }
 
-// All of it is in there before the child runs, so that one whose parent is killed meanwhile is not
-// given a part of it: a pipe, which is what programs expect, or a file in memory where it is more
-// than a pipe holds. None: errno says why.
+// Returns a descriptor that already holds all of `bytes`, so the child cannot see partial input if
+// the parent is killed. Uses a pipe, which programs expect, or a memfd if the input does not fit in
+// a pipe. Returns an invalid descriptor and sets errno on failure.
 Descriptor filled(BytesView bytes) {
     Pipe pipe;
     if (!pipe.open())
@@ -187,15 +187,15 @@ struct Child::Parts {
     void read_output(std::size_t most);
 
     pid_t pid = -1;
-    Descriptor end;  // its pidfd
+    Descriptor end;  // readable once the child has exited
     Descriptor output;
     Tail tail;
     bool ended = false;
-    bool waited_for = false;  // by somebody else: the pid may mean another by now
+    bool waited_for = false;  // reaped by other code, so the pid may have been reused
 };
 
 std::string failure_of(const End& end) {
-    constexpr int last_signal = 64;  // above that no signal is meant: 255 is what ssh says
+    constexpr int last_signal = 64;  // higher values are plain exit codes, such as ssh's 255
     if (end.status > signalled_status && end.status <= signalled_status + last_signal)
         return "ended by signal " + std::to_string(end.status - signalled_status);
     return end.status == 0 ? "" : "exit status " + std::to_string(end.status);
@@ -207,7 +207,7 @@ Child::Parts::~Parts() {
         return;
     if (!ended) {
         kill(-pid, SIGKILL);
-        kill(pid, SIGKILL);  // it may have gone to another group
+        kill(pid, SIGKILL);  // the child may have moved to another group
     }
     pollfd gone{end.get(), POLLIN, 0};
     poll(&gone, 1, patience_ms);
@@ -215,7 +215,7 @@ Child::Parts::~Parts() {
         left_behind().add(pid);
 }
 
-// None: it has not ended. It stays to be waited for, and its pid its own.
+// Returns nullopt while the child runs. Does not reap it, so the pid stays reserved.
 std::optional<int> Child::Parts::status() {
     siginfo_t how{};
     if (waitid(P_PID, static_cast<id_t>(pid), &how, WEXITED | WNOHANG | WNOWAIT) != 0) {
@@ -251,7 +251,7 @@ Result<Child> Child::start(const Command& command) {
         Program::prepare(command.arguments, command.environment, command.directory);
     if (!program)
         return program.error();
-    // Before anything runs: that there may be one, and room for it.
+    // Before forking, check that pidfds are supported and reserve a descriptor for the child's.
     Descriptor room(open_pidfd(getpid()));
     if (!room)
         return error_of("cannot watch a process", command, errno);
@@ -274,7 +274,7 @@ Result<Child> Child::start(const Command& command) {
         if (parts->pid < 0)
             return error_of("cannot start a process", command, errno);
     }
-    // Both do it, so that it is done when either goes on.
+    // Parent and child both call setpgid(), so the group exists whichever runs first.
     setpgid(parts->pid, parts->pid);
     room.close();
     parts->end = Descriptor(open_pidfd(parts->pid));
@@ -302,16 +302,16 @@ std::vector<int> Child::descriptors() const {
 std::optional<End> Child::serve() {
     if (parts_->ended)
         return std::nullopt;
-    // First: what it has written before its end is then in the pipe.
+    // Check for exit before reading, so that all output written before the exit is in the pipe.
     const std::optional<int> status = parts_->status();
     if (!status) {
         parts_->read_output(turn_bytes);
         return std::nullopt;
     }
-    // What there is, and no more: others may write on for ever.
+    // Read only what is buffered now, because other processes may keep writing forever.
     int left = 0;
     if (parts_->output && ioctl(parts_->output.get(), FIONREAD, &left) == 0)
-        parts_->read_output(static_cast<std::size_t>(left) + 1);  // its end, if nobody has it
+        parts_->read_output(static_cast<std::size_t>(left) + 1);  // + 1 to detect EOF
     parts_->ended = true;
     const std::uint64_t written = parts_->tail.written();
     return End{*status, parts_->tail.take(), written};

@@ -1,14 +1,15 @@
-// A child process that is given words, an environment and an input, and whose output is kept. It
-// leads a process group of its own, which is what is signalled; nothing of it blocks.
+// Runs a child process with the given arguments, environment and input, and captures its output.
+// The child leads its own process group, and signals go to that group. Does not depend on Asio.
 //
-// Wait for descriptors() with any loop, and call serve() when one of them is ready: output is read,
-// the end is noticed. A turn reads at most 64 KiB, so that a flood of output never has the loop for
-// itself. The inputs are whole before the program starts, whatever becomes of this process then:
-// who is given a part would take it for all. No signal disposition of the process is touched.
+// Poll descriptors() in any event loop and call process_events() when one is readable. The call
+// never blocks, and reads at most 64 KiB from a running child so that heavy output cannot starve
+// the loop. Inputs are written in full before the program starts, so it never sees truncated input,
+// even if the parent dies. The parent's signal dispositions are not changed.
 //
-// Invariant: the process is waited for by this part only, and not before its Child is destroyed, so
-// the pid means nobody else until then. One thread owns a Child; several may have one each.
-// Without Asio. Thin.
+// Invariant: only Child reaps the process, and not before its destructor runs. The pid therefore
+// cannot be reused until then.
+//
+// Thread safety: use each Child from one thread. Different threads may each own a Child.
 #pragma once
 
 #include <sys/types.h>
@@ -27,52 +28,54 @@
 namespace muster::process {
 
 struct Command {
-    std::vector<std::string> arguments;    // the first is looked for in the PATH of environment
-    std::vector<std::string> environment;  // all of it, "NAME=VALUE"; nothing is inherited
-    std::string directory;                 // empty: this process's own
-    Bytes input;                           // on standard input, which is then closed
-    std::optional<Bytes> second_input;     // on descriptor 3; none: it is closed
-    bool keeps_output = true;              // false: it writes where this process does
-    std::size_t output_limit = 8192;       // bytes kept, the last ones
+    std::vector<std::string> arguments;    // argv; the program is searched for in the PATH below
+    std::vector<std::string> environment;  // "NAME=VALUE" entries; nothing is inherited
+    std::string directory;                 // working directory; inherited if empty
+    Bytes input;                           // standard input, followed by EOF
+    std::optional<Bytes> second_input;     // descriptor 3; closed if nullopt
+    bool keeps_output = true;              // if false, stdout and stderr are inherited
+    std::size_t output_limit = 8192;       // how many trailing bytes of output to keep
 };
 
-// How it ended, as a shell says it: 128 + the signal if one ended it; 126 and 127: it could not be
-// run.
+// How a child exited. As in a shell, `status` is 128 plus the signal number if a signal killed it,
+// and 126 or 127 if the program could not be executed.
 struct End {
     int status = 0;
-    Bytes output;               // the end of what it wrote to standard output and error
-    std::uint64_t written = 0;  // bytes in all
+    Bytes output;               // the tail of standard output and standard error
+    std::uint64_t written = 0;  // total bytes of output
 };
 
-// For a person: "ended by signal 9", "exit status 3"; empty if it ended well.
+// Returns a description such as "ended by signal 9" or "exit status 3". Empty on success.
 std::string failure_of(const End& end);
 
 class Child {
 public:
-    // Returns before the program is loaded: a slow disk holds the child, not its parent. That it
-    // cannot be run is an end of it (126, 127), and a sentence in its output; an error is what the
-    // machine or the command is to blame for: no descriptor, no process, a NUL byte in a word.
-    // REQUIRES: SIGCHLD is not ignored here, or how it ended is lost (the status is 255).
+    // Starts the command. Returns before the program is loaded, so a slow disk delays only the
+    // child. If the program cannot be executed, the child exits with 126 or 127 and its output
+    // contains the reason. Returns an error if descriptors or processes are exhausted, or if the
+    // command is invalid (for example, a NUL byte in an argument).
+    // REQUIRES: SIGCHLD is not ignored. Otherwise the exit status is lost and reported as 255.
     static Result<Child> start(const Command& command);
-    // Kills the group if it has not ended. Waits 10 ms for that at most: a process that the kernel
-    // holds is waited for when another Child is started or destroyed, or with this process's end.
+    // Kills the process group if the child has not exited, and waits up to 10 ms. A process that is
+    // stuck in the kernel is reaped when a later Child is started or destroyed.
     ~Child();
     Child(Child&& other) noexcept;
     Child& operator=(Child&& other) noexcept;
 
-    // To wait for until one is readable. They are this part's own: serve() closes them as it is
-    // done with them, so ask again after it, and let a loop that registers descriptors forget them
-    // before it.
+    // Returns the descriptors to poll for readability. Child owns them and process_events() may
+    // close them. Unregister them from the event loop before calling process_events(), and fetch
+    // them again afterwards.
     std::vector<int> descriptors() const;
-    // Does what can be done now. The end: the process itself has ended, whoever of its group may
-    // hold its output open. It is given once; there is nothing to wait for any more.
+    // Reads the available output. Returns the result exactly once, when the child itself has
+    // exited, even if other processes still hold its output open. descriptors() is empty after
+    // that.
     std::optional<End> serve();
-    // To the whole group. Also after the end, for those of it that are left.
+    // Signals the whole process group. Also reaches processes that remain after the child exits.
     void signal(int number) const;
-    // Whether any are, after the end. Looks at all processes of this machine.
+    // Returns true if other processes remain in the child's group. Scans every process in /proc.
     bool has_left_others() const;
-    // After the end: the output, if others hold it open. Whoever closes it ends them with their
-    // next write.
+    // Returns the output pipe if other processes still hold it open. Call after the child has
+    // exited. Once the pipe is closed, their next write raises SIGPIPE.
     Descriptor take_output();
     pid_t pid() const;
 

@@ -41,18 +41,18 @@ bool is_delegated(const std::string& path, const char* attribute) {
     return getxattr(path.c_str(), attribute, value, sizeof value) == 1 && value[0] == '1';
 }
 
-// Two who write to one cgroup are one too many: systemd's are left alone unless it says otherwise.
+// A cgroup must have a single writer, so systemd's cgroups are left alone unless delegated.
 bool is_ours(const std::string& path) {
     struct stat found {};
     if (stat(path.c_str(), &found) != 0)
         return false;
-    // Every cgroup but the root of the hierarchy says of which type it is.
+    // Every cgroup except the root has a cgroup.type file.
     const bool is_root = access((path + "/cgroup.type").c_str(), F_OK) != 0;
     return is_root || found.st_uid != 0 || is_delegated(path, "user.delegate") ||
            is_delegated(path, "trusted.delegate");
 }
 
-// Whether the guard of a cgroup of this name runs: it is named for it.
+// Returns true if the guard whose pid is in the cgroup's name is still running.
 bool is_guarded(std::string_view name) {
     pid_t guard = 0;
     name.remove_prefix(std::string_view(prefix).size());
@@ -61,10 +61,10 @@ bool is_guarded(std::string_view name) {
            ::kill(guard, 0) == 0;
 }
 
-// What a guard that was killed has left behind; those that are in use stay.
+// Removes the cgroups left behind by killed guards. Cgroups that are in use remain.
 void sweep(const std::string& parent) {
     const std::unique_ptr<DIR, int (*)(DIR*)> folder(opendir(parent.c_str()), &closedir);
-    // One thread: NOLINTNEXTLINE(concurrency-mt-unsafe)
+    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* entry = folder ? readdir(folder.get()) : nullptr) {
         const std::string_view name = entry->d_name;
         if (name.starts_with(prefix) && !is_guarded(name))
@@ -84,14 +84,14 @@ std::optional<std::string> own_cgroup(const std::string& cgroup, const std::stri
             own = line.substr(3);
     }
     std::istringstream mounts(mountinfo);
-    // With "..", it is outside of what this process may see.
+    // A path with ".." is outside this process's cgroup namespace.
     while (own && own->find("/..") == std::string::npos && std::getline(mounts, line)) {
         std::istringstream words(line);
         const std::vector<std::string> fields{std::istream_iterator<std::string>(words), {}};
         const std::size_t separator = line.find(" - cgroup2 ");
         constexpr std::size_t root = 3;
         constexpr std::size_t mount_point = 4;
-        // Of a mount that shows another part of the hierarchy our path says nothing.
+        // The path is valid only under a mount of the hierarchy's root.
         if (separator != std::string::npos && fields.size() > mount_point && fields[root] == "/")
             return fields[mount_point] + (*own == "/" ? "" : *own);
     }
@@ -109,7 +109,7 @@ CommandCgroup CommandCgroup::make() {
     if (mkdir(path.c_str(), mode) != 0)
         return {};
     CommandCgroup made(path);
-    // Before Linux 5.14 there is no way to kill all at once.
+    // cgroup.kill requires Linux 5.14.
     if (access((path + "/cgroup.kill").c_str(), W_OK) != 0) {
         made.remove();
         return {};

@@ -1,9 +1,10 @@
-// The cgroup of a command under `muster run`: whatever it forks is in there, and the kernel ends
-// all of it at once, however fast it forks.
+// A cgroup for the command of `muster run`. It contains every process that the command forks, so
+// the kernel can kill them all at once, however fast they fork.
 //
-// Only where a cgroup is ours to divide: in the hierarchy of version 2, at its root (a container's
-// own), delegated by systemd (`Delegate=yes`, a user's own units), or of another owner than root.
-// Elsewhere there is none, and the descendants are sought in /proc. Thin.
+// It is created only under cgroup v2, and only if this process may subdivide its own cgroup. That
+// cgroup must be the root of the hierarchy (as in a container), be delegated by systemd
+// (`Delegate=yes`, user units), or have an owner other than root. Otherwise callers fall back to
+// finding descendants in /proc.
 #pragma once
 
 #include <optional>
@@ -13,18 +14,18 @@ namespace muster::process {
 
 class CommandCgroup {
 public:
-    // Makes one below the cgroup of this process, named for it. None where none can be made: no
-    // error, as all that it does is done otherwise too.
+    // Creates a cgroup below this process's own, named after its pid. Returns an empty object if
+    // that is not possible. This is not an error, because callers have a fallback.
     static CommandCgroup make();
 
     CommandCgroup() = default;
     explicit operator bool() const { return !path_.empty(); }
 
-    // Puts this process in. False: it could not be, and is where it was.
+    // Moves the calling process into the cgroup. Returns false on failure.
     bool enter() const;
-    // Kills all that are in there.
+    // Kills every process in the cgroup.
     void kill() const;
-    // When nobody is in there any more.
+    // Removes the cgroup. Call once it is empty.
     void remove();
 
 private:
@@ -33,9 +34,8 @@ private:
     std::string path_;
 };
 
-// The path of this process's cgroup of version 2 in the file system, from the texts of
-// /proc/self/cgroup and /proc/self/mountinfo. None: there is no such hierarchy, or it is mounted
-// nowhere.
+// Returns the file system path of this process's v2 cgroup, given the contents of /proc/self/cgroup
+// and /proc/self/mountinfo. Returns nullopt if the hierarchy is absent or not mounted.
 std::optional<std::string> own_cgroup(const std::string& cgroup, const std::string& mountinfo);
 
 }  // namespace muster::process

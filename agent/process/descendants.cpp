@@ -24,11 +24,11 @@ std::optional<pid_t> number(std::string_view text) {
     return value;
 }
 
-// Calls `look` with the number of each process.
+// Calls `visit` with the pid of each process.
 template <class Look>
 void each_process(Look look) {
     const std::unique_ptr<DIR, int (*)(DIR*)> proc(opendir("/proc"), &closedir);
-    // One thread: NOLINTNEXTLINE(concurrency-mt-unsafe)
+    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* entry = proc ? readdir(proc.get()) : nullptr) {
         if (const std::optional<pid_t> pid = number(entry->d_name))
             look(*pid);
@@ -46,7 +46,7 @@ std::string stat_of(pid_t pid) {
 
 }  // namespace
 
-// pid (name) state ppid ...: the name ends with the last parenthesis.
+// The format is "pid (name) state ppid ...". The name ends at the last parenthesis.
 pid_t parent_in_stat(const std::string& stat) {
     const std::size_t name_end = stat.rfind(')');
     constexpr std::size_t state = 4;  // ") S "

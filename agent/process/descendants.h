@@ -1,6 +1,6 @@
-// Processes of others, found in /proc: all that have come of one, and those of a group. With
-// PR_SET_CHILD_SUBREAPER the former are everybody that a command has started, whatever sessions and
-// groups they have made since.
+// Finds a process's descendants, or the members of a process group, by scanning /proc. With
+// PR_SET_CHILD_SUBREAPER, the descendants include every process that a command has started, even
+// those that moved to another session or group.
 #pragma once
 
 #include <sys/types.h>
@@ -10,17 +10,18 @@
 
 namespace muster::process {
 
-// The parent in a line of /proc/PID/stat; 0 if it is none. The name in it may hold anything.
+// Returns the parent pid from the contents of /proc/PID/stat, or 0 if they are malformed. The
+// process name may contain any character.
 pid_t parent_in_stat(const std::string& stat);
 
-// Of `root`, without itself, in no particular order, and without `others` and what comes of them. A
-// process that forks meanwhile may be missed: ask again until there are none.
+// Returns the descendants of `root` in no particular order, omitting `excluded` and their
+// descendants. A concurrent fork may be missed, so repeat the call until none remain.
 std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& others = {});
 
-// Sends it to each of them. How many there were.
+// Sends `signal` to each process that descendants_of() returns, and returns their number.
 std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& others = {});
 
-// Whether anybody but its leader is in this process group, and has not ended.
+// Returns true if the process group contains a live process other than its leader.
 bool others_in_group(pid_t leader);
 
 }  // namespace muster::process

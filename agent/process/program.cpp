@@ -37,7 +37,7 @@ std::string path_of(const std::vector<std::string>& environment) {
     return "/bin:/usr/bin";
 }
 
-// An empty place is the current directory, as for a shell.
+// Returns the paths to try for `name`. As in a shell, an empty entry means the current directory.
 std::vector<std::string> candidates(std::string_view searched, const std::string& name) {
     std::vector<std::string> found;
     for (;;) {
@@ -54,26 +54,26 @@ bool holds_nul(const std::string& text) {
     return text.find('\0') != std::string::npos;
 }
 
-// Of the places in PATH: those where it is not, or where it cannot be seen.
+// Returns true if the PATH search should continue: the file is absent or inaccessible here.
 bool is_elsewhere(int error) {
     return error == ENOENT || error == ENOTDIR || error == EACCES || error == ESTALE ||
            error == ENODEV || error == ETIMEDOUT;
 }
 
-// strerror() takes a lock for its translations.
+// Avoids strerror(), which takes a lock to translate the message.
 std::string_view text_of(int error) {
     const char* const text = strerrordesc_np(error);
     return text != nullptr ? text : "unknown error";
 }
 
-// In one write, as others may write there too. Does not allocate.
+// Writes to standard error in one call, because other processes may share it. Does not allocate.
 void say(std::initializer_list<std::string_view> words) {
     constexpr std::size_t most = 8;
     iovec pieces[most];
     int count = 0;
     for (const std::string_view word : words) {
         MUSTER_ASSERT(static_cast<std::size_t>(count) < most);
-        // It is only read. NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
+        // writev() only reads the buffer. NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
         pieces[count++] = {const_cast<char*>(word.data()), word.size()};
     }
     (void)!writev(STDERR_FILENO, pieces, count);
@@ -131,7 +131,7 @@ int Program::missing() const {
     return error;
 }
 
-// From here on, only calls that are safe between fork() and exec.
+// The rest of this file may use only calls that are safe between fork() and exec.
 void Program::execute() {
     restore_descriptor_limit();
     if (!directory_.empty() && chdir(directory_.c_str()) != 0) {
@@ -146,8 +146,7 @@ void Program::execute() {
             script_[1] = path.data();
             execve(script_[0], script_.data(), variables_.data());
         }
-        // Of several places, the one where it may not be executed is what a person wants to hear
-        // of.
+        // Report EACCES in preference to a later "not found", because it is the more useful error.
         if (error != EACCES || !is_elsewhere(errno))
             error = errno;
         if (!is_elsewhere(errno))

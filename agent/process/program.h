@@ -1,6 +1,6 @@
-// A program that is about to take the place of a process: its words, its environment and the paths
-// where it may be, all prepared before fork(). In the child nothing allocates and nothing takes a
-// lock, which another thread of the parent may have held. Thin.
+// A program to execute in a child process. Its arguments, environment and candidate paths are
+// prepared before fork(). The child neither allocates nor takes a lock, because another thread of
+// the parent may have held that lock at the time of the fork.
 #pragma once
 
 #include <string>
@@ -11,32 +11,34 @@
 
 namespace muster::process {
 
-// As a shell has it.
+// Exit codes, following the shell's conventions.
 inline constexpr int cannot_execute = 126;
 inline constexpr int not_found = 127;
-inline constexpr int signalled_status = 128;  // and the signal
+inline constexpr int signalled_status = 128;  // plus the signal number
 
 class Program {
 public:
-    // Without a slash in it, the first word is looked for in the PATH of this environment
-    // ("/bin:/usr/bin" if it has none). Relative paths begin at the directory; empty: where this
-    // process is. An error if a word or a variable holds a NUL byte, as it would arrive cut off.
+    // Prepares a program. If the first argument has no slash, it is searched for in the PATH of
+    // `environment` (default "/bin:/usr/bin"). Relative paths are resolved against `directory`, or
+    // the current directory if that is empty. Returns an error if there is no program name or if a
+    // string contains a NUL byte, which would truncate it.
     static Result<Program> prepare(std::vector<std::string> arguments,
                                    std::vector<std::string> environment, std::string directory);
 
-    // Its lists point into its texts, which stay where they are when it is moved.
+    // Move-only: the pointer arrays refer to the strings, whose addresses survive a move.
     Program(Program&&) = default;
     Program& operator=(Program&&) = default;
     Program(const Program&) = delete;
     Program& operator=(const Program&) = delete;
     ~Program() = default;
 
-    // 0: one of the paths holds a program that may be executed. Else the errno of why none does,
-    // for who has to know it before anything begins.
+    // Returns 0 if one of the candidate paths is an executable file, otherwise ENOENT or EACCES.
+    // Lets the caller fail before it starts anything.
     int missing() const;
 
-    // After fork(), in the child. Ends it with 126 or 127 if the program cannot be run, and says so
-    // on standard error. Signals and descriptors are as the caller has set them.
+    // Replaces the process with the program. Call in the child after fork(). On failure, writes a
+    // message to standard error and exits with 126 or 127. The caller sets up signals and
+    // descriptors.
     [[noreturn]] void execute();
 
 private:
@@ -46,11 +48,11 @@ private:
     std::vector<std::string> arguments_;
     std::vector<std::string> environment_;
     std::string directory_;
-    std::string searched_;  // the PATH; empty: it was not searched
+    std::string searched_;  // the PATH that is searched; empty if there is no search
     std::vector<std::string> paths_;
     std::vector<char*> words_;
     std::vector<char*> variables_;
-    std::vector<char*> script_;  // the words if the file is a script that names no interpreter
+    std::vector<char*> script_;  // argv for running a script without a #! line in /bin/sh
 };
 
 }  // namespace muster::process

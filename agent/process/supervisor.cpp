@@ -23,7 +23,7 @@ namespace muster::process {
 
 namespace {
 
-// Between two rounds of killing: who forks meanwhile is met by the next one.
+// The pause between rounds of SIGKILL. A process forked during one round is killed in the next.
 constexpr int kill_round_ms = 5;
 constexpr int longest_wait_ms = 1000;
 
@@ -37,7 +37,7 @@ void close_if_open(int& fd) {
         close(std::exchange(fd, -1));
 }
 
-// Ours, and what is added to it.
+// Returns this process's environment, with the command's variables added or overriding.
 std::vector<std::string> environment_of(const SupervisedCommand& command) {
     std::vector<std::string> all;
     for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
@@ -62,18 +62,18 @@ std::vector<std::string> environment_of(const SupervisedCommand& command) {
     program.execute();
 }
 
-// What the guard tells the supervisor.
+// A message from the guard to the supervisor.
 struct Order {
     std::int64_t terminate_at = 0;
     std::int64_t kill_at = 0;
-    int signal = 0;  // not 0: send it to the command
+    int signal = 0;  // if nonzero, send this signal and leave the deadlines unchanged
 };
 
 Order order_of(const Moments& until) {
     return {until.terminate.time_since_epoch().count(), until.kill.time_since_epoch().count(), 0};
 }
 
-// The supervisor itself: one loop, in a process of its own.
+// The supervisor's main loop, which runs in its own process.
 class Supervisor {
 public:
     Supervisor(Program& program, Duration grace, const CommandCgroup& cgroup, int control,
@@ -113,7 +113,7 @@ private:
         }
     }
 
-    // Whoever has died is taken note of. True: nobody is left.
+    // Reaps all children that have exited. Returns true if no child remains.
     bool reap() {
         for (;;) {
             int status = 0;
@@ -203,7 +203,7 @@ std::optional<Error> Supervised::start(const SupervisedCommand& command, const M
         return program.error();
     int control[2];
     int report[2];
-    // Not a pipe: who writes to a supervisor that has just ended must not die of it.
+    // Use a socket, because writing to a pipe after the supervisor has exited would raise SIGPIPE.
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, control) != 0)
         return Error{"cannot make a socket: " + errno_text(errno)};
     if (pipe2(report, O_CLOEXEC) != 0) {
@@ -212,7 +212,7 @@ std::optional<Error> Supervised::start(const SupervisedCommand& command, const M
         close(control[1]);
         return Error{"cannot make a pipe: " + errno_text(error)};
     }
-    // If the supervisor is killed, what it leaves behind is ours.
+    // If the supervisor is killed, this process adopts its children.
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     others_ = descendants_of(getpid());
     cgroup_ = CommandCgroup::make();
@@ -232,7 +232,7 @@ std::optional<Error> Supervised::start(const SupervisedCommand& command, const M
     return std::nullopt;
 }
 
-// Neither waits: a supervisor that is stopped reads nothing, and the guard is to stand in for it.
+// Neither send blocks. A stopped supervisor reads nothing, and the guard must be able to take over.
 void Supervised::renewed(const Moments& until) const {
     const Order order = order_of(until);
     (void)send(control_, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -249,7 +249,7 @@ std::optional<CommandEnd> Supervised::take_end() {
     if (size < 0)
         return std::nullopt;
     if (size != static_cast<ssize_t>(sizeof end)) {
-        // Killed: it can say nothing, and whatever it kept is ours now.
+        // The supervisor was killed before it could report. This process has adopted its children.
         end = {signalled_status + SIGKILL, /*lost=*/true, /*orphaned=*/true};
     }
     kill_all();
@@ -261,7 +261,7 @@ void Supervised::kill_all() {
         cgroup_.kill();
         const std::size_t killed = signal_descendants(getpid(), SIGKILL, others_);
         pid_t pid = 0;
-        // Its number may be another's from now on.
+        // A reaped pid may be reused, so stop excluding it.
         while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
             std::erase(others_, pid);
         const bool is_alone = pid < 0 && errno == ECHILD;

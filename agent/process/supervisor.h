@@ -1,14 +1,17 @@
-// The process between `muster run` and its command. It leads the command's session, is the parent
-// of whatever the command leaves behind (PR_SET_CHILD_SUBREAPER), and ends all of it when the lease
-// that it was told of runs out, or when the guard, who tells it, is gone.
+// Runs the command of `muster run` under a supervisor process. The supervisor leads the command's
+// session and adopts its orphans (PR_SET_CHILD_SUBREAPER). It terminates all of them when the lease
+// expires or when the guard exits. The guard is the `muster run` process, which passes the lease's
+// deadlines to the supervisor.
 //
-// Where a cgroup can be made, the command is in it, and its end is the kernel's.
+// If a cgroup can be created, the command runs in it and the kernel kills it as a whole.
 //
-// The guard does the same at the same moment: each stands in for the other when it is killed or
-// stopped. Does; the moments are handed in. The guard kills and waits for all that comes of its
-// process from the start on, which has nothing else to do then: `muster run`, never the daemon.
-// What came of it before is not the command's: a shell leaves `> >(gzip)` to the program that it
-// becomes.
+// The guard enforces the same deadlines, so either process covers for the other if that one is
+// killed or stopped. The guard kills and reaps every descendant that it gains after start(), so it
+// must not start other children. Use this only in `muster run`, never in the daemon. Descendants
+// that existed before start() are left alone: a shell that execs the guard may hand down a child
+// such as `> >(gzip)`.
+//
+// Thread safety: use only in a single-threaded process.
 #pragma once
 
 #include <sys/types.h>
@@ -25,25 +28,25 @@
 namespace muster::process {
 
 struct SupervisedCommand {
-    std::vector<std::string> arguments;                            // the program first
-    std::vector<std::pair<std::string, std::string>> environment;  // added to ours
+    std::vector<std::string> arguments;  // argv, starting with the program
+    std::vector<std::pair<std::string, std::string>> environment;  // added to the guard's own
     Duration grace{};                                              // from SIGTERM to SIGKILL
 };
 
-// When the command is ended, as the lease has it.
+// When to signal the command unless the lease is renewed.
 struct Moments {
     TimePoint terminate;  // SIGTERM
     TimePoint kill;       // SIGKILL
 };
 
-// How the command ended.
+// How the command exited.
 struct CommandEnd {
-    int status = 0;         // as a shell shows it: the exit status, or 128 and the signal
-    bool lost = false;      // it was ended, since the lease was
-    bool orphaned = false;  // it was ended, since its supervisor was killed; then it is lost too
+    int status = 0;         // the exit code, or 128 plus the signal number
+    bool lost = false;      // terminated because the lease was lost
+    bool orphaned = false;  // terminated because the supervisor was killed; implies `lost`
 };
 
-// The guard's side. One command; not to be copied.
+// The guard's handle to one supervised command.
 class Supervised {
 public:
     Supervised() = default;
@@ -51,23 +54,24 @@ public:
     Supervised(const Supervised&) = delete;
     Supervised& operator=(const Supervised&) = delete;
 
-    // Starts the command, to be ended at these moments. The error is for a person.
-    // REQUIRES: SIGCHLD is not ignored; the signals that the guard waits for are blocked.
+    // Starts the command with the given deadlines. Returns a human-readable error on failure.
+    // REQUIRES: SIGCHLD is not ignored, and the signals that the guard waits for are blocked.
     std::optional<Error> start(const SupervisedCommand& command, const Moments& until);
-    // It is to be ended at others. Of no effect once it is being ended.
+    // Replaces the deadlines. Has no effect once termination has started.
     void renewed(const Moments& until) const;
-    // Ask the command to end, with this signal.
+    // Sends `signal` to the command and its descendants.
     void ask_to_end(int signal) const;
-    // Readable when the supervisor has something to say, or is gone.
+    // Returns a descriptor that becomes readable when the supervisor reports or exits.
     int descriptor() const { return report_; }
-    // Takes what it said. None: the command runs. REQUIRES: the descriptor was readable
+    // Reads the supervisor's report and kills any remaining processes. Returns nullopt if no report
+    // could be read. REQUIRES: descriptor() is readable.
     std::optional<CommandEnd> take_end();
-    // Kills whatever there still is, until nothing is: for when the supervisor does not.
+    // Kills the remaining processes until none is left. Use when the supervisor fails to do so.
     void kill_all();
 
 private:
     CommandCgroup cgroup_;
-    std::vector<pid_t> others_;  // that came of the guard before the command
+    std::vector<pid_t> others_;  // the guard's descendants from before start()
     pid_t pid_ = -1;
     int control_ = -1;
     int report_ = -1;

@@ -1,4 +1,4 @@
-// The last bytes of a stream, and how many there were in all. Pure.
+// Keeps the last `limit` bytes of a stream and counts the total. Performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -18,12 +18,12 @@ public:
         if (bytes.size() > limit_)
             bytes.remove_prefix(bytes.size() - limit_);
         kept_ += bytes;
-        // Seldom, so that a byte is moved once on average; never more than three times the limit.
+        // Trim rarely, so that each byte moves once on average. The size stays within 3 * limit_.
         if (kept_.size() > 2 * limit_)
             shorten();
     }
     std::uint64_t written() const { return written_; }
-    // Leaves nothing behind.
+    // Returns the retained bytes and empties the buffer.
     Bytes take() {
         shorten();
         return std::exchange(kept_, {});
