@@ -1,4 +1,4 @@
-// client::Agent: questions, each asked again until it is answered or patience has run out.
+// Implements client::Agent. Each request is retried until it succeeds or the timeout expires.
 #include <utility>
 
 #include "agent/api/messages/reply_reader_leader.h"

@@ -1,4 +1,4 @@
-// A thread inside somebody's program: signals are for the threads of its own.
+// Starts library threads with all signals blocked, so that signals go to the application's threads.
 #pragma once
 
 #include <pthread.h>
@@ -26,7 +26,7 @@ private:
 };
 
 inline std::thread quiet_thread(std::function<void()> work) {
-    const SignalsBlocked blocked;  // the new thread inherits it
+    const SignalsBlocked blocked;  // the new thread inherits the mask
     return std::thread(std::move(work));
 }
 

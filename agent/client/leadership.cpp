@@ -1,11 +1,11 @@
-// client::Leadership: a thread that renews it, by the rules of agent/api/lease.h.
+// Implements client::Leadership. A background thread renews the lease, timed by api::Countdown.
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
 #include <utility>
 
-#include "agent/api/lease.h"
+#include "agent/api/client/lease.h"
 #include "agent/api/messages/messages_leader.h"
 #include "agent/api/messages/reply_reader_leader.h"
 #include "agent/client/block_signals.h"
@@ -17,7 +17,8 @@ namespace muster::client {
 namespace {
 
 constexpr auto wait_between = std::chrono::milliseconds(100);
-// With the agent. Who has none at all for leadership asks whether this host leads now.
+// Minimum time to wait for the agent, so that wait() with a zero timeout can still check whether
+// this host leads now.
 constexpr auto least_patience = std::chrono::seconds(1);
 
 Duration from_ms(std::uint64_t ms) {
@@ -31,7 +32,7 @@ struct Leadership::Parts {
         : name(std::move(held)), patience(options.patience), line(options) {}
     ~Parts();
 
-    // Whether this host leads now, and we act by it. Throws what waiting does not mend.
+    // Tries once to acquire leadership. Throws on errors that retrying cannot fix.
     bool acquire(api::Client& from, api::Deadline answers_by);
     void run();
     void renew();
@@ -40,24 +41,24 @@ struct Leadership::Parts {
         api::ReadLed reply;
         TimePoint asked;
     };
-    // The error: the connection is lost.
+    // Sends one LeaderHold request. An error means that the connection is unusable.
     Result<Held> hold(api::Client& from, bool wants, api::Deadline deadline);
 
     const std::string name;
     const Duration patience;
     Line line;
-    api::Client* agent = nullptr;  // that we hold it from; null: not any more
+    api::Client* agent = nullptr;  // the connection that holds the lease; null once lost
     std::optional<api::Countdown> countdown;
     std::uint64_t term = 0;
     std::string cluster;
     std::atomic<TimePoint> ends = TimePoint::min();
 
-    std::mutex mutex;  // of waiting for the end
+    std::mutex mutex;  // for waiting on `ended`
     std::condition_variable ended;
     std::thread thread;
 };
 
-// The end counts from before the question: the answer may have lain in the socket.
+// The lease is counted from before the request, because the reply may have waited in the socket.
 Result<Leadership::Parts::Held> Leadership::Parts::hold(api::Client& from, bool wants,
                                                         api::Deadline deadline) {
     std::string body;
@@ -102,7 +103,7 @@ void Leadership::Parts::renew() {
     const TimePoint then = net::Clock().now();
     if (!held) {
         line.broke(held.error());
-        agent = nullptr;  // who connects again is another holder: it runs out
+        agent = nullptr;  // a new connection would be a different holder, so let the lease expire
     } else if (!held->error.empty() || held->reply.term != term) {
         countdown->end(then);
     } else {

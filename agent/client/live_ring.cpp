@@ -1,5 +1,5 @@
-// client::LiveRing: a thread that watches for changes of the ring, and copies its members after
-// each.
+// Implements client::LiveRing. A background thread watches for ring changes and fetches the ring's
+// members after each one.
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -14,15 +14,16 @@ namespace muster::client {
 
 namespace {
 
-// An agent that hangs tells nothing: so often it is asked, though it tells each change.
+// The agent reports every change, but only polling detects an agent that hangs.
 constexpr auto looks_apart = std::chrono::seconds(10);
-// One whose history cannot be read tells none. One that was just started uses nobody until it has
-// joined, and does not tell what is then as it was.
+// Used when notifications cannot be relied on. An agent whose history is unreadable sends none. A
+// restarted agent has an empty ring until it joins, and reports no change if the ring then equals
+// the one from before the restart.
 constexpr auto looks_apart_untold = std::chrono::seconds(1);
 
-// An agent that was just started has yet to meet the others: alone, it would own every key.
+// A restarted agent does not know the other members yet. Alone, it would own every key.
 constexpr auto first_meeting = std::chrono::seconds(3);
-// It looks for them for 10 s at most.
+// An agent waits at most 10 s for its initial join.
 constexpr auto first_join = std::chrono::seconds(11);
 
 }  // namespace
@@ -39,17 +40,17 @@ struct LiveRing::Parts {
     void begin();
     void run();
     void follow(api::Client& agent);
-    // Whether it was told.
+    // Fetches the ring. Returns false if that fails.
     bool look(api::Client& agent);
     void use(RingCopy now);
 
     const std::string name;
     const Duration patience;
     Line line;
-    std::string refusal;  // the agent's own, of the last look
+    std::string refusal;  // set if the agent rejected the request or its ring was unusable
     api::Clock::time_point trusted_from{};
-    api::Clock::time_point joined_by{};  // it has no ring before it has joined
-    std::mutex mutex;                    // of what follows
+    api::Clock::time_point joined_by{};  // an empty ring is ignored until then
+    std::mutex mutex;                    // guards `copy`
     std::condition_variable changed;
     RingCopy copy;
 
@@ -103,7 +104,7 @@ void LiveRing::Parts::begin() {
 void LiveRing::Parts::run() {
     while (api::Client* const agent = line.open(std::nullopt)) {
         follow(*agent);
-        trusted_from = api::Clock::time_point::max();  // the next one may be another process
+        trusted_from = api::Clock::time_point::max();  // the agent may have restarted
     }
 }
 
@@ -115,7 +116,7 @@ void LiveRing::Parts::follow(api::Client& agent) {
         trusted_from = api::Clock::now() + first_meeting;
         joined_by = api::Clock::now() + first_join;
     }
-    // What has changed before the watch began is seen by the look; what changes after it is told.
+    // refresh() picks up changes from before the watch started. The watch reports later ones.
     while (look(agent)) {
         const bool met = api::Clock::now() >= trusted_from;
         const bool tells = watch && !copy->ring->set().members().empty();

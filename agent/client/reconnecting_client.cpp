@@ -22,7 +22,7 @@ constexpr auto last_pause = std::chrono::seconds(2);
 std::vector<std::string> sockets(const Options& options) {
     if (!options.socket.empty())
         return {options.socket};
-    // NOLINTBEGIN(concurrency-mt-unsafe): who changes its environment while threads run has lost
+    // NOLINTBEGIN(concurrency-mt-unsafe): a threaded program must not modify its environment
     return api::sockets_to_try({.muster_api = std::getenv("MUSTER_API"),
                                 .xdg_runtime_dir = std::getenv("XDG_RUNTIME_DIR"),
                                 .is_root = ::geteuid() == 0});
@@ -32,7 +32,7 @@ std::vector<std::string> sockets(const Options& options) {
 }  // namespace
 
 Deadline deadline_in(Duration patience) {
-    // Longer than any process lives, and a sum that does not fit.
+    // Treat a century as infinite. Adding a much longer timeout would overflow.
     if (patience >= std::chrono::hours(24 * 365 * 100))
         return std::nullopt;
     return Clock::now() + std::max(patience, Duration::zero());
@@ -54,7 +54,7 @@ Line::Line(const Options& options)
         throw client::Error("cannot make an eventfd (are too many files open?)");
 }
 
-// Waits for input, if there is a descriptor for it; until the deadline, or until stop() was called.
+// Waits for input on `descriptor` (-1 for none), for the deadline, or for stop().
 Line::Woken Line::poll(int descriptor, Deadline deadline) const {
     for (;;) {
         const auto now = Clock::now();
@@ -148,7 +148,7 @@ bool Line::wait(Deadline deadline) {
 void Line::stop() noexcept {
     stopped_ = true;
     const std::uint64_t one = 1;
-    (void)!::write(wake_.get(), &one, sizeof one);  // it stays readable
+    (void)!::write(wake_.get(), &one, sizeof one);  // never read, so it stays readable
 }
 
 std::string Line::trouble() const {

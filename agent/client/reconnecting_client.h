@@ -1,5 +1,7 @@
-// A connection to the agent that is made again when it breaks, with longer and longer pauses, and
-// that any thread can end.
+// A blocking connection to the agent that reconnects with exponential backoff.
+//
+// Thread safety: stop(), stopped(), last_error() and error() may be called from any thread. All
+// other methods must be called from one thread at a time.
 #pragma once
 
 #include <atomic>
@@ -9,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/client.h"
+#include "agent/api/client/client.h"
 #include "agent/client/muster/client.h"
 #include "agent/os/descriptor.h"
 
@@ -19,35 +21,35 @@ class Line {
 public:
     explicit Line(const Options& options);
 
-    // The agent; null: the deadline has passed, or stop() was called. Throws if we may not connect,
-    // and never could.
+    // Returns the client, connecting first if necessary. Returns null if the deadline passes or
+    // stop() was called. Throws if permission is denied and no earlier connection has succeeded.
     api::Client* open(api::Deadline deadline);
-    // When an agent that is asked now is taken for one that hangs.
+    // Returns the deadline for the response to a request that is sent now.
     api::Deadline answers_by() const;
-    // It does not answer as it should: the next open() makes another connection, after a pause.
+    // Records an error and closes the connection. The next open() reconnects after a backoff.
     void broke(const muster::Error& error);
-    // Nor is it to go on with what was asked: the next open() makes another connection, at once.
+    // Closes the connection to abandon a request. The next open() reconnects without a backoff.
     void drop();
-    // It does: pauses begin with the shortest again.
+    // Resets the backoff and clears the last error.
     void works();
-    // Waits; less if stop() is called, or the agent goes.
+    // Sleeps until the deadline. Returns early on stop(), on input or if the agent disconnects.
     void sleep(api::Deadline deadline) const;
-    // Waits for something to read from the agent, which open() has given. False: the deadline has
-    // passed, or stop() was called.
+    // Waits for input from the agent. Returns false if the deadline passes or stop() was called.
+    // REQUIRES: open() has returned a client.
     bool wait(api::Deadline deadline);
 
-    // Any thread.
+    // Interrupts any wait and makes every later open() return null.
     void stop() noexcept;
     bool stopped() const { return stopped_; }
     std::string trouble() const;
-    // Of who was given no agent in time.
+    // Returns the exception to throw when open() has timed out.
     client::Error error() const;
 
 private:
     enum class Woken : std::uint8_t { Input, Time, Stopped };
     Woken poll(int descriptor, api::Deadline deadline) const;
 
-    // One step on the way to an agent that has greeted us. False: there is no time for it.
+    // Each performs one step of connecting. They return false on timeout or stop().
     bool connect(api::Deadline deadline);
     bool await_greeting(api::Deadline deadline);
 
@@ -55,25 +57,25 @@ private:
     Duration patience_;
     process::Descriptor wake_;
     std::optional<api::Client> client_;
-    bool greeted_ = false;       // by client_
-    bool was_greeted_ = false;   // by any
-    api::Deadline greeting_by_;  // of client_
+    bool greeted_ = false;       // client_ has completed the handshake
+    bool was_greeted_ = false;   // some connection has completed it
+    api::Deadline greeting_by_;  // for client_'s handshake
     api::Clock::duration pause_{};
     api::Clock::time_point next_try_{};
     std::atomic<bool> stopped_{false};
-    mutable std::mutex mutex_;  // of what follows
+    mutable std::mutex mutex_;  // guards last_error_
     std::string trouble_;
 };
 
-// With a record of which something has come: the rest follows at once.
+// How long to wait for the rest of a record once its first bytes have arrived.
 inline constexpr auto rest_patience = std::chrono::milliseconds(100);
 
-// Of an agent that does not answer.
+// Returns the error for an agent that does not respond.
 muster::Error silence();
 
-// Now and so long; none: for ever.
+// Returns now + timeout, or nullopt (no deadline) if the timeout is effectively infinite.
 api::Deadline deadline_in(Duration patience);
-// The earlier one.
+// Returns the earlier of two deadlines.
 api::Deadline earlier(api::Deadline a, api::Deadline b);
 
 }  // namespace muster::client

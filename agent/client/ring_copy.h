@@ -1,4 +1,4 @@
-// A ring as this library computes it, from its members as the agent tells them. Pure.
+// Builds the library's copy of a ring from the member list that the agent exports. Performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +20,8 @@ struct Ring::Parts {
 };
 using RingCopy = std::shared_ptr<const Ring::Parts>;
 
-// `before`: the last one, of which most is the same; may be null. The error: it is not the ring
-// that the agent has.
+// Builds the ring, reusing the unchanged parts of `before`, which may be null. Returns an error if
+// the ring cannot be built or its fingerprint differs from the agent's.
 Result<RingCopy> copy_ring(const api::ReadRingExport& told, const RingCopy& before);
 
 }  // namespace muster::client

@@ -1,4 +1,4 @@
-// client::Watch: agent/client/watch_cursor.h over a line.
+// Implements client::Watch with a WatchCursor and a ReconnectingClient.
 #include <utility>
 
 #include "agent/client/reconnecting_client.h"
@@ -8,8 +8,8 @@ namespace muster::client {
 
 namespace {
 
-// So few that they wait in the socket while they are worked on: the agent drops a client that
-// leaves its output unread.
+// A batch must fit in the socket buffer while the caller processes it, because the agent
+// disconnects a client that leaves its output unread.
 constexpr std::uint64_t records_at_once = 32;
 
 }  // namespace
@@ -18,8 +18,8 @@ struct Watch::Parts {
     Parts(std::string events, Progress begin, const Options& options)
         : on(std::move(events)), progress(std::move(begin)), line(options) {}
 
-    // One step: the news that it brought, if any. Sets `over` when there is no time left for
-    // another.
+    // Advances the watch by one step and returns the change or gap received, if any. Sets `give_up`
+    // if the deadline has passed or the watch was stopped.
     std::optional<News> step(api::Deadline deadline, bool& over);
     std::optional<News> begin(api::Client& agent, api::Deadline deadline, bool& over);
     void broke(const muster::Error& error);
@@ -27,12 +27,12 @@ struct Watch::Parts {
     std::string on;
     Progress progress;
     Line line;
-    // Of this connection. A question may outlast the patience of the next() that has asked it.
+    // The state of the current connection. A request may outlive the next() call that sent it.
     enum class State : std::uint8_t { Idle, Asked, Begun } state = State::Idle;
-    api::Deadline answered_by;    // what was asked
-    bool was_begun = false;       // once
-    std::optional<News> waiting;  // for next(): the gap before its beginning
-    std::string after;            // what it was begun with
+    api::Deadline answered_by;    // for the pending request
+    bool was_begun = false;       // the agent has accepted this watch at least once
+    std::optional<News> waiting;  // a gap found by the constructor, for the first next()
+    std::string after;            // the cursor passed to the constructor
 };
 
 void Watch::Parts::broke(const muster::Error& error) {
@@ -70,7 +70,7 @@ std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadli
     state = gap ? State::Idle : State::Begun;
     if (!gap)
         return std::nullopt;
-    line.drop();  // it has begun at a number of the old journal
+    line.drop();  // this watch started at a sequence number from the old journal
     return News(*gap);
 }
 
@@ -104,7 +104,8 @@ Watch::Watch(std::string on, const std::string& after, const Options& options) {
         throw Error(progress.error().text);
     parts_ = std::make_unique<Parts>(std::move(on), *std::move(progress), options);
     parts_->after = after;
-    // "From now on" is from here on; and what the agent refuses is said now.
+    // Start the watch here, so that "now" means the time of construction and a rejected request
+    // throws from the constructor.
     const api::Deadline deadline = deadline_in(options.patience);
     while (parts_->state != Parts::State::Begun && !parts_->waiting) {
         api::Client* const agent = parts_->line.open(deadline);
@@ -132,7 +133,7 @@ std::optional<News> Watch::next(Duration patience) {
 }
 
 std::string Watch::cursor() const {
-    // A gap before its beginning has not been given yet.
+    // Do not advance past a gap that next() has not returned yet.
     return parts_->waiting ? parts_->after : parts_->progress.cursor();
 }
 

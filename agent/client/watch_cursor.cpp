@@ -42,7 +42,7 @@ Result<Progress> Progress::after(std::string_view cursor) {
                              "or nothing"};
     if (colon != std::string_view::npos)
         progress.journal_ = cursor.substr(0, colon);
-    // 0, not 1: the oldest that is kept, without a gap before it.
+    // Requesting 0 instead of 1 starts at the oldest retained change without reporting a gap.
     progress.next_ = seq == 0 && colon == std::string_view::npos ? 0 : seq + 1;
     return progress;
 }
@@ -60,8 +60,8 @@ std::optional<Gap> Progress::began(const api::ReadWatch& reply) {
         next_ = reply.oldest;
         return gap;
     }
-    // It may be less than was asked for: the data directory is an older copy, and what comes has
-    // the numbers of what was seen.
+    // reply.from may be lower than requested if the data directory was restored from an older copy.
+    // New changes then reuse sequence numbers that were already delivered.
     journal_ = reply.journal;
     next_ = reply.from;
     return std::nullopt;

@@ -1,5 +1,5 @@
-// How far a watch has come, and what the agent's answers mean for that: docs/api.md, "Watching".
-// Pure.
+// Tracks a watch's position in the agent's journal and advances it from the agent's responses
+// (docs/api.md, "Watching"). Performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -15,22 +15,23 @@ namespace muster::client {
 
 class Progress {
 public:
-    // "5f0c...:17" or "17": after that change; empty: from now on.
+    // Parses a cursor. "5f0c...:17" and "17" resume after change 17. An empty string starts now.
     static Result<Progress> after(std::string_view cursor);
 
-    // What to ask the agent for.
+    // Returns the first sequence number to request, or nullopt to start now.
     std::optional<std::uint64_t> from() const { return next_; }
     std::string cursor() const;
 
-    // A watch has begun, as it was asked for. A gap: the agent has another journal than before, and
-    // the watch is to be begun again, in that one.
+    // Handles the reply to a watch request. Returns a gap if the agent's journal has been replaced.
+    // The caller must then restart the watch in the new journal.
     std::optional<Gap> began(const api::ReadWatch& reply);
-    // The news in a record, if any.
+    // Advances past a record and returns its change or gap. Returns nullopt for a duplicate or a
+    // record that contains neither.
     std::optional<News> take(const api::ReadWatched& record);
 
 private:
-    std::string journal_;                // empty: of whichever the agent has
-    std::optional<std::uint64_t> next_;  // the first change that was not told; none: from now on
+    std::string journal_;                // the journal's ID; empty accepts any journal
+    std::optional<std::uint64_t> next_;  // the first undelivered change; nullopt starts now
 };
 
 }  // namespace muster::client

@@ -1,21 +1,23 @@
-// muster for C++ programs: who is there, who owns a key, who leads, and what has changed, asked of
-// the agent (musterd) of this host. docs/clients.md has examples, and what each answer is worth.
+// The C++ client library for muster. It queries the local agent (musterd) for the cluster's
+// members, the owner of a key, the leader and the stream of changes. See docs/clients.md for
+// examples and for the guarantees behind each result.
 //
 //     muster::client::LiveRing ring;                          // a local copy, kept current
 //     if (ring.now().is_mine("user:42")) ...
 //
-// An agent that is restarted is no error: connections are made again, after 50 ms, then after
-// longer and longer times up to 2 s, and go on where they were. What needs an answer waits for one
-// (Options::patience) and then throws Error, at once if you may not connect; nothing else throws,
-// but for want of memory.
+// Errors: an agent restart is not an error. The library reconnects with exponential backoff (50 ms
+// to 2 s) and resumes where it stopped. A call that needs a response waits for up to
+// Options::patience and then throws Error. It throws at once if permission to connect is denied or
+// an argument is rejected. Other calls throw only when memory is exhausted.
 //
-// Threads: two objects never share anything. Of one object, one function is called at a time,
-// except for those that say "any thread". LiveRing and Leadership have a thread of their own each,
-// which blocks all signals and runs no code of yours. None survives a fork(): make them after it.
+// Thread safety: separate objects may be used concurrently. Calls on one object must not overlap,
+// except for those marked "Thread-safe". LiveRing and Leadership each own a background thread,
+// which blocks all signals and never runs your code. Objects do not survive fork(), so create them
+// after forking.
 //
-// C++17 and the standard library alone. Link with muster::client (CMake), or with what
-// `pkg-config --libs muster-client` says: a shared library, since the agent that it talks to comes
-// in the same package, so that it is on every host that can use it and is corrected along with it.
+// This header needs only C++17 and the standard library. Link with muster::client (CMake) or with
+// the flags from `pkg-config --libs muster-client`. The library is shared because it ships in the
+// same package as the agent: every host that can use it has it, and both are updated together.
 #pragma once
 
 #include <chrono>
@@ -30,21 +32,21 @@
 #include <variant>
 #include <vector>
 
-#pragma GCC visibility push(default)  // what is declared here is what the library exports
+#pragma GCC visibility push(default)  // the library exports only these declarations
 namespace muster::client {
 
 using Duration = std::chrono::nanoseconds;
 inline constexpr Duration forever = Duration::max();
 
-// What happened, to what, and what to do: for a log or a person.
+// The exception type of this library. what() is a human-readable description of the failure.
 class Error : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };
 
 struct Options {
-    std::string socket;                            // empty: $MUSTER_API, or where musterd puts it
-    Duration patience = std::chrono::seconds(10);  // with an agent that does not answer
+    std::string socket;                            // empty: $MUSTER_API or the default path
+    Duration patience = std::chrono::seconds(10);  // timeout for an unresponsive agent
 };
 
 struct Member {
@@ -53,25 +55,27 @@ struct Member {
     std::uint16_t port = 0;
     std::string status;  // "alive", "suspect", "leaving", "left", "failed"
     std::map<std::string, std::string> tags;
-    bool self = false;  // the agent of this host
+    bool self = false;  // true for the local agent
 
-    // It answers: also while it is suspected, or about to leave.
+    // Returns true unless the member has left or failed. Suspect and leaving members count as up.
     bool is_up() const { return status != "left" && status != "failed"; }
 };
 
-// Who leads, as far as is known here: information. To act by it, use Leadership.
+// The leader as the local agent knows it. This is for information only. To act as the leader, use
+// Leadership.
 struct Leader {
-    std::optional<std::string> name;  // none: see reason
-    bool self = false;                // it is this host
-    bool fenced = false;              // elected by a majority, with a term; else by this view alone
-    std::uint64_t term = 0;           // 0: there is none
-    std::string reason;               // "2 of 5 voters reachable"
+    std::optional<std::string> name;  // nullopt if no leader is known; see `reason`
+    bool self = false;                // true if this host is the leader
+    bool fenced = false;              // true: elected by a majority; false: from the local view
+    std::uint64_t term = 0;           // 0 if there is no term
+    std::string reason;               // for example "2 of 5 voters reachable"
 };
 
-// Questions to the agent of this host. Its answers are its view; others may not share it yet.
+// Queries the local agent. Results reflect that agent's view, which other members may not share
+// yet.
 class Agent {
 public:
-    explicit Agent(const Options& options = {});  // connects when it is first asked
+    explicit Agent(const Options& options = {});  // connects on the first call
     Agent(Agent&&) noexcept;
     Agent& operator=(Agent&&) noexcept;
     ~Agent();
@@ -84,19 +88,20 @@ private:
     std::unique_ptr<Parts> parts_;
 };
 
-// Which member owns a key: a consistent-hash ring as it was at one moment (docs/ring.md). Immutable
-// and cheap to copy. Any thread. Two rings of one fingerprint give the same answers, on any host.
+// An immutable snapshot of a consistent-hash ring, which maps keys to members (docs/ring.md). Cheap
+// to copy. Rings with the same fingerprint map keys identically on every host. Thread-safe.
 class Ring {
 public:
-    // Empty: nobody has a weight.
+    // Returns the name of the member that owns `key`, or an empty string if no member has a weight.
     std::string owner(std::string_view key) const;
-    // The first comes first. `count` 0: as many as the ring has replicas; fewer where there are
-    // fewer members. With `distinct_zones` no two of one zone while there are others.
+    // Returns up to `count` owners of `key`, primary first. A `count` of 0 means the ring's replica
+    // count. The result is shorter if the ring has fewer members. With `distinct_zones`, a zone is
+    // repeated only after every other zone has been used.
     std::vector<std::string> owners(std::string_view key, std::size_t count = 0,
                                     bool distinct_zones = false) const;
     bool is_mine(std::string_view key) const { return owner(key) == self(); }
-    const std::string& self() const;         // the member of this host
-    const std::string& fingerprint() const;  // "9f0c3d2a51b87e64"
+    const std::string& self() const;         // the local member's name
+    const std::string& fingerprint() const;  // for example "9f0c3d2a51b87e64"
 
     struct Parts;
     explicit Ring(std::shared_ptr<const Parts> parts) : parts_(std::move(parts)) {}
@@ -105,21 +110,23 @@ private:
     std::shared_ptr<const Parts> parts_;
 };
 
-// The ring that the agent of this host uses, kept current by what it tells. While the agent is away
-// the last ring stays, and for 3 s more: one that has just started has yet to meet the others.
+// A local copy of one of the agent's rings, kept current by a background thread. The last ring
+// stays in use while the agent is unreachable and for 3 s after it returns, because an agent that
+// has just started does not know the other members yet.
 class LiveRing {
 public:
-    // `name`: of a [[ring]] in the agent's configuration; empty: `default`, or the first one. Has
-    // the first copy when it returns.
+    // Blocks until the first copy has arrived. `name` selects a [[ring]] in the agent's
+    // configuration. An empty name selects the ring `default`, or else the first ring.
     explicit LiveRing(std::string name = {}, const Options& options = {});
     LiveRing(LiveRing&&) noexcept;
     LiveRing& operator=(LiveRing&&) noexcept;
-    ~LiveRing();  // may take `patience`, if the agent hangs
+    ~LiveRing();  // may block for Options::patience if the agent hangs
 
-    Ring now() const;  // any thread
-    // Waits until it is another one than `seen`. None: it was not, for so long. Any thread.
+    Ring now() const;  // Returns the current ring. Thread-safe.
+    // Waits until the ring's fingerprint differs from that of `seen`, and returns the new ring.
+    // Returns nullopt if `patience` expires first. Thread-safe.
     std::optional<Ring> changed(const Ring& seen, Duration patience = forever) const;
-    // Why it may be out of date; empty: it is not. Any thread.
+    // Returns why the ring may be stale, or an empty string if no problem is known. Thread-safe.
     std::string trouble() const;
 
 private:
@@ -127,21 +134,22 @@ private:
     std::unique_ptr<Parts> parts_;
 };
 
-// One change that the agent of this host saw. docs/events.md has every event and its fields.
+// A change observed by the local agent. docs/events.md lists every event and its fields.
 struct Change {
-    std::uint64_t seq = 0;  // rises by each change, also by those that were not asked for
+    std::uint64_t seq = 0;  // sequence number; also counts changes that were filtered out
     std::chrono::system_clock::time_point time;
-    std::string event;     // "member-failed", "user", "new-leader", ...
-    std::string subject;   // the member, user event, leader or ring that it is about
-    std::string from, to;  // of a member: its status before and after
-    std::map<std::string, std::string> tags;  // of a member
-    std::string cause, by;                    // why, and who said so
-    std::uint64_t number = 0;                 // the term of a leader; a user event's Lamport time
-    std::string payload;                      // of a user event
+    std::string event;                        // "member-failed", "user", "new-leader", ...
+    std::string subject;                      // the member, user event, leader or ring concerned
+    std::string from, to;                     // member events: the old and new status
+    std::map<std::string, std::string> tags;  // member events: the member's tags
+    std::string cause, by;                    // the cause, and the member that reported it
+    std::uint64_t number = 0;                 // a leader's term or a user event's Lamport time
+    std::string payload;                      // user events: the payload
 };
 
-// The changes `from` to `to` were asked for, and are no longer kept: look at everything anew.
-// No `to`: the agent has begun another journal, and nobody knows what followed.
+// Reports that the changes numbered `from` to `to` were requested but are no longer retained.
+// Rebuild any state that you derive from changes. `to` is nullopt if the agent has started a new
+// journal, in which case the number of missed changes is unknown.
 struct Gap {
     std::uint64_t from = 0;
     std::optional<std::uint64_t> to;
@@ -149,26 +157,28 @@ struct Gap {
 
 using News = std::variant<Change, Gap>;
 
-// Every change, once and in order, over restarts of the agent; and, with a cursor that you
-// keep, over your own.
+// Delivers every change once and in order, across restarts of the agent. If you save cursor(), this
+// also holds across restarts of your program.
 class Watch {
 public:
-    // `on`: which events, as for a hook ("member-failed, user:deploy"); empty: all.
-    // `after`: a cursor() or the number of a change: what follows it. "0": all that is kept.
-    // Empty: what happens from now on.
+    // `on` selects events with the same syntax as a hook ("member-failed, user:deploy"). An empty
+    // string selects all events.
+    //
+    // `after` is a value of cursor() or a change's sequence number, and the watch starts after that
+    // change. "0" starts at the oldest retained change. An empty string starts now.
     explicit Watch(std::string on = "", const std::string& after = "", const Options& options = {});
     Watch(Watch&&) noexcept;
     Watch& operator=(Watch&&) noexcept;
     ~Watch();
 
-    // None: there was nothing for so long, or stop() was called.
+    // Waits for the next change or gap. Returns nullopt if `patience` expires or stop() was called.
     std::optional<News> next(Duration patience = forever);
-    // Behind what next() gave last. Keep it with the effects of that, in one transaction, and
-    // these happen once.
+    // Returns the position after the last result of next(). For exactly-once processing, store the
+    // cursor in the same transaction as the effects of that result.
     std::string cursor() const;
-    // Ends next(), now and for good. Any thread.
+    // Interrupts next() and permanently stops the watch. Thread-safe.
     void stop() noexcept;
-    // Why nothing comes; empty: the agent is there. Any thread.
+    // Returns why the watch is interrupted, or an empty string if it is connected. Thread-safe.
     std::string trouble() const;
 
 private:
@@ -176,33 +186,36 @@ private:
     std::unique_ptr<Parts> parts_;
 };
 
-// This host leads, and you act by it: from wait() until left() is zero, or until this is
-// destroyed, which says that all you did has ended, and lets another host lead. One object is
-// one term: when it is lost, it is lost for good.
+// The right to act as the leader. It lasts from wait() until left() returns zero or the object is
+// destroyed. Destroying it declares that your work as leader has finished, and lets another host
+// lead. An object covers one term and never regains leadership once it is lost.
 //
 //     while (auto lead = Leadership::wait("scheduler"))
 //         while (lead->left() > 100ms) schedule_one(lead->term());
 //
-// A process can be stopped between a look at left() and the act. So give term() to what you
-// change, and have that refuse a smaller term than it has seen, within one cluster().
+// A process can be paused between checking left() and acting. Therefore pass term() as a fencing
+// token to the resource that you modify. The resource must reject a term lower than the highest it
+// has seen from the same cluster().
 class Leadership {
 public:
-    // Waits until this host leads. `name`: what for; one program at a time has it. None: it did
-    // not lead for so long; an agent that hangs is given a second at least. Needs the right to
-    // change things (root, or the daemon's user).
+    // Waits until this host is the leader, and acquires `name`. The name identifies the job, and
+    // only one program can hold it at a time. Returns nullopt if `patience` expires first. Even
+    // with a shorter `patience`, the call may wait one second for a slow agent to respond. Requires
+    // write access to the agent (root or the daemon's user).
     static std::optional<Leadership> wait(const std::string& name, Duration patience = forever,
                                           const Options& options = {});
     Leadership(Leadership&&) noexcept;
     Leadership& operator=(Leadership&&) noexcept;
     ~Leadership();
 
-    std::uint64_t term() const;          // the fencing token. Any thread
-    const std::string& cluster() const;  // within which terms can be compared. Any thread
-    // For how long you may act, if nothing is heard any more; it is renewed all the time. Ends
-    // before the lease does, by a clock that no calendar corrects and that counts through a
-    // suspend. Zero: stop now. Any thread.
+    std::uint64_t term() const;          // The fencing token. Thread-safe.
+    const std::string& cluster() const;  // Terms compare only within one cluster. Thread-safe.
+    // Returns how long you may still act if no further renewal succeeds. Zero means that you must
+    // stop now. The lease is renewed in the background, and this time runs out before the lease
+    // does. It is measured on a monotonic clock that includes time in suspend. Thread-safe.
     Duration left() const noexcept;
-    // True as soon as left() is zero; false: it was not, for so long. Any thread.
+    // Waits until left() is zero and returns true. Returns false if `patience` expires first.
+    // Thread-safe.
     bool wait_lost(Duration patience = forever) const;
 
 private:
