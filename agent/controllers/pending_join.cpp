@@ -6,7 +6,7 @@ namespace muster {
 
 namespace {
 
-// The first failure at an address, or null.
+// Returns the first failure for `endpoint`, or null.
 const RequestDone::Failure* find_failure(const RequestDone& done, const Endpoint& endpoint) {
     const auto found =
         std::find_if(done.failures.begin(), done.failures.end(),
@@ -14,7 +14,7 @@ const RequestDone::Failure* find_failure(const RequestDone& done, const Endpoint
     return found == done.failures.end() ? nullptr : &*found;
 }
 
-// Why a seed came to nothing; empty if one of its addresses answered.
+// Returns why a seed failed, or an empty string if one of its addresses responded.
 std::string why(const net::Resolved& seed, const RequestDone& done) {
     std::string text;
     for (const Endpoint& endpoint : seed.endpoints) {

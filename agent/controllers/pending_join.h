@@ -1,5 +1,5 @@
-// A join that somebody asked for, between the seeds as they were written and the addresses that the
-// node was given: who is asked, and what is said of each seed afterwards. Pure.
+// Tracks one join request. It maps the seeds that the caller gave to the addresses to contact, and
+// afterwards maps the results back to the seeds. Performs no I/O.
 #pragma once
 
 #include <functional>
@@ -13,19 +13,19 @@ namespace muster {
 
 class Joining {
 public:
-    // `is_self` tells the addresses at which we would meet ourselves: they are skipped.
+    // Skips addresses for which `is_self` returns true.
     Joining(std::vector<net::Resolved> seeds, const std::function<bool(const Endpoint&)>& is_self);
 
-    // Whom to exchange with, each once.
+    // Returns the addresses to push/pull with, without duplicates.
     const std::vector<Endpoint>& peers() const { return peers_; }
-    // What became of it, a word for each seed that came to nothing. A seed that is ourselves is no
-    // failure, unless there was no other: a host may be on its own list.
+    // Returns the result, with an error for each seed that failed. A host may appear in its own
+    // seed list, so a seed that is this agent counts as a failure only if there was no other peer.
     api::JoinOutcome outcome(const RequestDone& done) const;
 
 private:
     std::vector<net::Resolved> seeds_;
     std::vector<Endpoint> peers_;
-    std::vector<bool> ourselves_;  // of seeds_: every address of it is our own
+    std::vector<bool> ourselves_;  // per seed: true if all its addresses are this agent's
 };
 
 }  // namespace muster

@@ -7,12 +7,12 @@ namespace muster {
 
 struct RingDesk::Running {
     api::RingJob job;
-    ring::SharedRing base;                // to build from; may be null
-    std::vector<ring::SharedRing> built;  // of the job's sets
+    ring::SharedRing base;                // the ring to build incrementally from; may be null
+    std::vector<ring::SharedRing> built;  // one for each of job.sets
     std::string error;
     std::thread thread;
 
-    // On its own thread.
+    // Runs on the job's thread.
     void run() {
         ring::SharedRing last = base;
         for (const ring::SharedMembers& set : job.sets) {

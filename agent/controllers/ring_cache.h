@@ -1,10 +1,11 @@
-// Rings that can be asked: the points of what the node uses, built on first use and off the loop's
-// thread, so that no probe waits for those of ten thousand members (design: "Ring points are built
-// on first use").
+// Builds and caches the rings that serve lookups. A ring's points are built on first use and off
+// the event loop, so that building a ring of 10,000 members never delays a probe.
 //
-// One thing at a time: each job has a thread of its own for as long as it takes, and the next waits
-// for it, unless who asked has gone by then; an agent whose rings nobody asks has no thread and no
-// points. Decides nothing. Everything but a job's work is on the loop's thread.
+// Jobs run one at a time, each on its own short-lived thread. A queued job is dropped if its client
+// has disconnected. An agent that serves no lookups has no thread and stores no points.
+//
+// Thread safety: call all methods on the event loop's thread. Only a job's `work` may run on
+// another thread.
 #pragma once
 
 #include <deque>
@@ -22,29 +23,29 @@ namespace muster {
 
 class RingDesk {
 public:
-    // `post` runs a function on the loop's thread, soon; callable from any thread, for as long as
-    // this lives.
+    // `post` schedules a function on the event loop's thread. It must be callable from any thread
+    // for the lifetime of this object.
     using Post = std::function<void(std::function<void()>)>;
     explicit RingDesk(Post post);
-    // Waits for the job under way, whose end is not told any more.
+    // Waits for the running job. Its `done` callback is not called.
     ~RingDesk();
     RingDesk(const RingDesk&) = delete;
     RingDesk& operator=(const RingDesk&) = delete;
 
-    // Does it now if it is quick and its ring is there, else soon.
+    // Runs the job immediately if it is quick and its ring is cached. Otherwise queues it.
     void take(api::RingJob job, TimePoint now);
-    // What a ring uses has changed: points of the old one that nobody has asked for a while are
-    // given back.
+    // Call when a ring's members change. Frees the cached ring if it has been unused for longer
+    // than `idle_timeout`.
     void adopted(const Bytes& ring, TimePoint now);
-    // Bytes of the rings that are kept.
+    // Returns the size of the cached rings in bytes.
     std::size_t memory() const;
 
-    // How long a ring is kept that nobody asks.
+    // How long an unused ring stays cached, at minimum.
     static constexpr Duration kept_for = std::chrono::minutes(10);
 
 private:
     struct Kept {
-        ring::SharedRing ring;  // the last one built
+        ring::SharedRing ring;  // the most recently built ring
         TimePoint asked;
     };
     struct Running;

@@ -12,7 +12,7 @@ namespace {
 
 using Section = std::map<std::string, std::string>;
 
-// Serf's section, with its names (docs/protocol/rpc.md section 4.13).
+// Returns the "serf" section, with Serf's key names (docs/protocol/rpc.md section 4.13).
 Section serf(const NodeStats& node, bool encrypted) {
     return {{"members", std::to_string(node.members)},
             {"failed", std::to_string(node.failed)},
@@ -84,7 +84,7 @@ Section store_section(const StatsSource& source) {
             {"failures", std::to_string(source.store_failures)}};
 }
 
-// Those in Serf's form, by filter: "user:deploy", "member-join:".
+// Lists the Serf-style hooks, keyed by filter: "user:deploy", "member-join:".
 Section event_handlers(std::span<const hooks::Spec> specs) {
     Section section;
     for (const hooks::Spec& spec : specs) {
@@ -112,7 +112,7 @@ Section probing(const NodeStats& node) {
             {"refutations", std::to_string(node.refutations)}};
 }
 
-// Probes that were answered at once, by how long that took.
+// Returns a histogram of the round-trip times of directly acknowledged probes.
 Section round_trips(const swim::ProbeCounts& probes) {
     const auto microseconds = [](Duration duration) {
         return std::to_string(duration / std::chrono::microseconds(1));
@@ -153,7 +153,7 @@ Section messages(const NodeStats& node) {
     return section;
 }
 
-// By ring.
+// Adds the ring sections, each keyed by ring name.
 void tell_rings(const ring::Rings& rings, api::Stats& stats) {
     for (const ring::View& view : rings.all()) {
         const std::string name(view.settings().name);
@@ -163,7 +163,7 @@ void tell_rings(const ring::Rings& rings, api::Stats& stats) {
     }
 }
 
-// Turns by how late they came.
+// Returns a histogram of how late the event loop's iterations ran.
 Section loop_section(const LoopLag& lag, Duration worst) {
     constexpr auto milliseconds = [](Duration duration) {
         return std::to_string(duration / std::chrono::milliseconds(1));
@@ -186,7 +186,7 @@ api::Stats describe(const StatsSource& source) {
         {"name", std::string(source.name)},
         {"uptime", api::to_string(std::chrono::floor<std::chrono::seconds>(source.uptime))},
         {"log_lines_dropped", std::to_string(source.log_dropped)}};
-    // Serf's clients expect Go's words here; we have one thread that works, and no goroutines.
+    // Serf's clients expect Go's runtime keys. muster has one event loop thread and no goroutines.
     stats["runtime"] = {{"os", "linux"},
                         {"arch",
 #if defined(__x86_64__)

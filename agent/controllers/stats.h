@@ -1,4 +1,5 @@
-// What `muster info` and Serf's `stats` show about this agent: numbers into sections of text. Pure.
+// Formats the agent's counters as the sections that `muster info` and Serf's `stats` command show.
+// Performs no I/O.
 #pragma once
 
 #include <span>
@@ -25,13 +26,13 @@ struct StatsSource {
     api::ServerStats api;
     net::AdvertiseChoice advertise;
     Endpoint bind;
-    Endpoint rpc;  // unspecified: not served
+    Endpoint rpc;  // unspecified if there is no RPC listener
     std::string api_path;
-    std::string data_dir;       // empty: nothing is kept
-    std::string store_trouble;  // empty: it can be written
+    std::string data_dir;       // empty if the agent is ephemeral
+    std::string store_trouble;  // empty if writes succeed
     std::uint64_t store_writes = 0;
     std::uint64_t store_failures = 0;
-    std::string journal_trouble;  // empty: it can be written
+    std::string journal_trouble;  // empty if writes succeed
     std::uint64_t journal_recorded = 0;
     std::uint64_t journal_lost = 0;
     std::uint64_t journal_failures = 0;
@@ -43,7 +44,7 @@ struct StatsSource {
     Duration uptime{};
     BytesView name;
     std::string version;
-    bool joined = false;  // as Pulse has it
+    bool joined = false;  // as in AgentStatus
     bool ending = false;
     bool drained = false;
     std::span<const hooks::Spec> hooks = {};
@@ -51,7 +52,7 @@ struct StatsSource {
     unsigned cpus = 1;
     bool encrypted = false;
     std::uint64_t view_fingerprint = 0;  // Node::view_fingerprint()
-    const ring::Rings* rings = nullptr;  // null: none yet
+    const ring::Rings* rings = nullptr;  // null until the rings exist
 };
 
 api::Stats describe(const StatsSource& source);

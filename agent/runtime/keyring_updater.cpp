@@ -14,9 +14,9 @@ namespace muster {
 
 namespace {
 
-// Requests come from whoever has a key, as fast as they like.
+// Bounds the queue, because any peer that has a key can send requests at any rate.
 constexpr std::size_t max_waiting = 64;
-// Its next start would bring back a key that the others have taken away.
+// Without a file, a restart would bring back a key that the other members have removed.
 constexpr char no_file[] =
     "this agent has no keyring file, and would have its old key after a restart (put that into a "
     "file, and set `keyring` to it instead of encrypt_key)";
@@ -45,13 +45,13 @@ struct Keys::State : std::enable_shared_from_this<State> {
     swim::Seal& seal;
     swim::Keyring ring;
     std::string file;
-    std::deque<Job> jobs;  // the first is being done
+    std::deque<Job> jobs;  // the front job is in progress
     std::thread writer;
     bool closed = false;
     bool locked = true;
 };
 
-// The ring as it is now: for the seal, and out of swap.
+// Installs the current keyring in the seal and locks the key material in memory.
 void Keys::State::use() {
     seal.set_keys(ring);
     const std::span<const swim::Key> keys = ring.keys();

@@ -1,9 +1,10 @@
-// Does what others ask of this agent's keyring (Effects::key_requests): on the ring, in its file,
-// and at the seal, in this order and one request after the other.
+// Applies keyring requests (Effects::key_requests) one at a time. A change is made to a copy of the
+// keyring, written to the keyring file, and only then installed in the seal.
 //
-// A change that the file did not take is none: the ring and the seal stay as they were, and the
-// asker is told. The file is written on a thread that lives as long as that takes, since a disk
-// must never delay an ack. Everything else happens on the loop's thread.
+// If the write fails, the keyring and the seal are unchanged and the requester gets an error. Each
+// write runs on a short-lived thread, because a slow disk must never delay an ack.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <functional>
@@ -21,17 +22,17 @@ class Keys {
 public:
     using Done = std::function<void(const cluster::KeyAnswer&)>;
 
-    // `file` empty: there is nowhere to keep a change, and none is made. Gives `ring` to the seal
-    // at once. REQUIRES: loop and seal outlive it.
+    // Installs `ring` in the seal immediately. If `file` is empty, changes cannot be saved and are
+    // rejected. REQUIRES: `loop` and `seal` outlive this object.
     Keys(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file);
-    // Waits for a write that has begun; its answer, and those behind it, are not given.
+    // Waits for a write in progress. The callbacks of that request and of queued ones are not run.
     ~Keys();
 
-    // `done` is called once, on the loop, never within this call.
+    // Queues a request. `done` is called once, on the event loop, and never from within this call.
     void perform(const cluster::KeyRequest& request, Done done);
 
     const swim::Keyring& ring() const;
-    // Whether the keys in use are kept out of swap, as far as they are ours to place.
+    // Returns true if the key material that muster allocates is locked in memory, out of swap.
     bool locked() const;
 
 private:
