@@ -4,11 +4,13 @@
 #include <iterator>
 #include <utility>
 
+#include "agent/net/interfaces.h"
+
 namespace muster {
 
 namespace {
 
-// Every one of them costs a few system calls, each time that the address is looked at again.
+// Each route lookup costs a few system calls on every refresh.
 constexpr std::size_t max_seed_routes = 8;
 
 bool same_address(const Endpoint& a, const Endpoint& b) {
@@ -32,7 +34,7 @@ net::AdvertiseFacts Advertised::facts() const {
     std::vector<Endpoint> targets = seeds_;
     if (first_answer_)
         targets.insert(targets.begin(), *first_answer_);
-    // The way to ourselves says nothing about the way of others to us.
+    // The route to this agent itself does not show how peers reach it.
     std::erase_if(targets, [&](const Endpoint& target) { return is_bound(target, facts.own); });
     if (targets.size() > max_seed_routes)
         targets.resize(max_seed_routes);

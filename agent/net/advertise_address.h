@@ -1,7 +1,9 @@
-// The address that the others are told, over time: chosen at start, followed when it changes.
+// AdvertiseAddress chooses the address that this agent advertises, and keeps it up to date.
 //
-// Gathers the facts of net/route.h (routes, interfaces, which seed answered first) and lets its
-// rule decide. Asks the kernel, sends nothing. One thread.
+// It collects the host's routes and interfaces and the first seed to respond, and applies the rules
+// of route.h to them. It queries the kernel but sends no packets.
+//
+// Thread safety: call all methods on one thread.
 #pragma once
 
 #include <optional>
@@ -13,42 +15,46 @@ namespace muster {
 
 class Advertised {
 public:
-    // `bind` as bound, with its port.
+    // `bind` is the address that the socket is bound to, with its actual port.
     Advertised(const Endpoint& bind, std::optional<Endpoint> configured);
 
-    // Decides for the first time. The error: --advertise cannot be had.
+    // Makes the initial choice. Fails if --advertise is a wildcard address.
     Result<net::AdvertiseChoice> choose();
-    // What an earlier life on this host told stays until the seeds' names are looked up, while the
-    // host has it and no seed's route speaks for another: a restart is no move. REQUIRES: chosen.
+    // Restores the address that the previous run advertised, so that a restart does not change it.
+    // The address is ignored if this host does not have it or if the route to a seed has already
+    // decided. It applies until the seeds' names are resolved. REQUIRES: choose() succeeded.
     const net::AdvertiseChoice& recall(const Endpoint& before);
-    // They are, and nothing is recalled any more: the next look decides anew.
+    // Call when all seeds are resolved. The next refresh() reconsiders a restored address.
     void know_all_seeds();
-    // Decides again; a choice if it is worth moving to. REQUIRES: chosen.
+    // Chooses again. Returns the new choice, or nullopt if the address stays the same. REQUIRES:
+    // choose() succeeded.
     std::optional<net::AdvertiseChoice> look_again();
-    // Whether looking again can change anything.
+    // Returns true if the address is chosen automatically, so that refresh() can change it.
     bool follows() const { return !configured_ && bind_.is_wildcard(); }
 
-    // The seeds' addresses, as far as known.
+    // Sets the seed addresses that are known so far.
     void set_seeds(std::vector<Endpoint> seeds);
-    // A peer has answered. True if it is the first seed to do so: worth looking again.
+    // Records a response from `peer`. Returns true if it is the first seed to respond and the
+    // address is automatic. The caller should then call refresh().
     bool answered(const Endpoint& peer);
 
-    // REQUIRES: chosen.
+    // REQUIRES: choose() succeeded.
     const net::AdvertiseChoice& choice() const { return told_.choice(); }
     const Endpoint& bind() const { return bind_; }
-    // An address at which we would meet ourselves.
+    // Returns true if `endpoint` leads to this agent.
     bool is_self(const Endpoint& endpoint) const;
-    // Of a seed's addresses those at which we would meet others. Where one address is bound, a
-    // host's own name often has more: 127.0.1.1 in its hosts file, or one for each card. Nobody is
-    // there.
+    // Returns the addresses of one seed that may lead to other agents. If the agent is bound to one
+    // specific address, a host name may resolve to local addresses on which it does not listen
+    // (127.0.1.1 from /etc/hosts, or another interface). These are excluded too.
     std::vector<Endpoint> others_behind(const std::vector<Endpoint>& seed, bool is_name) const;
-    // If every seed is ourselves: one that is so by what is advertised alone, and no address of
-    // this host. It is that of a NAT, or of another host whose configuration was copied.
+    // Returns a seed that equals the advertised address but is not a local address, or nullopt if
+    // there is no such seed or if any seed is another agent. Such an address belongs to a NAT, or
+    // to another host whose configuration was copied.
     std::optional<Endpoint> own_seed() const;
 
 private:
     net::AdvertiseFacts facts() const;
-    // Our socket is reached at `endpoint` on this host, whose addresses are `own`.
+    // Returns true if `endpoint` reaches this agent's socket. `own` lists the host's addresses.
     bool is_bound(const Endpoint& endpoint, const std::vector<Endpoint>& own) const;
 
     Endpoint bind_;
@@ -56,7 +62,7 @@ private:
     std::vector<Endpoint> seeds_;
     std::optional<Endpoint> first_answer_;
     net::Followed told_;
-    bool settled_ = true;  // false: the first seed has just answered, and its route decides
+    bool settled_ = true;  // false: the next refresh() adopts its choice unconditionally
 };
 
 }  // namespace muster

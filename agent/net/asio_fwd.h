@@ -1,5 +1,5 @@
-// Names of Asio that our headers mention, so that none of them includes it: one near-empty source
-// with Asio in it takes three seconds to compile.
+// Forward declarations that let headers avoid including Asio. Including it adds about three seconds
+// to the compilation of a source file.
 #pragma once
 
 namespace asio {

@@ -9,7 +9,7 @@ using asio::ip::tcp;
 
 namespace {
 
-// Reads of one connection before the others get their turn.
+// Limits consecutive reads, so that one connection cannot starve the others.
 constexpr int reads_a_turn = 4;
 
 }  // namespace
@@ -28,8 +28,8 @@ void Connection::dial(const tcp::endpoint& to, Bytes bytes, swim::MessageType ki
         self->phase_ = Phase::Sending;
         self->write();
     });
-    // The kernel has chosen our end by now, and a listener of ours may meet it before we hear of
-    // the connection.
+    // Record the local address now. The kernel has already assigned it, and this agent's own
+    // listener may accept the connection before the connect handler runs.
     asio::error_code ignored;
     local_ = socket_.local_endpoint(ignored);
 }
@@ -75,8 +75,8 @@ void Connection::written() {
     wait_readable();
 }
 
-// A close with bytes unread is a reset, and a reset can overtake what we have just sent. So only
-// our direction is closed, and what still comes is read and thrown away until the peer closes too.
+// Closing a socket with unread data sends a reset, which can discard the data just sent. So shut
+// down only the sending direction, and discard input until the peer closes too.
 void Connection::linger() {
     phase_ = Phase::Lingering;
     asio::error_code ignored;
@@ -120,11 +120,11 @@ void Connection::take(BytesView bytes) {
         return owner_.on_part(*this);
     phase_ = Phase::Decoded;
     owner_.on_read(*this, progress);
-    reader_ = swim::StreamReader(swim::StreamReader::From::Dialer);  // it held the message
+    reader_ = swim::StreamReader(swim::StreamReader::From::Dialer);  // frees the message
 }
 
 void Connection::finish(const std::error_code& error) {
-    // The end that lingering waits for.
+    // While lingering, end of file or an error is the expected outcome.
     owner_.on_end(*this, phase_ == Phase::Lingering ? std::error_code{} : error);
 }
 

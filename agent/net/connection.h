@@ -1,9 +1,11 @@
-// One stream's socket: connects, writes everything, reads through the seal and the decoder, lingers
-// and closes. Decides nothing beyond that; deadlines are kept by its owner. Apart from streams.cpp
-// to keep both small, and for agent/net only: this header includes Asio.
+// Connection runs the socket of one TCP stream. It connects, writes, decrypts and decodes what it
+// reads, and closes gracefully. Its owner enforces the deadline. This header includes Asio, so use
+// it only within agent/net.
 //
-// Its owner hears of each thing at most once, never within the call that began it, and nothing
-// after end(). Operations in flight keep it alive.
+// The owner is notified of each event at most once, never from within the call that started the
+// operation, and never after close(). Pending operations keep the connection alive.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <asio/ip/tcp.hpp>
@@ -22,15 +24,15 @@ class Connection;
 class ConnectionOwner {
 public:
     virtual ~ConnectionOwner() = default;
-    // One message has been read, or bytes that are none: see reader().
+    // Called when a complete message or invalid input has been read. See reader() for the result.
     virtual void on_read(Connection& connection, swim::StreamReader::Progress progress) = 0;
-    // More of a message has been read, and some is missing.
+    // Called when part of a message has been read.
     virtual void on_part(Connection& connection) = 0;
-    // A message of so many bytes was written.
+    // Called when a message of `size` bytes has been written.
     virtual void on_written(swim::MessageType kind, std::size_t size) = 0;
-    // Everything is said, and the connection can go: `error` tells whether it was cut short.
+    // Called when the connection can be dropped. `error` is set if it ended prematurely.
     virtual void on_end(Connection& connection, const std::error_code& error) = 0;
-    // Space to read into, shared by all connections.
+    // Returns the read buffer that all connections share.
     virtual std::span<char> read_space() = 0;
     virtual swim::Seal& seal() = 0;
 };
@@ -39,15 +41,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
 public:
     enum class Phase : std::uint8_t {
         Connecting,
-        Sending,    // the request
-        Reading,    // a request, or an answer
-        Decoded,    // has read what it can read; an inbound one awaits its answer
-        Answering,  // sends the answer
-        Lingering,  // has sent the last of it, and waits for the peer to close
+        Sending,    // writing the request
+        Reading,    // reading a request or a reply
+        Decoded,    // done reading; an inbound connection waits for reply()
+        Answering,  // writing the reply
+        Lingering,  // done writing; waiting for the peer to close
         Ended,
     };
 
-    // REQUIRES: owner outlives the last call before end().
+    // REQUIRES: `owner` stays alive until close() is called.
     Connection(ConnectionOwner& owner, asio::ip::tcp::socket socket, swim::StreamId id,
                const Endpoint& peer, TimePoint deadline)
         : owner_(owner),
@@ -58,12 +60,12 @@ public:
           reader_(id.inbound ? swim::StreamReader::From::Dialer
                              : swim::StreamReader::From::Listener) {}
 
-    // Ours: connects, sends the bytes, which are sealed, and reads the answer, if one is expected.
+    // Outbound: connects, sends the sealed `bytes`, and reads the reply if one is expected.
     void dial(const asio::ip::tcp::endpoint& to, Bytes bytes, swim::MessageType kind,
               bool expects_reply);
     // Inbound: reads the request.
     void read_request();
-    // Inbound: sends the answer, which is sealed, and closes. Ignored unless phase() is Decoded.
+    // Inbound: sends the sealed reply and closes. Does nothing unless phase() is Decoded.
     void answer(Bytes bytes, swim::MessageType kind, TimePoint deadline);
     void end();
 
@@ -71,7 +73,7 @@ public:
     const Endpoint& peer() const { return peer_; }
     TimePoint deadline() const { return deadline_; }
     Phase phase() const { return phase_; }
-    // Our end of an outgoing connection, from the moment that it is dialled.
+    // Returns the local address of an outbound connection. Valid once dial() has returned.
     const asio::ip::tcp::endpoint& local() const { return local_; }
     std::size_t bytes_read() const { return bytes_read_; }
     const swim::StreamReader& reader() const { return reader_; }

@@ -4,7 +4,7 @@ namespace muster::net {
 
 namespace {
 
-// The kernel's own words, in lower case so that they can stand within a sentence.
+// Returns the system's message with its first letter in lower case, for use within a sentence.
 std::string words(const std::error_code& error) {
     std::string text = error.message();
     if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z')

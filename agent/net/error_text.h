@@ -1,4 +1,4 @@
-// The words for what the network refused: what happened, to what, and what to do. Pure.
+// Turns socket errors into messages that explain the failure and suggest a fix. Performs no I/O.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace muster::net {
 
-// Why a listening address cannot be had.
+// Returns the message for a failure to bind `address`.
 std::string explain_bind(const Endpoint& address, const std::error_code& error);
 
-// Why a stream to another agent came to nothing. Without the address: whoever reports it has it.
+// Returns the message for a failed outbound stream. The caller adds the peer's address.
 std::string explain_dial(const std::error_code& error);
 
 }  // namespace muster::net

@@ -1,4 +1,5 @@
-// The questions of route.h to the kernel.
+#include "agent/net/interfaces.h"
+
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -7,8 +8,6 @@
 #include <unistd.h>
 
 #include <cstring>
-
-#include "agent/net/route.h"
 
 namespace muster::net {
 
@@ -29,13 +28,13 @@ std::optional<Endpoint> from_sockaddr(const sockaddr* address) {
         sockaddr_in6 v6{};
         std::memcpy(&v6, address, sizeof v6);
         if (IN6_IS_ADDR_LINKLOCAL(&v6.sin6_addr))
-            return std::nullopt;  // useless without the name of an interface
+            return std::nullopt;  // unusable without an interface name
         return endpoint(&v6.sin6_addr, 16);
     }
     return std::nullopt;
 }
 
-// Any address that only a default route covers; nothing is ever sent to it.
+// connect() needs a port. Nothing is ever sent to it.
 constexpr std::uint16_t some_port = 9;
 
 }  // namespace
@@ -74,8 +73,8 @@ std::optional<Endpoint> source_toward(const Endpoint& target) {
     return source;
 }
 
-// TEST-NET-3 (RFC 5737) and the documentation prefix (RFC 3849): nobody's, so only a default route
-// leads there.
+// The targets are in TEST-NET-3 (RFC 5737) and the IPv6 documentation prefix (RFC 3849). No network
+// uses these ranges, so only a default route matches them.
 std::optional<Endpoint> default_source_ipv4() {
     return source_toward(*Endpoint::from_bytes(BytesView("\xcb\x00\x71\x01", 4), some_port));
 }

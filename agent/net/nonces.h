@@ -1,15 +1,15 @@
-// Nonces from the operating system, the one thing about sealing that is not a function of bytes.
+// Gets encryption nonces from the operating system, so that swim::Seal can stay free of I/O.
 //
-// One call of the kernel for each, and none kept in store: the copy of a machine that was saved and
-// resumed twice would spend the same ones again, which gives the key away. The call is a small part
-// of what sending the packet costs.
+// Each nonce costs one system call, which is little compared with sending the packet. Nonces are
+// never buffered: a virtual machine snapshot that is resumed twice would reuse them, and nonce
+// reuse breaks the encryption.
 #pragma once
 
 #include "swim/wire/seal.h"
 
 namespace muster::net {
 
-// A new one if `seal` will use it; zeros if it does not encrypt.
+// Returns a random nonce, or zeros if `seal` does not encrypt.
 swim::Nonce nonce_for(const swim::Seal& seal);
 
 }  // namespace muster::net

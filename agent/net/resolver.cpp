@@ -14,12 +14,12 @@
 
 namespace muster::net {
 
-// What the threads may touch: the loop, as long as it is there.
+// State shared with the lookup threads, which may outlive the Resolver and the loop.
 struct Resolver::Shared {
     explicit Shared(asio::io_context& a_loop) : loop(&a_loop) {}
 
     std::mutex mutex;
-    asio::io_context* loop;  // null when the Resolver has gone
+    asio::io_context* loop;  // null after the Resolver is destroyed
 };
 
 namespace {
@@ -98,7 +98,7 @@ Resolver::~Resolver() {
 
 void Resolver::resolve(const std::vector<std::string>& seeds, Done done) {
     std::vector<Resolved> answers;
-    std::vector<std::pair<std::size_t, Seed>> names;  // with the place of the answer
+    std::vector<std::pair<std::size_t, Seed>> names;  // with the index of the result
     for (const std::string& text : seeds) {
         Resolved& answer = answers.emplace_back();
         answer.seed = text;
@@ -129,7 +129,7 @@ void Resolver::resolve(const std::vector<std::string>& seeds, Done done) {
     };
     if (names.empty())
         return deliver(shared_, std::move(answers), std::move(done));
-    // Copies: without a thread the answers are still to be given.
+    // Capture by copy, because the results must still be delivered if the thread cannot start.
     try {
         std::thread([shared = shared_, reach = reach_, names, deliver, answers, done]() mutable {
             for (const auto& [place, seed] : names)

@@ -1,9 +1,10 @@
-// Looks seeds up, A and AAAA, off the loop: a name server that does not answer delays nothing.
+// Resolver looks up the A and AAAA records of seeds without blocking the event loop.
 //
-// Each request that has names in it gets a thread of its own for as long as it takes, so that an
-// idle agent pays for none; requests of addresses alone need no thread and no name server. What is
-// still running when the Resolver goes is left behind, and its answer thrown away: no shutdown
-// waits for a name server.
+// Each request that contains host names runs on its own short-lived thread, so an idle agent has no
+// resolver thread. A request with only IP addresses needs neither a thread nor DNS. The destructor
+// abandons running lookups and their results, so shutdown never waits for a name server.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <functional>
@@ -18,12 +19,12 @@
 namespace muster::net {
 
 struct Resolved {
-    std::string seed;                 // as it was written
-    std::vector<Endpoint> endpoints;  // empty exactly if there is an error
-    std::string error;                // for a person, without the seed's text
+    std::string seed;                 // the original text
+    std::vector<Endpoint> endpoints;  // empty if and only if there is an error
+    std::string error;                // human-readable; the caller adds the seed
 };
 
-// Which addresses the agent's sockets can reach.
+// The address families that the agent's sockets can reach.
 struct Reach {
     bool ipv4 = true;
     bool ipv6 = true;
@@ -34,8 +35,8 @@ public:
     Resolver(asio::io_context& loop, Reach reach, std::uint16_t default_port);
     ~Resolver();
 
-    // `done` is called once, on the loop, after this call has returned; one entry for each seed, in
-    // order. Not called when the Resolver has gone.
+    // Resolves `seeds`. Calls `done` once on the event loop, after this call has returned, with one
+    // entry per seed in the same order. Does not call it after the Resolver is destroyed.
     void resolve(const std::vector<std::string>& seeds,
                  std::function<void(std::vector<Resolved>)> done);
 

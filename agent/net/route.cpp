@@ -7,7 +7,8 @@ namespace muster::net {
 
 namespace {
 
-// A dual-stack wildcard serves IPv4 too; a socket of IPv4 serves nothing else.
+// Returns true if a socket bound to the wildcard `bind` can receive at `address`. An IPv6 wildcard
+// is dual-stack. An IPv4 socket serves only IPv4.
 bool serves(const Endpoint& bind, const Endpoint& address) {
     return !bind.is_ipv4() || address.is_ipv4();
 }
@@ -34,7 +35,7 @@ AdvertiseChoice for_wildcard(const AdvertiseFacts& facts) {
         return choice(*facts.told, AdvertiseReason::SeedRoute);
     if (const Endpoint* source = first_elsewhere(facts.bind, facts.toward_seeds))
         return choice(*source, AdvertiseReason::SeedRoute);
-    // Every seed on this very host: the others are there too, and loopback is where they look.
+    // If all seeds are on loopback, the peers run on this host and expect a loopback address.
     if (!facts.toward_seeds.empty() && !facts.seeds_elsewhere &&
         serves(facts.bind, facts.toward_seeds.front()))
         return choice(facts.toward_seeds.front(), AdvertiseReason::SeedRoute);
@@ -86,7 +87,8 @@ unsigned Followed::looks_needed(const AdvertiseChoice& next, bool lost) const {
     constexpr unsigned never = std::numeric_limits<unsigned>::max();
     if (next.endpoint == choice_.endpoint || next.reason == AdvertiseReason::OnlyLoopback)
         return never;
-    // Loopback was told while no seed was known but on this host.
+    // Switch at once for a stronger reason, or to leave a loopback address that was chosen while
+    // only local seeds were known.
     if (next.reason < choice_.reason ||
         (next.reason == choice_.reason && choice_.endpoint.is_loopback()))
         return 1;
@@ -97,8 +99,7 @@ unsigned Followed::looks_needed(const AdvertiseChoice& next, bool lost) const {
 }
 
 bool Followed::look(const AdvertiseChoice& next, const std::vector<Endpoint>& own) {
-    // A seed's name is looked up after the start: what is right may turn out so for a better
-    // reason.
+    // Seed names are resolved after startup, so the same address may gain a stronger reason.
     if (next.endpoint == choice_.endpoint)
         choice_.reason = std::min(choice_.reason, next.reason);
     const bool lost = std::none_of(own.begin(), own.end(), [&](const Endpoint& address) {

@@ -1,35 +1,35 @@
-// Which address the others are told: the first thing that goes wrong on day one.
+// The rules for choosing the address that this agent advertises to its peers.
 //
-// The rule is pure: choose_advertise() decides from what the host's routes and the configuration
-// say. Beside it, the questions to the kernel, which send nothing.
+// The rules perform no I/O. They take the configuration and the host's routes as input, which the
+// caller gets from interfaces.h.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "agent/net/interfaces.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 
 namespace muster::net {
 
-// What is known when an address must be chosen. Sources are addresses of this host (their ports
-// mean nothing), in the order of preference.
+// The input of choose_advertise(). Source addresses are local addresses in order of preference.
+// Their ports are ignored.
 struct AdvertiseFacts {
-    Endpoint bind;                       // as bound, with its port
-    std::optional<Endpoint> configured;  // --advertise; port 0: the bind port
-    std::vector<Endpoint> toward_seeds;  // source addresses of the routes to the seeds, the
-                                         // first seed that answered first
-    // What the others are told already, until a seed has answered: it stays while it is one of
-    // these.
+    Endpoint bind;                       // with the port that was actually bound
+    std::optional<Endpoint> configured;  // --advertise; port 0 means the bind port
+    std::vector<Endpoint> toward_seeds;  // source addresses of the routes to the seeds
+    // The address that is advertised now. It is kept if it appears in `toward_seeds`. Unset once a
+    // seed has responded, because the route to that seed then comes first in `toward_seeds`.
     std::optional<Endpoint> told;
     std::optional<Endpoint> default_route_ipv4;  // source addresses of the default routes
     std::optional<Endpoint> default_route_ipv6;
     std::vector<Endpoint> own;     // all addresses of this host
-    bool seeds_elsewhere = false;  // a seed is known that is not loopback
+    bool seeds_elsewhere = false;  // some known seed is not a loopback address
 };
 
-// The better reasons first.
+// Why an address was chosen, from the strongest reason to the weakest.
 enum class AdvertiseReason : std::uint8_t {
     Configured,
     Bound,
@@ -41,30 +41,31 @@ enum class AdvertiseReason : std::uint8_t {
 };
 
 struct AdvertiseChoice {
-    // In the form to be announced: 16 bytes for an IPv4 address that was chosen because of a
-    // wildcard bind, as a reference node announces it; 4 bytes for one that was given.
+    // The address in its wire form. As in memberlist, an IPv4 address has 16 bytes if it was chosen
+    // for a wildcard bind, and 4 bytes if it was given explicitly.
     Endpoint endpoint;
     AdvertiseReason reason = AdvertiseReason::Bound;
-    std::string warning;  // empty: none
+    std::string warning;  // empty if there is none
 };
 
-// The error: --advertise is a wildcard. REQUIRES: facts.bind has a port.
+// Chooses the address. Fails if --advertise is a wildcard. REQUIRES: facts.bind has a port.
 Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts);
 
-// The address that a running agent tells, followed when it changes. Each move is a new address
-// under an old name, which costs the others' trust. So one that this host still has is kept, unless
-// the reason for the next is better. One that stands in for an address that was lost gives way to
-// that when it is back for some time, or to whatever follows it (a VPN gives another one, after it
-// was down): a network card that was down for a moment has not moved a host to its other network
-// for good. None is given up for loopback, since an agent without a network has nobody to tell;
-// nor, in the first minute, for that of just any interface: where routes are missing they may come
-// back.
+// AdvertiseTracker decides when a running agent changes its advertised address. Peers distrust a
+// known name at a new address, so changes are kept rare:
+// - An address that the host still has is kept, unless the new one has a stronger reason.
+// - A substitute for a lost address is dropped once the lost address, or an equally good successor,
+//   has been available for three polls. (A VPN may assign a new address when it reconnects.) A
+//   brief outage of one interface thus does not move the agent to another network permanently.
+// - The agent never falls back to loopback, because it has no peers to notify without a network.
+// - The agent waits a minute before it falls back to an arbitrary interface, because missing routes
+//   may come back.
 class Followed {
 public:
-    // `next` is what would be chosen now that this host has the addresses `own`; asked for about
-    // every 10 seconds. Whether it was taken.
+    // Considers `next`, the current result of choose_advertise(), and returns true if it was
+    // adopted. `own` lists the host's addresses. Call about every 10 seconds.
     bool look(const AdvertiseChoice& next, const std::vector<Endpoint>& own);
-    // Takes it in any case.
+    // Adopts `next` unconditionally.
     void move(const AdvertiseChoice& next);
 
     const AdvertiseChoice& choice() const { return choice_; }
@@ -73,21 +74,12 @@ private:
     unsigned looks_needed(const AdvertiseChoice& next, bool lost) const;
 
     AdvertiseChoice choice_;
-    std::optional<Endpoint> home_;  // was lost, and another has been told since
+    std::optional<Endpoint> home_;  // set while a substitute is advertised
     std::optional<Endpoint> wanted_;
-    unsigned looks_ = 0;  // in a row that wanted it
+    unsigned looks_ = 0;  // consecutive polls that proposed candidate_
 };
 
-// "configured", "the bind address", "the source address of the route to a seed", ...
+// Returns a human-readable reason, such as "configured" or "the bind address".
 const char* to_string(AdvertiseReason reason);
-
-// The source address that this host would use towards `target`, without a port; none without a
-// route. Asks the kernel by connecting a UDP socket, which sends nothing.
-std::optional<Endpoint> source_toward(const Endpoint& target);
-// The source addresses of the default routes.
-std::optional<Endpoint> default_source_ipv4();
-std::optional<Endpoint> default_source_ipv6();
-// All addresses of the interfaces that are up, without ports; IPv6 link-local ones left out.
-std::vector<Endpoint> own_addresses();
 
 }  // namespace muster::net

@@ -1,5 +1,5 @@
-// A seed as a person writes it: HOST, HOST:PORT, ADDRESS, [IPV6]:PORT, or any of these behind
-// NAME/, which is Serf's form for a known member. The name is not used yet. Pure.
+// Parses a seed: HOST, HOST:PORT, ADDRESS or [IPV6]:PORT. Serf's NAME/ prefix for a known member is
+// accepted and ignored. Performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 namespace muster::net {
 
 struct Seed {
-    std::string text;  // as it was written
-    std::string host;  // to be looked up; empty when `literal` says it all
+    std::string text;  // the original text
+    std::string host;  // the name to resolve; empty if `literal` is set
     std::uint16_t port = 0;
     std::optional<Endpoint> literal;
 };
 
-// The error names the text and what is expected.
+// Parses `text`. The error quotes it and describes the expected form.
 Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port);
 
 }  // namespace muster::net

@@ -1,5 +1,5 @@
-// Between our endpoints and the kernel's, and the words for what a socket call refuses. For the
-// sources of agent/net only: this header includes Asio.
+// Socket helpers: conversions of addresses and errors to and from Asio's types, and binding. This
+// header includes Asio, so use it only within agent/net.
 #pragma once
 
 #include <asio/error.hpp>
@@ -15,19 +15,20 @@
 
 namespace muster::net {
 
-// The address of `endpoint` as a socket of this family takes it: an IPv4 address becomes mapped for
-// an IPv6 socket. `fits` is false for an IPv6 address on an IPv4 socket, and for no address at all.
+// An address converted for a socket of one family. An IPv4 address is IPv4-mapped for an IPv6
+// socket. `fits` is false for an IPv6 address on an IPv4 socket, and for an empty address.
 struct SocketAddress {
     asio::ip::address address;
     bool fits = false;
 };
 SocketAddress to_socket(const Endpoint& endpoint, bool ipv6_socket);
 
-// In the shortest form: what the kernel shows as mapped is an IPv4 peer of a dual-stack socket.
+// Returns the endpoint in its shortest form. A dual-stack socket reports IPv4 peers as IPv4-mapped
+// addresses, which this function converts to plain IPv4.
 Endpoint from_socket(const asio::ip::address& address, std::uint16_t port);
 
-// The same error as the standard library knows it. Asio's category of system errors is its own, and
-// equals none of std::errc; its end of file is told as a connection that was reset.
+// Converts an Asio error so that it can be compared with std::errc, which Asio's own system
+// category does not allow. End of file becomes connection_reset.
 std::error_code from_asio(const std::error_code& error);
 
 template <class AsioEndpoint>
@@ -35,8 +36,8 @@ Endpoint from_socket(const AsioEndpoint& endpoint) {
     return from_socket(endpoint.address(), endpoint.port());
 }
 
-// Binds; an address that is in use is tried again for a second. An agent that was killed while it
-// started a hook leaves its sockets open in that process, until it gets to close them.
+// Binds `socket`, and retries for one second while the address is in use. If an agent is killed
+// while it starts a hook, the child process holds its sockets until it closes them.
 template <class Socket, class AsioEndpoint>
 void bind_patiently(Socket& socket, const AsioEndpoint& address, std::error_code& error) {
     constexpr std::chrono::milliseconds pause(20);

@@ -27,7 +27,7 @@ using Phase = Connection::Phase;
 namespace {
 
 constexpr std::size_t read_space_size = 65536;
-// After the host ran out of descriptors; a listener that tried again at once would spin.
+// The pause after accept() fails, usually for lack of descriptors. An immediate retry would spin.
 constexpr Duration accept_pause = std::chrono::milliseconds(200);
 
 const char* explain_timeout(Phase phase) {
@@ -57,7 +57,7 @@ struct Streams::State final : ConnectionOwner, std::enable_shared_from_this<Stat
     void make_room();
     tcp::socket outgoing(asio::error_code& error);
     void drop(Connection& connection);
-    // Ends one of ours and tells its user why.
+    // Closes an outbound stream and reports `error` to the handler.
     void fail(Connection& connection, const std::string& error);
     void fail_later(const swim::StreamOpen& request, std::string error);
 
@@ -76,10 +76,10 @@ struct Streams::State final : ConnectionOwner, std::enable_shared_from_this<Stat
     StreamsConfig config;
     StreamUser& user;
     tcp::acceptor listener;
-    tcp::endpoint source;  // of our dials; port 0
+    tcp::endpoint source;  // source address of outbound streams, with port 0
     bool specific = false;
     bool ipv6 = false;
-    std::unique_ptr<char[]> space;  // not zeroed: untouched pages cost nothing
+    std::unique_ptr<char[]> space;  // not zeroed, so unused pages are not resident
     Connections connections;
     std::uint64_t last_inbound = 0;
     TimePoint resume_accepting = never;
@@ -88,7 +88,7 @@ struct Streams::State final : ConnectionOwner, std::enable_shared_from_this<Stat
     bool closed = false;
 };
 
-// ---- inbound ----
+// ---- Inbound streams ----
 
 void Streams::State::accept() {
     listener.async_accept(
@@ -137,7 +137,7 @@ bool Streams::State::is_own_dial(const tcp::endpoint& visitor) {
 void Streams::State::make_room() {
     if (inbound < config.max_inbound)
         return;
-    // Ids rise, so the first that is still reading has waited longest.
+    // Ids increase, so the first idle stream is the one that has waited longest.
     const auto idle = std::find_if(connections.begin(), connections.end(), [](const auto& entry) {
         return entry.first.inbound && (entry.second->phase() == Phase::Reading ||
                                        entry.second->phase() == Phase::Lingering);
@@ -148,14 +148,14 @@ void Streams::State::make_room() {
     drop(idle != connections.end() ? *idle->second : *oldest->second);
 }
 
-// Whole on any way that carries IPv6: where a tunnel is narrower than the hosts' links, and nobody
-// tells them so, longer segments never arrive. What goes over these streams is small.
+// Limits TCP segments to fit IPv6's minimum MTU. Longer segments are silently lost in a tunnel with
+// a smaller MTU if path MTU discovery is broken. The cost is low because messages are small.
 void keep_segments_short(int socket) {
     constexpr int size = 1280 - 40 - 20;
     setsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
 }
 
-// ---- outgoing ----
+// ---- Outbound streams ----
 
 tcp::socket Streams::State::outgoing(asio::error_code& error) {
     tcp::socket socket(loop);
@@ -163,7 +163,7 @@ tcp::socket Streams::State::outgoing(asio::error_code& error) {
     if (!error)
         keep_segments_short(socket.native_handle());
     if (!error && specific) {
-        // The port is left to connect(), which can share one among different peers.
+        // Let connect() choose the port, because it can reuse one port for different peers.
         const int on = 1;
         setsockopt(socket.native_handle(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
         socket.bind(source, error);
@@ -173,13 +173,13 @@ tcp::socket Streams::State::outgoing(asio::error_code& error) {
     return socket;
 }
 
-// ---- what a connection tells ----
+// ---- ConnectionOwner callbacks ----
 
 void Streams::State::on_read(Connection& connection, swim::StreamReader::Progress progress) {
     const swim::StreamId id = connection.id();
     const Endpoint peer = connection.peer();
     const TimePoint now = clock.now();
-    // The message's views point into the connection's reader.
+    // Keep the connection alive, because the message's views point into its reader.
     const std::shared_ptr<Connection> keep = connection.shared_from_this();
     if (progress == swim::StreamReader::Progress::Done) {
         counters.received.note(swim::type_of(connection.reader().message()),
@@ -200,7 +200,7 @@ void Streams::State::on_read(Connection& connection, swim::StreamReader::Progres
     }
 }
 
-// What outsiders have begun to send costs memory before anybody knows whether it means anything.
+// Bounds the memory that incomplete, and thus unauthenticated, requests can hold.
 void Streams::State::on_part(Connection& connection) {
     if (!connection.id().inbound || connection.bytes_read() < read_space_size)
         return;
@@ -229,7 +229,7 @@ void Streams::State::on_end(Connection& connection, const std::error_code& error
     drop(connection);
 }
 
-// ---- ends ----
+// ---- Closing streams ----
 
 void Streams::State::drop(Connection& connection) {
     const std::shared_ptr<Connection> keep = connection.shared_from_this();
@@ -255,7 +255,7 @@ void Streams::State::fail_later(const swim::StreamOpen& request, std::string err
     });
 }
 
-// ---- the interface ----
+// ---- Public methods ----
 
 Streams::Streams(asio::io_context& loop, Clock& clock, swim::Seal& seal, StreamsConfig config,
                  StreamUser& user)

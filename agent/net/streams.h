@@ -1,16 +1,20 @@
-// The TCP side of the wire: one request and at most one answer a connection
-// (docs/protocol/memberlist.md section 4). Moves bytes through the seal and the stream decoder;
-// what a message means is the node's.
+// Streams is the TCP transport. Each connection carries one request and at most one reply
+// (docs/protocol/memberlist.md section 4). Streams encrypts, decrypts and decodes messages. The
+// node interprets them.
 //
-// Every stream has a deadline, and a slow or silent peer is dropped at it, delaying nobody: an
-// inbound request has `timeout` in all, its answer as much again; a stream of ours has the deadline
-// that it was opened with. The deadlines are told by next_deadline() and kept by expire(), so that
-// the agent's one timer serves them and a test owns their clock. Inbound streams are bounded: when
-// there are too many, the one that has waited longest for its request gives way, so that silent
-// peers cannot keep out a live one; when they have begun to send too much, the largest does.
+// Every stream has a deadline, at which a slow or silent peer is dropped. An inbound stream has
+// `timeout` for the whole request and `timeout` again for the reply. An outbound stream has the
+// deadline that it was opened with. The caller enforces deadlines with next_deadline() and
+// expire(), so the agent needs only one timer and tests control the time.
 //
-// A dial that reaches this very agent is noticed by its own listener and fails. One thread; no call
-// calls back before it returns, except expire().
+// Inbound streams are bounded. If there are too many, the one that has waited longest for its
+// request is evicted, so that silent peers cannot lock out a live one. If incomplete requests hold
+// too many bytes, the largest is evicted.
+//
+// The listener detects a connection from this agent to itself and fails it.
+//
+// Thread safety: call all methods on the event loop's thread. Only expire() calls the handler
+// before it returns.
 #pragma once
 
 #include <cstdint>
@@ -26,65 +30,67 @@
 
 namespace muster::net {
 
-// Who hears what streams bring. `message` and its views are valid during the call.
+// Receives the events of Streams. `message` and its views are valid only during the call.
 class StreamUser {
 public:
     virtual ~StreamUser() = default;
-    // A request on an inbound stream: to be answered with Streams::reply(), now or later. Or the
-    // answer on one of ours, which has then ended.
+    // Called with the request of an inbound stream, or with the reply to an outbound stream, which
+    // is then already closed. Respond to a request with Streams::reply(), now or later.
     virtual void stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                                 const swim::StreamMessage& message) = 0;
-    // A stream of ours ended without an answer; `error` is for a person.
+    // Called when an outbound stream ends without a reply. `error` is human-readable.
     virtual void stream_failed(TimePoint now, swim::StreamId id, const Endpoint& to,
                                const std::string& error) = 0;
-    // An inbound stream's bytes are no request: may be answered with Streams::reply().
+    // Called when an inbound stream carries an invalid request. The handler may respond with
+    // Streams::reply().
     virtual void stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
                                 const swim::StreamFault& fault) = 0;
-    // An inbound stream carried another label, and was closed.
+    // Called after an inbound stream with the wrong label has been closed.
     virtual void stream_mislabelled(const Endpoint& from, swim::Fault fault) = 0;
 };
 
 struct StreamsConfig {
-    Duration timeout = std::chrono::seconds(10);  // TCPTimeout
+    Duration timeout = std::chrono::seconds(10);  // memberlist's TCPTimeout
     std::size_t max_inbound = 128;
-    std::size_t max_unfinished = 128 << 20;  // bytes of requests that are still being read
+    std::size_t max_unfinished = 128 << 20;  // total bytes of incomplete requests
 };
 
 struct StreamCounters {
     std::uint64_t accepted = 0, opened = 0;
-    std::uint64_t failed = 0;     // of ours: without an answer
+    std::uint64_t failed = 0;     // outbound: ended without a reply
     std::uint64_t timed_out = 0;  // inbound: dropped at the deadline
-    std::uint64_t evicted = 0;    // inbound: gave way to a newer one
-    std::uint64_t cut_short = 0;  // inbound: closed by the peer within a request
+    std::uint64_t evicted = 0;    // inbound: dropped to stay within the limits
+    std::uint64_t cut_short = 0;  // inbound: closed by the peer in mid-request
     swim::MessageCounts received, sent;
 };
 
 class Streams {
 public:
-    // REQUIRES: clock, seal and user outlive the streams.
+    // REQUIRES: `clock`, `seal` and the handler outlive this object.
     Streams(asio::io_context& loop, Clock& clock, swim::Seal& seal, StreamsConfig config,
             StreamUser& user);
     ~Streams();
 
-    // Listens; port 0 takes a free one. Answers the address as bound. Ours are opened from this
-    // address too where it is a specific one. The error is for a person.
+    // Listens on `address` and returns the bound address. Port 0 selects a free port. Unless
+    // `address` is a wildcard, it is also the source of outbound streams. The error is
+    // human-readable.
     Result<Endpoint> listen(const Endpoint& address);
-    // Begins to accept. REQUIRES: listening.
+    // Starts accepting connections. REQUIRES: listen() succeeded.
     void start();
 
-    // REQUIRES: !request.id.inbound, and the id is not in use.
+    // Opens an outbound stream. REQUIRES: !request.id.inbound, and the id is not in use.
     void open(const swim::StreamOpen& request);
-    // Sends the bytes, if any, and closes. An id that has ended meanwhile is ignored.
+    // Sends the reply, if it has any bytes, and closes the stream. Ignores a closed stream.
     void reply(const swim::StreamReply& answer);
 
-    // When expire() is next worth calling.
+    // Returns the time at which expire() should be called next.
     TimePoint next_deadline() const;
-    // Ends what has passed its deadline. Early or twice is harmless.
+    // Closes the streams whose deadline has passed. Early and repeated calls are harmless.
     void expire(TimePoint now);
-    // Ends everything without a word to the user.
+    // Closes the listener and all streams without notifying the handler.
     void close();
 
-    std::size_t inbound() const;  // now open
+    std::size_t inbound() const;  // the number of open inbound streams
     const StreamCounters& counters() const;
 
 private:

@@ -37,7 +37,7 @@ struct Timer::State : std::enable_shared_from_this<State> {
     void readable() {
         armed = never;
         fired();
-        // Arming it takes back that it can be read; else that is done by reading it.
+        // Re-arming clears the descriptor's readiness. If the callback did not re-arm, read it.
         std::uint64_t expirations = 0;
         if (armed == never)
             (void)!read(descriptor.native_handle(), &expirations, sizeof expirations);
@@ -66,7 +66,7 @@ void Timer::arm(TimePoint deadline) {
     state_->armed = deadline;
     itimerspec at{};
     if (deadline != never) {
-        // All zero would disarm it.
+        // A zero value would disarm the timer.
         const Duration left = std::max(deadline - state_->clock.now(), Duration(1));
         const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(left);
         at.it_value.tv_sec = seconds.count();

@@ -1,6 +1,8 @@
-// The agent's one timer: a timerfd on CLOCK_BOOTTIME, because Asio's own timers sleep through a
-// suspend. It may fire a little early or late (BOOTTIME is slewed by NTP, the deadlines are not):
-// whoever it wakes looks at the clock. One thread.
+// Timer is the agent's only timer. It uses a timerfd on CLOCK_BOOTTIME, because Asio's timers do
+// not count time spent in suspend. NTP slews CLOCK_BOOTTIME but not the deadlines, so the timer may
+// fire slightly early or late. The callback must check the clock.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <functional>
@@ -13,12 +15,12 @@ namespace muster::net {
 
 class Timer {
 public:
-    // Throws std::system_error if the kernel gives no timer.
+    // Throws std::system_error if the timerfd cannot be created.
     Timer(asio::io_context& loop, Clock& clock, std::function<void()> fired);
     ~Timer();
 
-    // Fires once at `deadline`, in place of what was armed before; `never` disarms. Nothing is done
-    // when that deadline is armed already, so calling this after every input costs nothing.
+    // Sets the timer to fire once at `deadline`, replacing the previous deadline. `never` disarms
+    // it. Does nothing if the deadline is unchanged, so it is cheap to call after every input.
     void arm(TimePoint deadline);
 
 private:

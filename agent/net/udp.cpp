@@ -15,12 +15,12 @@ using asio::ip::udp;
 
 namespace {
 
-// A datagram is at most 65,507 bytes; the reference's buffer has this size.
+// Holds any datagram (at most 65,507 bytes over IPv4). memberlist uses the same size.
 constexpr std::size_t buffer_size = 65536;
-// Handed over before the loop may do something else.
+// The maximum number of datagrams delivered before yielding to the event loop.
 constexpr std::size_t batch = 64;
-constexpr Duration rare = std::chrono::milliseconds(1);  // between two datagrams
-// What memberlist asks for. The kernel grants as much of it as net.core.rmem_max allows.
+constexpr Duration rare = std::chrono::milliseconds(1);  // a longer gap ends a burst
+// The size that memberlist requests. The kernel caps it at net.core.rmem_max and wmem_max.
 constexpr int socket_buffer = 2 * 1024 * 1024;
 
 }  // namespace
@@ -43,8 +43,8 @@ struct Udp::State : std::enable_shared_from_this<State> {
                           });
     }
 
-    // Mostly there is one datagram: to look whether there is another costs a call, and if there is,
-    // the next wait ends at once.
+    // Outside a burst there is usually one datagram, and checking for a second would waste a system
+    // call. If there is a second, the next wait completes at once.
     std::size_t at_once() const { return clock.now() - last > rare ? 1 : batch; }
 
     void take(std::size_t most) {
@@ -56,8 +56,8 @@ struct Udp::State : std::enable_shared_from_this<State> {
                 socket.receive_from(asio::buffer(buffer.get(), buffer_size), from, 0, error);
             if (error == asio::error::would_block)
                 break;
-            // Every other error is of an earlier send (an ICMP message came back for it): the next
-            // call tells of the next datagram.
+            // Any other error is an ICMP error for an earlier send. The next call returns the next
+            // datagram.
             if (error)
                 continue;
             const TimePoint now = clock.now();
@@ -74,10 +74,10 @@ struct Udp::State : std::enable_shared_from_this<State> {
     Clock& clock;
     Receive receive;
     BatchEnd batch_end;
-    // Not zeroed: its pages cost nothing until a datagram needs them.
+    // Not zeroed, so its pages are not resident until a datagram needs them.
     std::unique_ptr<char[]> buffer;
     UdpCounters counters;
-    TimePoint last;  // when something came
+    TimePoint last;  // when the last datagram arrived
     bool ipv6 = false;
 };
 
@@ -129,7 +129,7 @@ void Udp::send(const Endpoint& to, BytesView datagram) {
     const udp::endpoint endpoint(target.address, to.port());
     state_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), endpoint, 0, error);
     if (error == asio::error::connection_refused) {
-        // An earlier datagram met no listener, and this call only carried the news.
+        // The error belongs to an earlier datagram that found no listener. Send this one again.
         error.clear();
         state_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), endpoint, 0, error);
     }

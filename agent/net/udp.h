@@ -1,9 +1,10 @@
-// The agent's one UDP socket. Moves datagrams and decides nothing: what a packet means, and what is
-// sent when, is the node's.
+// Udp is the agent's UDP socket. It only moves datagrams. The node interprets them and decides what
+// to send.
 //
-// Sending never waits: what the kernel does not take at once is counted and dropped, as the network
-// might have dropped it. Receiving takes everything that is readable, up to a bound, before the
-// loop goes on; one buffer serves all. One thread.
+// Sending never blocks. A datagram that the kernel does not accept at once is counted and dropped,
+// like one lost in the network. Datagrams are received in bounded batches, into one reused buffer.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +24,14 @@ struct UdpCounters {
     std::uint64_t received = 0, received_bytes = 0;
     std::uint64_t sent = 0, sent_bytes = 0;
     std::uint64_t send_full = 0;    // the kernel's buffer was full
-    std::uint64_t send_failed = 0;  // refused for another reason: no route, too large, ...
+    std::uint64_t send_failed = 0;  // any other error, such as no route or too large
 };
 
 class Udp {
 public:
-    // `now` was read after the receive call returned; `from` is in its shortest form; the bytes are
-    // valid during the call. May send, must not destroy the Udp.
+    // Called for each datagram. `now` is read after the datagram was received. `from` is in its
+    // shortest form. The bytes are valid only during the call. The callback may send, but must not
+    // destroy this object.
     using Receive = std::function<void(TimePoint now, const Endpoint& from, BytesView datagram)>;
     // Called once after each batch of Receive calls.
     using BatchEnd = std::function<void()>;
@@ -37,12 +39,12 @@ public:
     Udp(asio::io_context& loop, Clock& clock, Receive receive, BatchEnd batch_end);
     ~Udp();
 
-    // Takes the address; port 0 takes a free one. Answers the address as bound. A wildcard IPv6
-    // address serves IPv4 too where the host allows it. The error is for a person.
+    // Binds `address` and returns the bound address. Port 0 selects a free port. An IPv6 wildcard
+    // also serves IPv4 if the host allows it. The error is human-readable.
     Result<Endpoint> bind(const Endpoint& address);
-    // Begins to receive. REQUIRES: bound.
+    // Starts receiving. REQUIRES: bind() succeeded.
     void start();
-    // Hands over what is readable now, up to `most` datagrams, without waiting for the loop.
+    // Delivers up to `max_datagrams` queued datagrams now, without waiting for the event loop.
     void drain(std::size_t most);
     void send(const Endpoint& to, BytesView datagram);
     void close();
