@@ -17,9 +17,9 @@ public:
 
 Kernel kernel;
 
-// Two readings that are further apart than this were interrupted, and say nothing about each other.
+// A sample whose readings are further apart than this was interrupted, and is retried.
 constexpr Duration sample_spread = std::chrono::milliseconds(1);
-// A host that interrupts every single attempt would keep us here for ever; the best one is taken.
+// Bounds the retries on a host that interrupts every attempt. The best sample is then used.
 constexpr int sample_attempts = 8;
 
 }  // namespace

@@ -1,10 +1,12 @@
-// The election clock, read from the kernel: the only place where a TimePoint is born.
+// Clock reads the election clock (ElectionClock in swim/base/time.h) from the kernel. It is the
+// agent's only source of the current TimePoint.
 //
-//     now = MONOTONIC_RAW + (BOOTTIME - MONOTONIC), never less than the last answer
+//     now = MONOTONIC_RAW + (BOOTTIME - MONOTONIC), never less than the previous result
 //
-// Unslewed (NTP slews MONOTONIC and BOOTTIME alike, by up to 1/12, so their difference is exact)
-// and counting through a suspend (ElectionClock, swim/base/time.h). Not the wall clock: wall()
-// tells what a calendar shows for a moment of this one. One thread owns a Clock.
+// This clock counts time spent in suspend and is not slewed. NTP slews MONOTONIC and BOOTTIME
+// equally (by up to 1/12), so their difference is exact. wall() converts to wall-clock time.
+//
+// Thread safety: use each Clock on one thread only.
 #pragma once
 
 #include <time.h>
@@ -15,7 +17,7 @@
 
 namespace muster::net {
 
-// The kernel's clocks. A test hands in its own.
+// Reads the kernel's clocks. Tests substitute a fake.
 class ClockSource {
 public:
     virtual ~ClockSource() = default;
@@ -25,24 +27,24 @@ public:
 class Clock {
 public:
     Clock();
-    // REQUIRES: source outlives this clock.
+    // REQUIRES: `source` outlives this clock.
     explicit Clock(ClockSource& source) : source_(source) {}
 
     TimePoint now();
-    // Nanoseconds since 1970 for a moment of this clock, past or future, by the wall clock as it
-    // stands now: after the wall clock was stepped, earlier moments move with it.
+    // Converts a past or future time to nanoseconds since the Unix epoch, using the current wall
+    // clock. If the wall clock is stepped, the results for earlier times shift with it.
     std::int64_t wall(TimePoint at);
-    // The same, but for one moment always the same until the wall clock has moved by a second
-    // against this one: for what people and programs compare.
+    // Like wall(), but returns the same value for the same time until the wall clock has moved by a
+    // second relative to this clock. Use it for timestamps that users or programs compare.
     std::int64_t date(TimePoint at);
 
 private:
-    // BOOTTIME - MONOTONIC: the time spent suspended.
+    // Returns BOOTTIME - MONOTONIC, the time spent in suspend.
     Duration suspended();
 
     ClockSource& source_;
     TimePoint last_{};
-    Duration date_offset_{};  // date() = moment + this
+    Duration date_offset_{};  // stable_wall(at) = at + this offset
 };
 
 }  // namespace muster::net

@@ -1,4 +1,4 @@
-// Owns a file descriptor, or none (-1). Closes it. Thin.
+// Descriptor owns a file descriptor (-1 if empty) and closes it on destruction.
 #pragma once
 
 #include <unistd.h>
@@ -36,7 +36,7 @@ private:
     int fd_ = -1;
 };
 
-// Waits until everything is written. False: errno says why it is not.
+// Blocks until all of `bytes` is written. Returns false and leaves errno set on failure.
 inline bool write_all(int descriptor, std::string_view bytes) {
     while (!bytes.empty()) {
         const ssize_t size = ::write(descriptor, bytes.data(), bytes.size());

@@ -8,7 +8,7 @@ namespace muster::process {
 
 namespace {
 
-rlimit given{};  // before it was raised
+rlimit given{};  // valid if is_raised
 bool is_raised = false;
 
 }  // namespace

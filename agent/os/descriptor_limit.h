@@ -1,17 +1,17 @@
-// How many descriptors this process may have open. The usual soft limit (1,024) is for programs
-// that may use select(): a daemon that serves many clients raises its own, and its children get
-// back what it was given itself. Thin.
+// Adjusts the limit on open file descriptors. The usual soft limit of 1,024 protects programs that
+// use select(). A daemon with many clients raises its own limit and restores the original one in
+// its children.
 #pragma once
 
 #include <cstddef>
 
 namespace muster::process {
 
-// Raises this process's soft limit to `wanted`, or as far as it may be raised; never lowers it.
-// Answers what it is then. Before the first child.
+// Raises the soft limit to `target`, or to the hard limit if that is lower. Never lowers it.
+// Returns the resulting limit, or 0 if it cannot be read. Call before starting any child.
 std::size_t raise_descriptor_limit(std::size_t wanted);
 
-// In a child, between fork() and exec: the limit from before it was raised.
+// Restores the original limit. Call in a child, between fork() and exec().
 void restore_descriptor_limit();
 
 }  // namespace muster::process

@@ -10,7 +10,8 @@ namespace muster::process {
 
 void mend_inherited() {
     std::signal(SIGCHLD, SIG_DFL);
-    // Each is the lowest that is free. Its use fails as before: it is open for the other direction.
+    // open() returns the lowest free descriptor, which is the closed one. It is opened in the
+    // opposite direction, so that using it still fails.
     for (const int standard : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
         if (fcntl(standard, F_GETFD) < 0)
             (void)open("/dev/null", standard == STDIN_FILENO ? O_WRONLY : O_RDONLY);

@@ -1,10 +1,12 @@
-// What a process may be given by whoever starts it, and no program reckons with. Thin.
+// Repairs unusual process state inherited from the parent process.
 #pragma once
 
 namespace muster::process {
 
-// First of all in main(). SIGCHLD that is ignored would hide how a child has ended; and what is
-// opened next would take the place of a closed standard input or output, and get what is written.
+// Resets SIGCHLD and opens /dev/null on each closed standard descriptor. Call first in main().
+//
+// An ignored SIGCHLD would hide the exit status of children. A closed standard descriptor would be
+// reused by the next file opened, which would then receive the program's output.
 void mend_inherited();
 
 }  // namespace muster::process

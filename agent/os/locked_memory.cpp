@@ -5,7 +5,7 @@
 namespace muster {
 
 bool lock_memory(std::span<const char> memory) {
-    // The kernel rounds to whole pages; locking one twice is locking it once.
+    // The kernel rounds to whole pages. Locking a page twice is harmless.
     return memory.empty() || mlock(memory.data(), memory.size()) == 0;
 }
 

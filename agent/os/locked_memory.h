@@ -1,12 +1,12 @@
-// Memory that is not written to swap, for what a key is in.
+// Keeps memory that holds encryption keys out of swap.
 #pragma once
 
 #include <span>
 
 namespace muster {
 
-// Locks the pages that `memory` lies in, for as long as the process lives. False: the limit of
-// locked memory (ulimit -l, LimitMEMLOCK=) is reached, or a container forbids it.
+// Locks the pages that contain `memory` until the process exits. Returns false if the limit on
+// locked memory (ulimit -l, LimitMEMLOCK=) is reached or a container forbids locking.
 bool lock_memory(std::span<const char> memory);
 
 }  // namespace muster

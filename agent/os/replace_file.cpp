@@ -15,7 +15,7 @@ namespace muster::process {
 
 namespace {
 
-// Where the file really is: a rename would replace a link to it.
+// Resolves symbolic links, because rename() would replace the link instead of its target.
 std::string real_path(const std::string& path) {
     const std::unique_ptr<char, void (*)(void*)> real(::realpath(path.c_str(), nullptr),
                                                       &std::free);
@@ -30,7 +30,7 @@ std::string directory_of(const std::string& path) {
 }
 
 std::optional<Error> write_new(const std::string& path, BytesView content, mode_t mode) {
-    ::unlink(path.c_str());  // what a crash left behind
+    ::unlink(path.c_str());  // may be left over from a crash
     const Descriptor file(
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
     if (!file)
@@ -52,7 +52,7 @@ std::optional<Error> replace_file(const std::string& path, BytesView content, mo
         ::unlink(fresh.c_str());
         return error;
     }
-    // The new name, too, must be there after a crash.
+    // Sync the directory, so that the rename survives a crash.
     const Descriptor directory(
         ::open(directory_of(target).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!directory || ::fsync(directory.get()) != 0)

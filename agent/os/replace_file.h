@@ -1,5 +1,5 @@
-// Replaces a file at one stroke: after a crash it holds either what it held before or all that is
-// new, never a part. A link is followed, and stays.
+// Replaces a file atomically. After a crash, the file holds either the old content or all of the
+// new content. A symbolic link is followed and preserved.
 #pragma once
 
 #include <sys/types.h>
@@ -12,12 +12,13 @@
 
 namespace muster::process {
 
-// Blocks until the disk has it. `mode`: what a new file may be used for, less the umask. The error
-// names the file and the step that failed; then the old content is still there, unless it is said
-// otherwise.
+// Replaces the file and blocks until it is synced to disk. The new file has the permissions `mode`,
+// less the umask. An error names the file and the step that failed. The old content is then intact,
+// unless the error says that the file was replaced.
 std::optional<Error> replace_file(const std::string& path, BytesView content, mode_t mode);
 
-// Whether its folder lets replace_file() begin, without trying; the error names the folder.
+// Returns an error that names the file's directory if replace_file() could not write to it. Writes
+// nothing.
 std::optional<Error> can_replace(const std::string& path);
 
 }  // namespace muster::process

@@ -14,7 +14,7 @@ constexpr Duration patience_at_end = std::chrono::seconds(1);
 
 }  // namespace
 
-// What the thread needs lives as long as it does: it may sit in a write that never returns.
+// The thread co-owns this state, because a hung write can make it outlive the WorkerThread.
 struct Worker::Shared {
     struct Item {
         std::uint64_t ticket = 0;
@@ -51,8 +51,8 @@ struct Worker::Shared {
     const std::size_t most;
     const Done done;
     std::mutex mutex;
-    std::condition_variable wake;  // there is a job, or the end
-    std::condition_variable rest;  // nothing is to be done any more
+    std::condition_variable wake;  // a job was queued, or `stopping` was set
+    std::condition_variable rest;  // all jobs have finished, or the thread has exited
     std::deque<Item> jobs;
     bool busy = false;
     bool stopping = false;
@@ -79,7 +79,7 @@ bool Worker::submit(std::uint64_t ticket, Job job) {
             return false;
         shared_->jobs.push_back({ticket, std::move(job)});
     }
-    // Not under the lock: the thread would wake only to wait for that.
+    // Notify outside the lock, so that the thread does not wake only to block on the mutex.
     shared_->wake.notify_one();
     return true;
 }

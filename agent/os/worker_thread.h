@@ -1,10 +1,11 @@
-// A thread that writes to a disk, one thing after the other, so that nobody who has better to do
-// waits for one. state.db has one; what must never wait behind it (an election's vote) gets its
-// own.
+// WorkerThread runs disk writes in order on a background thread, so that the caller never waits for
+// the disk. state.db has one. Writes that must not queue behind it, such as an election vote, use a
+// separate one.
 //
-// The queue is bounded, and a job that never returns (a disk that hangs) holds up nobody: not who
-// submits, and not the end of the process. Not for what must be known at once: a job's outcome is
-// told later, by its ticket.
+// The queue is bounded. A job that hangs blocks neither submit() nor process exit. Results are
+// reported asynchronously, with the job's ticket.
+//
+// Thread safety: submit() and flush() may be called from any thread but the worker's own.
 #pragma once
 
 #include <cstdint>
@@ -19,21 +20,21 @@ namespace muster::store {
 
 class Worker {
 public:
-    using Job = std::function<std::optional<Error>()>;  // none: it is stored
-    // Called on the worker's thread, once for each job that ended, in their order. It must be
-    // quick, must not call the worker, and is not called once the worker has gone.
+    using Job = std::function<std::optional<Error>()>;  // returns nullopt on success
+    // Called on the worker thread once for each finished job, in order. It must return quickly and
+    // must not call the WorkerThread. It is not called once destruction has begun.
     using Done = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
 
-    // Holds at most `most` jobs, the running one included.
+    // Holds at most `max_jobs` jobs, including the running one.
     Worker(std::size_t most, Done done);
-    // What has not begun is dropped; what has is waited for, for a moment.
+    // Drops the queued jobs and waits up to one second for the running job.
     ~Worker();
     Worker(const Worker&) = delete;
     Worker& operator=(const Worker&) = delete;
 
-    // False if there are too many already: then nothing has happened.
+    // Queues `job`. Returns false and does nothing if the queue is full.
     [[nodiscard]] bool submit(std::uint64_t ticket, Job job);
-    // Waits until all jobs have ended, at most so long. Whether they have.
+    // Waits up to `timeout` for all jobs to finish. Returns true if they did.
     bool flush(Duration patience);
 
 private:
