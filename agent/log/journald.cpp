@@ -65,7 +65,7 @@ bool JournalSocket::send(std::string_view entry) const {
         return false;
     to.sun_family = AF_UNIX;
     std::memcpy(to.sun_path, path_.data(), path_.size());
-    // By its path each time: journald may have been started again.
+    // Address each datagram by path, because journald may have restarted.
     while (::sendto(fd_, entry.data(), entry.size(), MSG_NOSIGNAL,
                     reinterpret_cast<const sockaddr*>(&to), sizeof to) < 0) {
         if (errno != EINTR)

@@ -1,11 +1,12 @@
-// journald's native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL), of which a log line is one
-// datagram of fields. Ours, since libsystemd costs more resident memory than the whole log.
+// Implements journald's native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL), in which a log entry
+// is one datagram of fields. libsystemd is not used, because it needs more resident memory than the
+// whole log.
 //
 //     NAME=value\n                                     a value without a newline
 //     NAME\n, its size in 8 bytes (LE), value, \n      any bytes
 //
-// Names of members are bytes that a peer has chosen: by the second form no value can end its field
-// and begin another.
+// Member names are arbitrary bytes chosen by peers. The second form prevents such a value from
+// injecting another field.
 #pragma once
 
 #include <cstdint>
@@ -18,17 +19,21 @@
 
 namespace muster {
 
-// Appends one field. REQUIRES: name is one to journald: capitals, digits, '_'.
+// Appends one field. REQUIRES: `name` contains only capital letters, digits and '_'.
 void append_journal_field(std::string_view name, BytesView value, std::string& out);
 void append_journal_fields(const LogFields& fields, std::string& out);
-// `priority` is syslog's: 7 debug, 6 info, 4 warning, 3 error.
+// Appends the message, the identifier and the syslog `priority` (7 debug, 6 info, 4 warning, 3
+// error).
 void append_journal_message(int priority, std::string_view text, std::string& out);
 
-// Whether `fd` is what JOURNAL_STREAM names ("DEVICE:INODE"; null: not set): what is written to it
-// goes to the journal.
+// Returns true if `fd` is connected to journald. `journal_stream` is the value of JOURNAL_STREAM
+// ("DEVICE:INODE"), or null if that is not set.
 bool is_journal_stream(int fd, const char* journal_stream);
 
-// Sends entries to journald's socket. Waits while journald is behind: only for a thread that may.
+// JournalSocket sends entries to journald's socket.
+//
+// Thread safety: send() may be called from any thread that can afford to block. It blocks while
+// journald's queue is full.
 class JournalSocket {
 public:
     explicit JournalSocket(std::string path);
@@ -36,7 +41,7 @@ public:
     JournalSocket(const JournalSocket&) = delete;
     JournalSocket& operator=(const JournalSocket&) = delete;
 
-    // False: nobody is there, or it does not take it.
+    // Returns false if journald is not listening or the entry cannot be sent.
     bool send(std::string_view entry) const;
 
 private:

@@ -1,4 +1,4 @@
-// The flag's words, in the lines too.
+// Make spdlog print the level names that --log-level accepts.
 #define SPDLOG_LEVEL_NAMES \
     { "trace", "debug", "info", "warn", "error", "critical", "off" }
 
@@ -24,22 +24,22 @@ namespace muster {
 
 namespace {
 
-// Longer lines hold somebody's payload; what matters stands at the front.
+// Longer lines are truncated. They contain a payload, and the important part comes first.
 constexpr std::size_t max_line = 2048;
-// Lines that wait for others of their Together, at most: the writer works while the rest are said.
+// Within a Batch, wake the writer at this many waiting lines, so that it works in parallel.
 constexpr std::size_t most_together = 64;
 
 struct Line {
     LogLevel level = LogLevel::Info;
     std::uint32_t text_size = 0;
     std::int64_t wall_ns = 0;
-    std::string text;  // and, from text_size on, its fields as journald reads them
+    std::string text;  // text_size bytes of message, then the encoded journald fields
 
     std::string_view message() const { return std::string_view(text).substr(0, text_size); }
     std::string_view fields() const { return std::string_view(text).substr(text_size); }
 };
 
-// As syslog counts.
+// Returns the syslog priority of `level`.
 int priority_of(LogLevel level) {
     switch (level) {
         case LogLevel::Trace:
@@ -67,7 +67,8 @@ std::int64_t wall_now() {
     return static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec;
 }
 
-// Everything, to a descriptor that may be non-blocking, closed or a pipe that nobody reads.
+// Writes all of `bytes`, and waits if `fd` is non-blocking and full. Gives up silently on an error,
+// such as a closed descriptor or a broken pipe.
 void write_all(int fd, std::string_view bytes) {
     while (!bytes.empty()) {
         const ssize_t written = ::write(fd, bytes.data(), bytes.size());
@@ -94,8 +95,8 @@ spdlog::pattern_formatter make_formatter(LogFormat format) {
 
 }  // namespace
 
-// The ring, and the thread that writes it out. Lines [written, next) are still to be written; the
-// ring keeps those before `written` until their places are needed.
+// The ring buffer and the writer thread's state. Lines [written, next) are waiting to be written.
+// Earlier lines stay in the ring until their slots are reused.
 struct Log::Shared {
     explicit Shared(LogConfig a_config)
         : config(std::move(a_config)), ring(config.ring), formatter(make_formatter(config.format)) {
@@ -117,15 +118,15 @@ struct Log::Shared {
     std::uint64_t next = 0;
     std::uint64_t written = 0;
     std::uint64_t dropped = 0;
-    unsigned together = 0;  // how many there are
+    unsigned together = 0;  // the number of live Batch objects
     bool stopping = false;
     bool ended = false;
 
-    // The writer thread's own.
+    // Used only by the writer thread.
     spdlog::pattern_formatter formatter;
     std::string json;
-    spdlog::memory_buf_t bytes;  // of one line
-    std::string gathered;        // whole lines, for one write
+    spdlog::memory_buf_t bytes;  // one formatted line
+    std::string gathered;        // complete lines for the next write
     std::optional<JournalSocket> journal;
     std::string entry;
 };
@@ -154,7 +155,7 @@ void Log::Shared::put(LogLevel level, std::string_view text, std::int64_t wall_n
     wake.notify_one();
 }
 
-// Keeps the last lines, as many as have room.
+// Resizes the ring and keeps the newest lines that fit.
 void Log::Shared::resize(std::size_t size) {
     std::vector<Line> lines(size);
     const auto kept = std::min<std::uint64_t>({next, ring.size(), size});
@@ -164,12 +165,13 @@ void Log::Shared::resize(std::size_t size) {
 }
 
 void Log::Shared::run() {
-    // Signals are the business of others; and a reader that has gone away is an error of write().
+    // Leave signals to other threads. Blocking SIGPIPE also turns a broken pipe into a write()
+    // error.
     sigset_t all;
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);
     Line line;
-    std::uint64_t told = 0;  // dropped lines that were reported
+    std::uint64_t told = 0;  // dropped lines already reported
     std::unique_lock lock(mutex);
     while (true) {
         wake.wait(lock, [this] { return stopping || written != next; });
@@ -204,7 +206,7 @@ void Log::Shared::run() {
 void Log::Shared::emit(const Line& line) {
     std::string_view text = line.message();
     if (journal) {
-        flush();  // what it did not take
+        flush();  // earlier lines that journald did not accept
         entry.clear();
         append_journal_message(priority_of(line.level), text, entry);
         entry.append(line.fields());
@@ -223,7 +225,7 @@ void Log::Shared::emit(const Line& line) {
         spdlog::string_view_t(text.data(), text.size()));
     bytes.clear();
     formatter.format(message, bytes);
-    // So much goes into a pipe in one piece, whoever else writes to it.
+    // A write of up to PIPE_BUF bytes to a pipe is atomic, so other writers cannot split a line.
     if (gathered.size() + bytes.size() > PIPE_BUF)
         flush();
     gathered.append(bytes.data(), bytes.size());
@@ -256,7 +258,7 @@ std::optional<LogLevel> parse_log_level(std::string_view text) {
         if (text == to_string(level))
             return level;
     }
-    if (text == "err")  // Serf's word
+    if (text == "err")  // Serf's spelling
         return LogLevel::Err;
     return std::nullopt;
 }
@@ -266,8 +268,8 @@ Log::Log(LogConfig config)
     std::thread([shared = shared_] { shared->run(); }).detach();
 }
 
-// The thread may sit in a write that never returns: it is waited for, but not for ever, and what it
-// needs lives as long as it does.
+// The thread may be stuck in a write, so the wait is bounded. The thread co-owns the shared state
+// and can safely outlive the Log.
 Log::~Log() {
     std::unique_lock lock(shared_->mutex);
     shared_->stopping = true;

@@ -1,14 +1,15 @@
-// The log: lines to stderr, as text or as JSON, or to journald with fields; written by a thread of
-// their own.
+// Log writes lines to stderr as text or JSON, or to journald with structured fields.
 //
-// A line costs its writer a copy into a ring, and never a wait for whoever reads stderr: it grows
-// while more lines wait than it holds, to a bound, at which the oldest line is dropped and counted,
-// and the count becomes a line as soon as lines move again. So a stalled log pipe stalls no probe.
-// The ring also serves those who ask what was said last (Serf's `monitor`).
+// write() copies the line into a ring buffer, which a background thread writes out. A stalled
+// reader of stderr therefore never delays a probe. The ring grows up to a limit while lines are
+// waiting. At the limit the oldest line is dropped, and the number of dropped lines is logged when
+// output resumes. The ring also provides the recent lines for Serf's `monitor`.
 //
-// What peers have said is in these lines, so each is made printable first: no peer can forge a line
-// or drive a terminal. recent() may be called from any thread, and write() until there is a
-// listener: from then on from the listener's alone. spdlog stays in log.cpp.
+// Lines contain data from peers, so each is escaped first. A peer can neither forge a line nor send
+// control sequences to a terminal. Only log.cpp includes spdlog.
+//
+// Thread safety: recent() may be called from any thread. So may write() until a listener is set.
+// After that, call write() only on the listener's thread.
 #pragma once
 
 #include <atomic>
@@ -26,20 +27,20 @@ namespace muster {
 
 enum class LogFormat : std::uint8_t { Text, Json };
 
-// "trace", "debug", "info", "warn", "error".
+// Returns "trace", "debug", "info", "warn" or "error".
 const char* to_string(LogLevel level);
 std::optional<LogLevel> parse_log_level(std::string_view text);
 
 struct LogConfig {
-    LogLevel level = LogLevel::Info;  // lines below it are not written, nor kept; see set_level()
+    LogLevel level = LogLevel::Info;  // lines below this level are discarded; see set_level()
     LogFormat format = LogFormat::Text;
-    int fd = 2;  // stderr; not closed
-    // Where journald listens: lines go there instead, and to fd when it is away. Empty: nowhere.
+    int fd = 2;  // stderr; Log does not close it
+    // The path of journald's socket, or empty. If set, lines go to `fd` only when journald fails.
     std::string journal = {};
-    std::size_t ring = 512;  // lines that are kept
-    // Lines that may wait to be written: many members that join at once make as many.
+    std::size_t ring = 512;  // the number of recent lines kept
+    // The maximum number of lines waiting to be written. A mass join logs one line per member.
     std::size_t burst = 8192;
-    // How long the end of the program waits for a reader that does not read.
+    // How long the destructor waits for a stalled reader.
     std::chrono::milliseconds patience{500};
 };
 
@@ -47,9 +48,9 @@ class Log {
     struct Shared;
 
 public:
-    // While one lives, the writer is not woken for each line, but for many, and at its end: of a
-    // packet that tells of ten members come one wake-up and one write. For lines that follow each
-    // other at once.
+    // Batches the lines that are logged during its lifetime. The writer thread is woken only when
+    // many lines are waiting or the batch ends. A packet with updates about ten members thus costs
+    // one wake-up and one write. Use it only for lines logged in quick succession.
     class Together {
     public:
         explicit Together(Log& log);
@@ -62,7 +63,7 @@ public:
     };
 
     explicit Log(LogConfig config);
-    // Writes what is left, within `patience`.
+    // Waits up to LogConfig::shutdown_timeout for the remaining lines to be written.
     ~Log();
     Log(const Log&) = delete;
     Log& operator=(const Log&) = delete;
@@ -76,14 +77,14 @@ public:
     void warn(std::string_view text) { write(LogLevel::Warn, text); }
     void error(std::string_view text) { write(LogLevel::Err, text); }
 
-    // Called after each write() within it, in the same thread, with the text as it is written. One
-    // at a time; empty: none.
+    // Called synchronously by write() with the escaped text. There is at most one listener. An
+    // empty function removes it.
     using Listener = std::function<void(LogLevel, std::int64_t wall_ns, std::string_view text)>;
     void listen(Listener listener);
 
-    // The last lines, oldest first; LogConfig::ring of them.
+    // Calls `visit` for each of the last LogConfig::ring lines, oldest first.
     void recent(const Listener& tell) const;
-    std::uint64_t dropped() const;  // lines that were never written to fd
+    std::uint64_t dropped() const;  // the number of lines lost to overflow
 
 private:
     std::shared_ptr<Shared> shared_;

@@ -6,7 +6,7 @@
 namespace muster {
 
 std::string RateLimit::kind_of(std::string_view text) {
-    constexpr std::size_t enough = 200;  // a name in it may be as long as a peer likes
+    constexpr std::size_t enough = 200;  // a peer can choose a name of any length
     text = text.substr(0, enough);
     std::string kind;
     while (!text.empty()) {

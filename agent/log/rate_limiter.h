@@ -1,6 +1,7 @@
-// How often one kind of thing may be said. Each kind may be said `burst` times a `window`; what was
-// kept back is counted, and the count goes with the next one that is said. Pure; bounded: kinds
-// beyond `max_kinds` share one account.
+// RateLimiter limits each kind of log message to `burst` messages per `window`. It counts the
+// suppressed messages and reports the count with the next message that it admits.
+//
+// Memory is bounded, because kinds beyond `max_kinds` share one bucket. Performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +15,12 @@ namespace muster {
 
 class RateLimit {
 public:
-    // How many of this kind were kept back since one was last said; none if this one is kept back.
+    // Returns nullopt if this message must be suppressed. Otherwise returns the number of messages
+    // of this kind that were suppressed since the last admitted one.
     std::optional<std::uint64_t> say(TimePoint now, std::string_view kind);
 
-    // The kind of a text: itself, without the words that differ from case to case (those with
-    // digits in them: addresses, counts, names).
+    // Returns the kind of a message: its text without the words that contain digits. Such words
+    // (addresses, counts, names) vary between occurrences.
     static std::string kind_of(std::string_view text);
 
     static constexpr std::uint64_t burst = 5;
