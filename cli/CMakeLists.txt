@@ -34,15 +34,15 @@ add_library(muster_cli STATIC
     run_trace.cpp
     run_watch.cpp
     table.cpp
-    top/asker.cpp
-    top/facts.cpp
-    top/keys.cpp
+    top/poller.cpp
+    top/model.cpp
+    top/keyboard.cpp
     top/map.cpp
-    top/picture.cpp
+    top/render.cpp
     top/rows.cpp
     top/screen.cpp
-    top/view.cpp
-    top/words.cpp
+    top/ui_state.cpp
+    top/style.cpp
     wait.cpp
     watch_caller.cpp)
 target_link_libraries(muster_cli PUBLIC muster_api_client PRIVATE muster_cli11 muster_os muster_hooks muster_nettle muster_process muster_version)

@@ -2,7 +2,7 @@
 // this folder.
 #pragma once
 
-#include "agent/api/client.h"
+#include "agent/api/client/client.h"
 
 namespace muster::cli {
 

@@ -1,5 +1,5 @@
 // `muster run --as-leader`: the guard of a command, from before it may start until all of it is
-// gone. What may happen when is decided by agent/api/lease.h; the processes
+// gone. What may happen when is decided by agent/api/client/lease.h; the processes
 // are agent/process/supervisor.h's.
 #include <poll.h>
 
@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "agent/api/lease.h"
+#include "agent/api/client/lease.h"
 #include "agent/api/messages/messages_leader.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"

@@ -13,8 +13,8 @@
 
 #include "cli/asked_to_end.h"
 #include "cli/run_parts.h"
-#include "cli/top/asker.h"
-#include "cli/top/picture.h"
+#include "cli/top/poller.h"
+#include "cli/top/render.h"
 #include "cli/wall_clock.h"
 
 namespace muster::cli {

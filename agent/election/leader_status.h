@@ -39,10 +39,6 @@ struct KnownLeader {
     bool tagged = false;           // the cluster appears in the tag of a live member
 };
 
-struct Knowledge {
-    using Known = KnownLeader;
-};
-
 struct LeaderView {
     struct VoterSeen {
         Bytes name;

@@ -11,10 +11,9 @@
 #include "agent/format/escape.h"
 #include "agent/history/change.h"
 #include "swim/base/bytes.h"
+#include "agent/format/encoder.h"
 
 namespace muster::api {
-
-class JsonEncoder;
 
 struct ReadChange {
     std::uint64_t seq = 0;

@@ -1,18 +1,18 @@
 # HTTP. What is answered is decided apart from how it is sent.
 add_library(muster_http_answers STATIC
-    answer.cpp
-    feed.cpp
+    response.cpp
+    change_buffer.cpp
     metrics.cpp
     metrics_text.cpp
-    question.cpp)
+    query_params.cpp)
 target_link_libraries(muster_http_answers PUBLIC muster_api_messages muster_hooks)
 
 add_library(muster_http STATIC
-    exchange.cpp
+    request.cpp
     server.cpp
-    site.cpp
-    streams.cpp
-    upstream.cpp)
+    routes.cpp
+    sse.cpp
+    api_client.cpp)
 target_link_libraries(muster_http PUBLIC muster_http_answers muster_os PRIVATE muster_libevent Threads::Threads)
 
 # The page is served as it stands here: nothing is built, and the program finds it beside its folder

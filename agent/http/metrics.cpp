@@ -19,7 +19,7 @@ namespace {
 
 using Type = MetricsText::Type;
 
-// One number of the statistics that is a family of its own.
+// A metric family with a single sample, taken from one statistic.
 struct Plain {
     std::string_view metric;
     Type type;
@@ -72,7 +72,7 @@ constexpr std::array plain_metrics{
           "Records of streams whose client did not read them.", "api", "records_dropped"},
 };
 
-// Numbers of one section that are one family, told apart by a label.
+// A metric family whose samples are several statistics, distinguished by one label.
 struct Labelled {
     std::string_view metric;
     Type type;
@@ -159,7 +159,7 @@ double number(const Measured& measured, std::string_view section, std::string_vi
     return static_cast<double>(api::stat_number(measured.stats, section, key).value_or(0));
 }
 
-// By the way that the answer took, and by how those without one ended.
+// Counts successful probes by the path of the ack, and the other probes by outcome.
 void probes(const Measured& measured, MetricsText& out) {
     out.family("muster_probes_total", Type::Counter,
                "Probes of members that have ended: answered directly, after others were asked to "
@@ -208,7 +208,7 @@ void stream_bytes(const Measured& measured, MetricsText& out) {
     }
 }
 
-// A gauge holds 53 bits of it exactly: the low 48 are told.
+// Exports the low 48 bits of a hex fingerprint, because a gauge holds only 53 bits exactly.
 void fingerprint(std::string_view digits, MetricsText::Labels labels, MetricsText& out) {
     constexpr std::size_t told = 12;
     std::uint64_t value = 0;
@@ -263,7 +263,7 @@ void section_by(const Measured& measured, std::string_view section, std::string_
     }
 }
 
-// "up_to_5_ms" and its like, each with those that no bucket before it has.
+// The "up_to_N_us" statistics count each bucket separately. Prometheus buckets are cumulative.
 void round_trips(const Measured& measured, MetricsText& out) {
     out.family("muster_probe_round_trip_seconds", Type::Histogram,
                "How long the answers to direct probes took.");
@@ -348,7 +348,7 @@ void hooks(const Measured& measured, MetricsText& out) {
         out.sample(hook.breaker == "closed" ? 0 : 1, {{"hook", hook.name}});
 }
 
-// 1: what it writes can be written.
+// Reports whether the journal and the state file can be written.
 void writable(const Measured& measured, MetricsText& out) {
     out.family("muster_writable", Type::Gauge,
                "1: the file can be written. The state is kept over restarts.");

@@ -1,7 +1,7 @@
-// What an agent tells Prometheus about itself and its cluster. Pure.
+// Renders the Prometheus metrics of an agent and its cluster. Performs no I/O.
 //
-// No label has values without a bound: they are statuses, reasons, kinds and the names of the hooks
-// and rings that are configured; never members.
+// Label cardinality is bounded. Label values are statuses, reasons, kinds and the names of
+// configured hooks and rings, never member names.
 #pragma once
 
 #include <string>

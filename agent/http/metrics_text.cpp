@@ -8,7 +8,7 @@ namespace muster::http {
 
 namespace {
 
-// Backslashes, quotes and ends of lines are escaped; what is not UTF-8 is replaced.
+// Appends a label value. Escapes backslashes, quotes and newlines, and replaces invalid UTF-8.
 void append_label(std::string_view value, std::string& out) {
     std::string clean;
     api::append_utf8(value, clean);

@@ -1,5 +1,5 @@
-// Prometheus's text format (exposition format 0.0.4): families of samples, each family told once.
-// Pure; what is told is agent/http/metrics.h's.
+// MetricsText builds a document in the Prometheus text exposition format 0.0.4. Performs no I/O.
+// The metrics themselves are defined in agent/http/metrics.cpp.
 #pragma once
 
 #include <initializer_list>
@@ -14,10 +14,11 @@ public:
     enum class Type { Gauge, Counter, Histogram };
     using Labels = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 
-    // What the samples after it are of. By Prometheus's conventions: a counter's name ends in
-    // `_total`, and all is in base units (seconds, bytes).
+    // Starts the family that the following samples belong to. Call once per family. By Prometheus
+    // convention, counter names end in `_total` and values use base units (seconds, bytes).
     void family(std::string_view name, Type type, std::string_view help);
-    // `suffix`: of a histogram, `_bucket`, `_sum`, `_count`. Values of labels are any bytes.
+    // Appends a sample. For a histogram, `suffix` is `_bucket`, `_sum` or `_count`. Label values
+    // may contain any bytes.
     void sample(double value, Labels labels = {}, std::string_view suffix = {});
     void sample(std::string_view value, Labels labels = {}, std::string_view suffix = {});
 

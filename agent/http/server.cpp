@@ -22,21 +22,22 @@
 #include <mutex>
 #include <thread>
 
-#include "agent/http/exchange.h"
-#include "agent/http/question.h"
-#include "agent/http/site.h"
-#include "agent/http/streams.h"
-#include "agent/http/upstream.h"
+#include "agent/http/api_client.h"
+#include "agent/http/query_params.h"
+#include "agent/http/request.h"
+#include "agent/http/routes.h"
+#include "agent/http/sse.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::http {
 
 namespace {
 
-// A client that neither reads nor writes for so long is gone; a stream hears something before.
+// A client that neither reads nor writes for this long is dropped. Event streams send keep-alives
+// more often.
 constexpr int idle_seconds = 60;
 constexpr std::size_t max_streams = 2000;
-// What a client has sent and nobody has read: a request, and some that wait behind it.
+// Limit on a client's buffered input: one request and a few pipelined ones.
 constexpr std::size_t max_unread = std::size_t{64} * 1024;
 constexpr suseconds_t tick_microseconds = 250'000;
 constexpr auto patience_at_end = std::chrono::seconds(1);
@@ -47,7 +48,7 @@ struct ByBase {
     void operator()(event* timer) const { event_free(timer); }
 };
 
-// Files of the page, by the end of their names.
+// Returns the content type for a file name's extension, or an empty string if it is not served.
 std::string_view type_of(std::string_view name) {
     static constexpr std::array<std::pair<std::string_view, std::string_view>, 6> types{{
         {".html", "text/html; charset=utf-8"},
@@ -94,7 +95,8 @@ Result<int> listening(const Endpoint& endpoint) {
     return fd;
 }
 
-// evhttp reads on while it answers, and keeps all that comes.
+// Creates a connection that shuts down when too much input is buffered. evhttp keeps reading while
+// it responds, and would buffer without limit.
 bufferevent* bounded_connection(event_base* base) {
     bufferevent* const connection = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
     const auto look = [](evbuffer* input, const evbuffer_cb_info*, void* its_connection) {
@@ -120,18 +122,18 @@ Endpoint address_of(int fd, const Endpoint& wanted) {
 struct Server::Parts {
     Config config;
     std::unique_ptr<event_base, ByBase> base;
-    net::Clock clock;  // its thread's
-    // Each holds up what is asked of it later.
+    net::Clock clock;  // for the HTTP thread only
+    // One per field of Routes::Connections.
     std::array<std::unique_ptr<Upstream>, std::tuple_size_v<Descriptors>> upstreams;
     std::unique_ptr<Site> site;
     std::unique_ptr<Streams> streams;
     std::unique_ptr<evhttp, ByBase> http;
     std::unique_ptr<event, ByBase> ticks;
-    evconnlistener* listener = nullptr;  // http's
+    evconnlistener* listener = nullptr;  // owned by `http`
     bool accepting = true;
-    int idle_events = 0;  // with no client
-    int stop_fd = -1;     // written to: end
-    int stopped_fd = -1;  // its other end
+    int idle_events = 0;  // number of events when there is no client
+    int stop_fd = -1;     // closed to stop the thread
+    int stopped_fd = -1;  // the other end of that pipe
 
     std::mutex mutex;
     std::condition_variable ended;
@@ -170,10 +172,10 @@ bool Server::Parts::open(int fd, const Descriptors& descriptors) {
     listener = evconnlistener_new(base.get(), nullptr, nullptr, LEV_OPT_CLOSE_ON_FREE, 0, fd);
     if (!http || listener == nullptr || evhttp_bind_listener(http.get(), listener) == nullptr)
         return false;
-    // It is handed what evhttp has bound to the listener, which is not ours.
+    // The callback's argument belongs to evhttp, so find this object through the thread-local.
     evconnlistener_set_error_cb(
         listener, [](evconnlistener*, void*) { of_this_thread->cannot_accept(errno_text(errno)); });
-    // Others are refused in words of ours.
+    // Let all methods through, so that serve() rejects them with its own error message.
     evhttp_set_allowed_methods(http.get(), EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST |
                                                EVHTTP_REQ_PUT | EVHTTP_REQ_DELETE |
                                                EVHTTP_REQ_OPTIONS | EVHTTP_REQ_TRACE |
@@ -210,15 +212,16 @@ bool Server::Parts::open(int fd, const Descriptors& descriptors) {
                base.get(), nullptr) == 0;
 }
 
-// How many there are, about, and rather more: evhttp does not say. Who sends or is sent something
-// has an event and its timeout; who waits for an answer, or for what comes next, has none.
+// Estimates the number of clients, erring high, because evhttp does not report it. A client that is
+// sending or receiving has an event and a timeout. A waiting long poll or stream has neither and is
+// counted separately.
 std::size_t Server::Parts::clients() const {
     const int events = event_base_get_num_events(base.get(), EVENT_BASE_COUNT_ADDED);
     return static_cast<std::size_t>(std::max(0, events - idle_events)) / 2 + site->waits() +
            streams->size();
 }
 
-// Not before the next tick.
+// Pauses accepting at least until the next tick.
 void Server::Parts::stop_accepting() {
     evconnlistener_disable(listener);
     accepting = false;
@@ -238,7 +241,7 @@ void Server::Parts::count() {
     look_after();
 }
 
-// There is somebody to look after.
+// Starts the tick timer unless it is running.
 void Server::Parts::look_after() const {
     if (event_pending(ticks.get(), EV_TIMEOUT, nullptr) == 0) {
         const timeval interval{0, tick_microseconds};
@@ -246,7 +249,7 @@ void Server::Parts::look_after() const {
     }
 }
 
-// While there are clients; an idle agent has nobody to wake up for.
+// Runs only while there are clients or accepting is paused, so that an idle agent does not wake up.
 void Server::Parts::tick() {
     if (!accepting && clients() < config.connections) {
         evconnlistener_enable(listener);
@@ -262,7 +265,7 @@ void Server::Parts::serve(evhttp_request* request) const {
     const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     if (!is_head && evhttp_request_get_command(request) != EVHTTP_REQ_GET)
         return send(request, refusal(wrong_method, "only GET and HEAD are possible here"));
-    // Who sends none is no browser: health checks of HTTP/1.0 do not.
+    // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");
     if (!host.empty() && !is_own_host(host, config.names))
         return send(request, refusal(forbidden,
@@ -314,13 +317,14 @@ void Server::Parts::serve_file(evhttp_request* request, const std::string& path)
     }
     set_headers(request, type);
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
-    // It closes the file.
+    // The buffer takes ownership of `fd`.
     evbuffer_add_file(body.get(), fd, 0, status.st_size);
     send(request, 200, body.get());
 }
 
 void Server::Parts::run() {
-    // A client that is gone is an error of its write. All other signals are blocked already.
+    // Block SIGPIPE, so that a write to a disconnected client fails with an error. All other
+    // signals are already blocked.
     sigset_t pipe;
     sigemptyset(&pipe);
     sigaddset(&pipe, SIGPIPE);
@@ -371,7 +375,7 @@ void Server::stop() {
     ::close(parts_->stop_fd);
     std::unique_lock lock(parts_->mutex);
     parts_->ended.wait_for(lock, patience_at_end, [this] { return parts_->has_ended; });
-    parts_->config.warn = nullptr;  // whom it tells may go now
+    parts_->config.warn = nullptr;  // the logger may be destroyed after this
     lock.unlock();
     parts_.reset();
 }

@@ -1,10 +1,11 @@
-// HTTP, for monitoring and browsers: metrics, health, the view and the history in JSON, changes as
-// they come, and the page. Read only.
+// Server is the agent's read-only HTTP server. It serves metrics, health checks, the view and the
+// history as JSON, a stream of changes, and the web page.
 //
-// It has a thread of its own, on which everything here happens, and asks the agent over a few
-// connections to its local API that may change nothing. Whatever a client does, it costs a bounded
-// amount here, and one question now and then there: no probe is late for it. How many clients there
-// are is bounded too: beyond that they wait to be accepted.
+// It runs on its own thread and reaches the agent through read-only connections to the local API.
+// The cost of each client and the rate of requests to the agent are bounded, so clients cannot
+// delay probes. Clients beyond the connection limit wait to be accepted.
+//
+// Thread safety: call all methods from one thread.
 #pragma once
 
 #include <array>
@@ -21,11 +22,11 @@
 namespace muster::http {
 
 struct Config {
-    Endpoint listen;                 // port 0: a free one
-    std::vector<std::string> names;  // by which it may be asked for, beside addresses and localhost
-    std::string files;               // the page's directory; empty: there is no page
+    Endpoint listen;                 // port 0 picks a free port
+    std::vector<std::string> names;  // allowed Host names, besides addresses and localhost
+    std::string files;               // the page's directory; empty disables the page
     std::size_t connections = 2000;
-    // Says something to a person, again and again; on HTTP's thread, until stop() is over.
+    // Logs a warning, which may repeat. Called on the HTTP thread, never after stop() returns.
     std::function<void(const std::string& text)> warn = {};
 };
 
@@ -36,18 +37,18 @@ public:
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    // Listens, and begins. The descriptors are connections to the API, and are closed at the end.
-    // The error says what to do. Once.
+    // Connections to the local API. The server closes them.
     using Descriptors = std::array<int, 6>;
+    // Starts listening and starts the HTTP thread. Call at most once.
     std::optional<Error> start(const Config& config, const Descriptors& descriptors);
-    // What is open is closed. Bounded, also when a disk hangs.
+    // Closes all connections. Waits at most a second for the thread, even if a disk hangs.
     void stop();
-    // With the real port. REQUIRES: started.
+    // Returns the listening address with the actual port. REQUIRES: start() has succeeded.
     const Endpoint& bound() const { return bound_; }
 
 private:
     struct Parts;
-    std::shared_ptr<Parts> parts_;  // its thread has it too
+    std::shared_ptr<Parts> parts_;  // shared with the HTTP thread
     Endpoint bound_;
 };
 

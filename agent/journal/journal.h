@@ -29,15 +29,13 @@
 #include "agent/os/clock.h"
 #include "swim/base/notice.h"
 #include "swim/base/result.h"
+#include "agent/os/worker_thread.h"
 
 namespace muster {
 
 namespace journal {
 class JournalDb;
 }  // namespace journal
-namespace store {
-class Worker;
-}
 
 class Journaling {
 public:

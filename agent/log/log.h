@@ -72,7 +72,6 @@ public:
     LogLevel level() const { return level_; }
     void set_level(LogLevel level) { level_ = level; }
     void write(LogLevel level, std::string_view text, const LogFields& fields = {});
-    void debug(std::string_view text) { write(LogLevel::Debug, text); }
     void info(std::string_view text) { write(LogLevel::Info, text); }
     void warn(std::string_view text) { write(LogLevel::Warn, text); }
     void error(std::string_view text) { write(LogLevel::Err, text); }

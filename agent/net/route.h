@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "agent/net/interfaces.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 

@@ -150,7 +150,7 @@ void Streams::State::make_room() {
 
 // Limits TCP segments to fit IPv6's minimum MTU. Longer segments are silently lost in a tunnel with
 // a smaller MTU if path MTU discovery is broken. The cost is low because messages are small.
-void keep_segments_short(int socket) {
+static void keep_segments_short(int socket) {
     constexpr int size = 1280 - 40 - 20;
     setsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
 }

@@ -16,11 +16,8 @@
 #include "agent/election/event.h"
 #include "agent/election/hard_state.h"
 #include "swim/base/result.h"
-
-namespace muster::store {
-class ElectionFile;
-class Worker;
-}  // namespace muster::store
+#include "agent/os/worker_thread.h"
+#include "agent/store/election_file.h"
 
 namespace muster {
 

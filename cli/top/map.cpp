@@ -8,7 +8,7 @@
 
 #include "agent/cluster/coordinates/projection.h"
 #include "agent/format/escape.h"
-#include "cli/top/words.h"
+#include "cli/top/style.h"
 
 namespace muster::cli {
 
@@ -17,7 +17,7 @@ namespace {
 using cluster::Place;
 using Places = std::map<BytesView, Place>;
 
-// A character is about twice as high as it is wide.
+// A terminal cell is about twice as tall as it is wide.
 constexpr double line_height = 2;
 constexpr std::size_t longest_label = 16;
 
@@ -31,7 +31,8 @@ Places places_of(const api::ReadCoordinates& coordinates) {
     return places;
 }
 
-// From seconds to cells: the whole of it fits, and is as wide as it is high.
+// Converts positions in seconds to cells, so that all members fit and both axes have the same
+// scale.
 class Scale {
 public:
     Scale(const Places& places, Size size) : size_(size) {
@@ -63,10 +64,10 @@ private:
 
     Size size_;
     Place middle_;
-    double column_ = 1;  // seconds
+    double column_ = 1;  // seconds per column
 };
 
-// Those in one cell; the first is who concerns most.
+// The members that share a cell. `first` is the one with the most severe status.
 struct Group {
     const MemberRow* first = nullptr;
     std::size_t count = 0;
@@ -89,11 +90,11 @@ char sign(const Group& group) {
     return member.self == true ? '@' : 'o';
 }
 
-// Where something stands already.
+// Tracks which cells are occupied.
 class Ground {
 public:
     explicit Ground(Size size) : size_(size), taken_(size.columns * size.lines) {}
-    // False: not all of it is free, or there.
+    // Reserves `count` cells. Returns false if any of them is occupied or past the right edge.
     bool take(std::size_t line, std::size_t column, std::size_t count) {
         if (column + count > size_.columns)
             return false;

@@ -1,5 +1,5 @@
-// The members where their network coordinates have them, drawn with letters: how far two of them
-// are apart is about their round trip. Pure.
+// Draws the members as a text map of their network coordinates. The distance between two members
+// approximates their round-trip time. Pure.
 #pragma once
 
 #include <vector>
@@ -9,7 +9,7 @@
 
 namespace muster::cli {
 
-// So many lines, the last one of which says what the signs mean.
+// Returns a map of size.lines lines (at least two). The last line is the legend.
 Picture member_map(const Facts& facts, const std::vector<MemberRow>& rows, Size size);
 
 }  // namespace muster::cli

@@ -34,7 +34,7 @@ std::vector<std::string> words_of(std::string_view text) {
     return words;
 }
 
-// Name, address, status and tags: each of the words must be in one of them.
+// Returns true if every word occurs in the member's name, address, status or tags.
 bool is_found(const api::ReadMember& member, const std::vector<std::string>& words) {
     if (words.empty())
         return true;
@@ -48,7 +48,7 @@ bool is_found(const api::ReadMember& member, const std::vector<std::string>& wor
     });
 }
 
-// IPv4 first; by numbers, and not by digits.
+// Returns a sort key that puts IPv4 first and compares addresses numerically.
 std::tuple<std::size_t, BytesView, std::uint16_t> address(const api::ReadMember& member) {
     const BytesView ip = member.endpoint.ip();
     return {ip.size(), ip, member.endpoint.port()};
@@ -112,7 +112,7 @@ std::vector<MemberRow> member_rows(const Facts& facts, const View& view, std::in
             row.trip = cluster::distance(*own->second, *place->second);
         if (const auto count = failures.find(member.name); count != failures.end())
             row.failures = count->second;
-        // It counts as alive while it is suspected: its status is older.
+        // A suspect still counts as alive, so member.since_ns predates the suspicion.
         const api::ReadChange* suspicion =
             member.shown_status() == "suspect" ? facts.past.suspicion(member.name) : nullptr;
         if (suspicion != nullptr)

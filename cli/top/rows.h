@@ -1,4 +1,4 @@
-// The members as `muster top` lists them: chosen and in order. Pure.
+// Filters and sorts the members for the table of `muster top`. Pure.
 #pragma once
 
 #include <cstdint>
@@ -6,25 +6,25 @@
 #include <string>
 #include <vector>
 
-#include "cli/top/facts.h"
-#include "cli/top/view.h"
+#include "cli/top/model.h"
+#include "cli/top/ui_state.h"
 
 namespace muster::cli {
 
 struct MemberRow {
-    const api::ReadMember* member = nullptr;  // of the facts
-    std::optional<Duration> trip;  // from the agent that answers; none: not known, or itself
-    unsigned failures = 0;         // in the 24 hours before `now_ns`
-    std::int64_t since_ns = 0;     // 1970; 0: not known
+    const api::ReadMember* member = nullptr;  // points into the Model
+    std::optional<Duration> trip;             // from the polled agent; nullopt if unknown or self
+    unsigned failures = 0;                    // in the 24 hours before `now_ns`
+    std::int64_t since_ns = 0;                // Unix time when the status began; 0 if unknown
 };
 
-// `now_ns`: since 1970.
+// Returns the members that match the filter in `ui`, in its sort order. `now_ns` is Unix time.
 std::vector<MemberRow> member_rows(const Facts& facts, const View& view, std::int64_t now_ns);
 
-// How much a status concerns whoever looks: 0 is most.
+// Returns the rank of a status by severity. 0 is the most severe.
 int concern(BytesView status);
 
-// "key=value", as it may be found and is shown; without the tag by which agents know each other.
+// Returns the member's tags as "key=value" for display and filtering. Omits the muster tag.
 std::vector<std::string> tag_texts(const api::ReadMember& member);
 
 }  // namespace muster::cli

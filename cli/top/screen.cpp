@@ -28,8 +28,8 @@ std::string_view sequence(Style style, bool colours) {
     return "";
 }
 
-// Letters that are two columns wide, or none, would push what follows: each piece is put where it
-// belongs.
+// Returns the bytes that draw one line. The cursor is repositioned after non-ASCII text, because
+// wide and zero-width characters would otherwise shift the following spans.
 std::string drawn(const Line& line, bool colours) {
     std::string text;
     std::size_t at = 0;
@@ -91,7 +91,7 @@ std::string clipped(std::string text, std::size_t columns) {
     for (std::size_t taken = 0; at < text.size();) {
         const std::size_t length = std::max<std::size_t>(1, api::utf8_length(text, at));
         taken += api::width(std::string_view(text).substr(at, length));
-        if (taken >= columns)  // the last one is for the mark
+        if (taken >= columns)  // reserve the last column for the `~`
             break;
         at += length;
     }

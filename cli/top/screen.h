@@ -1,6 +1,6 @@
-// Lines of styled text, and the bytes that bring a terminal from one picture to the next: only
-// lines that differ are written. The few sequences are those that every terminal of the last
-// decades knows (ECMA-48; ?1049 and ?7 are xterm's). Pure.
+// Frames of styled text, and the escape sequences that update a terminal from one frame to the
+// next. Only changed lines are written. All sequences are widely supported (ECMA-48, plus xterm's
+// ?1049 and ?7). Pure.
 #pragma once
 
 #include <cstddef>
@@ -13,14 +13,15 @@ namespace muster::cli {
 
 enum class Style : std::uint8_t { Plain, Strong, Title, Soft, Good, Doubt, Bad };
 
-// Text at a place of a line. It is written as it is: make peers' bytes printable first.
+// Styled text at a given column. The text is not escaped, so the caller must make bytes from peers
+// printable first.
 struct Piece {
     std::size_t column = 0;
     std::string text;
     Style style = Style::Plain;
     bool operator==(const Piece&) const = default;
 };
-using Line = std::vector<Piece>;  // from left to right, and none over another
+using Line = std::vector<Piece>;  // left to right, without overlaps
 using Picture = std::vector<Line>;
 
 struct Size {
@@ -29,16 +30,17 @@ struct Size {
     bool operator==(const Size&) const = default;
 };
 
-// What the terminal is to be sent. With an empty `shown` all of it is drawn.
+// Returns the bytes that update the terminal from `shown` to `next`. If `shown` is empty, they
+// clear the screen and draw everything.
 std::string redrawn(const Picture& shown, const Picture& wanted, bool colours);
-// The same as lines of text, with colours or without any sequence.
+// Returns the frame as lines of text. Without `colours`, the result has no escape sequences.
 std::string printed(const Picture& picture, bool colours);
 
-// Another screen than the one with the shell's lines, without a cursor; and back.
+// Switch to the alternate screen with the cursor hidden and line wrapping off, and back.
 inline constexpr std::string_view enter_screen = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 inline constexpr std::string_view leave_screen = "\x1b[0m\x1b[?7h\x1b[?25h\x1b[?1049l";
 
-// At most so many characters; what was cut ends with a `~`.
+// Truncates `text` to at most `columns` columns. Truncated text ends with `~`.
 std::string clipped(std::string text, std::size_t columns);
 
 }  // namespace muster::cli

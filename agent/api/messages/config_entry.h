@@ -1,5 +1,5 @@
-// One option of the daemon as it is in effect, for people who ask what holds and why. Plain text; a
-// secret is never in it.
+// The effective value of one daemon option and its origin, as text for the operator. It never
+// contains a secret.
 #pragma once
 
 #include <string>
@@ -8,9 +8,9 @@ namespace muster::api {
 
 struct ConfigEntry {
     std::string key;     // "bind", "swim.probe_interval", "tag.role", "hook.page"
-    std::string value;   // "" when none is set; "(secret)" for one that is not shown
+    std::string value;   // "" if unset; "(secret)" if redacted
     std::string source;  // "default", "profile", "file", "environment", "flag"
-    std::string where;   // "FILE:LINE", the variable, the flag; "" of a default
+    std::string where;   // "FILE:LINE", the variable or the flag; "" for a default
 
     bool operator==(const ConfigEntry&) const = default;
 };

@@ -37,10 +37,10 @@ const char* to_string(election::TokenVerdict verdict) {
     return "unknown";
 }
 
-void write_conflict(Encoder& encoder, const std::vector<election::Knowledge::Known>& conflict) {
+void write_conflict(Encoder& encoder, const std::vector<election::KnownLeader>& conflict) {
     encoder.key("Conflict");
     encoder.begin_list(conflict.size());
-    for (const election::Knowledge::Known& other : conflict) {
+    for (const election::KnownLeader& other : conflict) {
         encoder.begin_map(3);
         id_field(encoder, "ClusterID", other.cluster);
         encoder.text_field("Leader", other.leader);

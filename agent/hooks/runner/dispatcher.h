@@ -26,10 +26,9 @@
 #include "agent/os/clock.h"
 #include "swim/base/notice.h"
 #include "swim/base/result.h"
+#include "agent/journal/journal.h"
 
 namespace muster {
-
-class Journaling;
 
 class Hooking {
 public:

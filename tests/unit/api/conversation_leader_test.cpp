@@ -75,7 +75,7 @@ TEST_CASE("without a leader the reason is said, and other clusters are shown") {
     backend.leader_view.address.reset();
     backend.leader_view.term.reset();
     backend.leader_view.reason = "1 of 2 voters reachable";
-    election::Knowledge::Known other;
+    election::KnownLeader other;
     other.cluster = election::ClusterId{5};
     other.term = 3;
     other.leader = "m1";

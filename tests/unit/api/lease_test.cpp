@@ -1,4 +1,4 @@
-#include "agent/api/lease.h"
+#include "agent/api/client/lease.h"
 
 #include <catch2/catch.hpp>
 

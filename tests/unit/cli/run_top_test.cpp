@@ -5,7 +5,7 @@
 #include <atomic>
 #include <thread>
 
-#include "cli/top/asker.h"
+#include "cli/top/poller.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;

@@ -1,7 +1,7 @@
 // The lower half of `muster top`: what is written to a terminal, and what is read of its keys.
 #include <catch2/catch.hpp>
 
-#include "cli/top/keys.h"
+#include "cli/top/keyboard.h"
 #include "cli/top/screen.h"
 
 using namespace muster::cli;

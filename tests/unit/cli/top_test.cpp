@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "cli/top/map.h"
-#include "cli/top/picture.h"
+#include "cli/top/render.h"
 #include "cli/top/rows.h"
 
 using namespace muster;

@@ -1,9 +1,9 @@
 muster_test(http_tests
-    cached_test.cpp
-    feed_test.cpp
+    reply_cache_test.cpp
+    change_buffer_test.cpp
     metrics_test.cpp
-    question_test.cpp
+    query_params_test.cpp
     server_test.cpp
-    site_test.cpp
+    routes_test.cpp
     LIBS muster_http muster_libevent Threads::Threads
     THREADED)

@@ -220,7 +220,7 @@ TEST_CASE("the last lines are kept, oldest first") {
     config.ring = 3;
     Log log(config);
     CHECK(recent(log).empty());
-    log.debug("a");
+    log.write(LogLevel::Debug, "a");
     log.info("b");
     CHECK(recent(log) == std::vector<std::string>{"debug a", "info b"});
     log.warn("c");

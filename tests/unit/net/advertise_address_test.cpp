@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "agent/net/interfaces.h"
+
 using namespace muster;
 using net::AdvertiseReason;
 

@@ -1,0 +1,65 @@
+// A blocking connection to an agent. It sends bytes and receives msgpack objects, with deadlines.
+//
+// Thread safety: use a Connection from one thread at a time. Another thread can interrupt a wait
+// through `cancel_fd`.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "agent/api/messages/splitter.h"
+#include "agent/api/messages/value.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
+
+namespace muster::api {
+
+using Clock = std::chrono::steady_clock;
+// nullopt means no deadline.
+using Deadline = std::optional<Clock::time_point>;
+
+// Prefix of the permission error. Retrying does not help.
+inline constexpr std::string_view no_permission = "no permission to connect to ";
+// Prefixes of errors that go away once an agent is running and responsive.
+inline constexpr std::string_view no_agent = "no agent answers at ";
+inline constexpr std::string_view silent_agent = "the agent does not answer";
+
+class Connection {
+public:
+    // When `cancel_fd` becomes readable, waits end as if their deadline had passed. Pass -1 to
+    // disable cancellation.
+
+    // Connects to a Unix socket. Errors name the path.
+    static Result<Connection> open_unix(const std::string& path, int given_up_by = -1);
+    // Connects over TCP. `address` is HOST:PORT, and HOST may be a name.
+    static Result<Connection> open_tcp(const std::string& address, Deadline deadline,
+                                       int given_up_by = -1);
+
+    Connection(Connection&& other) noexcept;
+    Connection& operator=(Connection&&) = delete;
+    ~Connection();
+
+    std::optional<Error> send(BytesView bytes, Deadline deadline);
+    // Returns the next object, or nullopt if the deadline passes.
+    Result<std::optional<Value>> receive(Deadline deadline);
+    // Returns true if at least part of an object can be read without blocking.
+    bool has_input();
+    int descriptor() const { return descriptor_; }
+    const std::string& peer() const { return peer_; }
+
+private:
+    Connection(int descriptor, std::string peer, int given_up_by);
+    Result<bool> fill(Deadline deadline);
+    Error closed(const std::string& why = {}) const;
+
+    int descriptor_;
+    int given_up_by_;
+    std::string peer_;    // for error messages
+    bool heard_ = false;  // at least one byte has arrived
+    Bytes received_;
+    Splitter splitter_;
+};
+
+}  // namespace muster::api

@@ -1,0 +1,56 @@
+// Computes the deadlines of a command that runs under a lease (docs/election.md, "muster run").
+// Pure: the caller passes in the time.
+//
+//     expiry  = (time just before the request) + (remaining time in the reply)
+//     SIGTERM at expiry - grace - margin
+//     SIGKILL at expiry - margin
+//
+// A renewal only moves the expiry forward. Once SIGTERM is due, no renewal cancels it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "swim/base/time.h"
+
+namespace muster::api {
+
+struct LeaseTerms {
+    Duration lease{};   // length of the lease
+    Duration grace{};   // from SIGTERM to SIGKILL
+    Duration margin{};  // from SIGKILL to the lease's expiry
+};
+
+// Returns 5% of the lease, but at least 20 ms.
+Duration lease_margin(Duration lease);
+// Returns 15% of the lease.
+Duration default_grace(Duration lease);
+// Returns a human-readable error if a command cannot run under `terms`, or an empty string if it
+// can. The lease must fit two renewals in addition to the grace period and the margin, so that one
+// lost packet does not terminate the command.
+std::string lease_refusal(const LeaseTerms& terms);
+
+class Countdown {
+public:
+    explicit Countdown(const LeaseTerms& terms) : terms_(terms) {}
+
+    // Records a renewal. The agent reported `remaining` in reply to a request sent at
+    // `requested_at`.
+    void renewed(TimePoint asked, TimePoint now, Duration left);
+    // Makes SIGTERM due now. The command gets as much of its grace period as the lease allows.
+    void end(TimePoint now);
+
+    // Returns when to poll the agent next: after half of the leader's renewal interval or a quarter
+    // of the remaining lease, whichever is shorter.
+    TimePoint ask_at(TimePoint now) const;
+    TimePoint terminate_at() const { return terminate_at_; }
+    TimePoint kill_at() const { return kill_at_; }
+    bool ending(TimePoint now) const { return now >= terminate_at_; }
+
+private:
+    LeaseTerms terms_;
+    TimePoint terminate_at_ = TimePoint::min();
+    TimePoint kill_at_ = TimePoint::min();
+};
+
+}  // namespace muster::api

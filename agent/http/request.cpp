@@ -1,0 +1,156 @@
+#include "agent/http/request.h"
+
+#include <event2/buffer.h>
+#include <event2/http.h>
+#include <event2/keyvalq_struct.h>
+
+#include <array>
+#include <cstdlib>
+#include <map>
+#include <memory>
+#include <utility>
+
+namespace muster::http {
+
+namespace {
+
+constexpr std::array<std::pair<const char*, const char*>, 5> always{{
+    // Allow only the page's own files, so that a name chosen by a peer can never run as a script.
+    {"Content-Security-Policy",
+     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"Referrer-Policy", "no-referrer"},
+    {"Cross-Origin-Resource-Policy", "same-origin"},
+    {"Cache-Control", "no-store"},
+}};
+
+// Bodies up to this size do not count towards the limit on unsent bytes.
+constexpr std::size_t small_answer = std::size_t{16} * 1024;
+constexpr std::size_t most_unread = std::size_t{64} * 1024 * 1024;
+// Accounting for the server on this thread. A body shared by many responses, such as the member
+// list, counts once.
+thread_local std::size_t unread = 0;
+thread_local std::map<const std::string*, std::size_t> readers;
+
+std::size_t cost_of(const std::string& body) {
+    return body.size() <= small_answer || readers.contains(&body) ? 0 : body.size();
+}
+
+// Keeps a response body alive, and accounts for it, until it has been sent.
+class Held {
+public:
+    explicit Held(std::shared_ptr<const std::string> body) : body_(std::move(body)) {
+        unread += cost_of(*body_);
+        if (body_->size() > small_answer)
+            ++readers[body_.get()];
+    }
+    ~Held() {
+        const auto all = readers.find(body_.get());
+        if (all != readers.end() && --all->second == 0) {
+            readers.erase(all);
+            unread -= body_->size();
+        }
+    }
+    Held(const Held&) = delete;
+    Held& operator=(const Held&) = delete;
+
+private:
+    std::shared_ptr<const std::string> body_;
+};
+
+const char* reason(int status) {
+    switch (status) {
+        case 200:
+            return "OK";
+        case 400:
+            return "Bad Request";
+        case 403:
+            return "Forbidden";
+        case 404:
+            return "Not Found";
+        case 405:
+            return "Method Not Allowed";
+        case 503:
+            return "Service Unavailable";
+        default:
+            return "Error";
+    }
+}
+
+}  // namespace
+
+Result<Target> read_target(evhttp_request* request) {
+    const Error unreadable{"the address cannot be read"};
+    const evhttp_uri* const uri = evhttp_request_get_evhttp_uri(request);
+    const char* const path = uri != nullptr ? evhttp_uri_get_path(uri) : nullptr;
+    if (path == nullptr)
+        return unreadable;
+    std::size_t size = 0;
+    const std::unique_ptr<char, void (*)(void*)> decoded(evhttp_uridecode(path, 0, &size),
+                                                         &std::free);
+    if (!decoded)
+        return unreadable;
+    Target target;
+    target.path.assign(decoded.get(), size);
+    if (target.path.find('\0') != std::string::npos)
+        return unreadable;
+    // The path is empty for "//", "?a=b" and an absolute URI without a path.
+    if (target.path.empty())
+        target.path = "/";
+    const char* const query = evhttp_uri_get_query(uri);
+    if (query == nullptr)
+        return target;
+    evkeyvalq pairs{};
+    if (evhttp_parse_query_str(query, &pairs) != 0)
+        return unreadable;
+    std::string repeated;
+    for (const evkeyval* each = pairs.tqh_first; each != nullptr; each = each->next.tqe_next) {
+        if (!target.parameters.emplace(each->key, each->value).second)
+            repeated = each->key;
+    }
+    evhttp_clear_headers(&pairs);
+    if (!repeated.empty())
+        return Error{"parameter '" + repeated + "' is given more than once (give one of them)"};
+    return target;
+}
+
+std::string_view header(evhttp_request* request, const char* name) {
+    const char* const value = evhttp_find_header(evhttp_request_get_input_headers(request), name);
+    return value != nullptr ? value : std::string_view();
+}
+
+void set_headers(evhttp_request* request, std::string_view type) {
+    evkeyvalq* const headers = evhttp_request_get_output_headers(request);
+    evhttp_add_header(headers, "Content-Type", std::string(type).c_str());
+    for (const auto& [name, value] : always)
+        evhttp_add_header(headers, name, value);
+}
+
+void send(evhttp_request* request, const Answer& answer) {
+    if (const std::size_t cost = cost_of(*answer.body); cost > 0 && unread + cost > most_unread)
+        return send(request, refusal(unavailable,
+                                     "too many clients have not read what they asked for: "
+                                     "ask again in a moment, or for less"));
+    set_headers(request, answer.type);
+    const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
+    // The buffer references the body instead of copying it, and releases it once it is sent.
+    auto held = std::make_unique<Held>(answer.body);
+    if (evbuffer_add_reference(
+            body.get(), answer.body->data(), answer.body->size(),
+            [](const void*, std::size_t, void* owner) { delete static_cast<Held*>(owner); },
+            held.get()) == 0)
+        (void)held.release();
+    send(request, answer.status, body.get());
+}
+
+// Omits the body for a HEAD request, which evhttp does not do itself.
+void send(evhttp_request* request, int status, evbuffer* body) {
+    const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
+    if (is_head)
+        evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Length",
+                          std::to_string(evbuffer_get_length(body)).c_str());
+    evhttp_send_reply(request, status, reason(status), is_head ? nullptr : body);
+}
+
+}  // namespace muster::http

@@ -1,0 +1,62 @@
+#include "agent/http/reply_cache.h"
+
+#include <catch2/catch.hpp>
+#include <string>
+
+using namespace muster;
+using namespace muster::http;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct Asked {
+    int times = 0;
+    std::function<void(Result<int>)> done;
+    Cached<int> cached{[this](std::function<void(Result<int>)> its_done) {
+        ++times;
+        done = std::move(its_done);
+    }};
+    std::string told;
+
+    void get(TimePoint now) {
+        cached.get(now, [this](const Result<Cached<int>::Shared>& value) {
+            told += (value ? std::to_string(**value) : value.error().text) + " ";
+        });
+    }
+};
+
+}  // namespace
+
+TEST_CASE("many who ask within a moment are one question") {
+    Asked asked;
+    const TimePoint start(100s);
+    asked.get(start);
+    asked.get(start + 50ms);
+    asked.get(start + 10s);  // it is still being answered
+    CHECK(asked.times == 1);
+    CHECK(asked.cached.waiting() == 3);
+    CHECK(asked.told.empty());
+    asked.done(7);
+    CHECK(asked.told == "7 7 7 ");
+    asked.get(start + Cached<int>::freshness);
+    CHECK(asked.times == 1);
+    CHECK(asked.told == "7 7 7 7 ");
+    asked.get(start + Cached<int>::freshness + 1ns);
+    CHECK(asked.times == 2);
+    asked.done(8);
+    CHECK(asked.told == "7 7 7 7 8 ");
+}
+
+TEST_CASE("an error is told to those who wait, and not kept") {
+    Asked asked;
+    asked.get(TimePoint(1s));
+    asked.get(TimePoint(1s));
+    asked.done(Error{"silent"});
+    CHECK(asked.told == "silent silent ");
+    asked.get(TimePoint(1s));
+    CHECK(asked.times == 2);
+    asked.done(3);
+    asked.cached.put(TimePoint(2s), std::make_shared<const int>(4));
+    asked.get(TimePoint(2s));
+    CHECK(asked.told == "silent silent 3 4 ");
+}
