@@ -71,7 +71,7 @@ ExitStatus Run::operator()(const HookTestOptions& asked) {
     if (!client)
         return fail(client.error().text);
     const Result<api::ReadHookTest> test = client->ask(
-        Command::HooksTest, hooks::HookTestRequest{.hook = asked.hook}, api::read_hook_test);
+        Command::HooksTest, api::HookTestRequest{.hook = asked.hook}, api::read_hook_test);
     if (!test)
         return fail(test.error().text);
     const bool succeeded = test->why.empty();

@@ -31,11 +31,11 @@
 #include "swim/base/result.h"
 #include "agent/os/worker_thread.h"
 
-namespace muster {
-
-namespace journal {
+namespace muster::journal {
 class JournalDb;
-}  // namespace journal
+}
+
+namespace muster {
 
 class Journaling {
 public:

@@ -21,11 +21,14 @@
 #include "swim/base/result.h"
 
 namespace muster {
-
 class Node;
-namespace store {
+}
+
+namespace muster::store {
 class Store;
 }
+
+namespace muster {
 
 class Keeping {
 public:

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "agent/api/backend/ring.h"
+#include "agent/events/subscriber.h"
 #include "agent/api/messages/ring_messages.h"
 #include "agent/format/encoder.h"
 #include "agent/ring/ring.h"

@@ -55,7 +55,7 @@ TEST_CASE("a trace is a query that no agent of Serf takes part in, and its answe
     reader.may_change = false;
     reader.denial = "only root";
     talk.conversation = std::make_shared<Conversation>(
-        Premises{world.backend, talk.members, talk.stats, talk.config, talk.pages, talk.traces},
+        Premises{world.backend.interfaces, talk.members, talk.stats, talk.config, talk.pages, talk.traces},
         talk.link, reader);
     CHECK_THAT(talk.say("{\"Command\":\"traces\"}\n"),
                Contains("\"Traces\":[{\"Members\":[{\"After\":0,") && Contains("\"s1\""));

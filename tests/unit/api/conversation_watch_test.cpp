@@ -231,7 +231,7 @@ TEST_CASE("many who watch are answered in turn, and none is refused") {
     std::vector<std::shared_ptr<Conversation>> all;
     for (int i = 0; i < 10; ++i) {
         all.push_back(std::make_shared<Conversation>(
-            Premises{backend, first.members, first.stats, first.config, first.pages, first.traces},
+            Premises{backend.interfaces, first.members, first.stats, first.config, first.pages, first.traces},
             first.link, Talk::full_access()));
         all.back()->receive("{\"Command\":\"watch\",\"From\":1}\n");
     }

@@ -7,6 +7,7 @@
 #include "agent/journal/journal.h"
 #include "agent/journal/journal_db.h"
 #include "tests/unit/journal/journal_world.h"
+#include "tests/unit/journal/outbox_steps.h"
 #include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
@@ -35,22 +36,7 @@ std::shared_ptr<const journal::Routes> routes(const std::vector<std::string>& ho
     return all;
 }
 
-Outcome outcome(const std::string& hook, std::uint64_t seq, Outcome::What what) {
-    Outcome made;
-    made.hook = hook;
-    made.seq = seq;
-    made.what = what;
-    return made;
-}
-
 using Words = std::vector<std::string>;
-
-Words words(const std::vector<journal::Delivery>& deliveries) {
-    Words all;
-    for (const journal::Delivery& each : deliveries)
-        all.push_back(each.hook + ":" + std::to_string(each.seq));
-    return all;
-}
 
 struct Hooks : test::World {
     explicit Hooks(const std::string& its_directory, bool opens = true)

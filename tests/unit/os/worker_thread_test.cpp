@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace muster::store {
+namespace muster::os {
 namespace {
 
 using namespace std::chrono_literals;
@@ -34,7 +34,7 @@ private:
 
 TEST_CASE("each job ends once, in order, stored or with its error") {
     Ended ended;
-    Worker worker(8, [&](std::uint64_t ticket, const std::optional<Error>& error) {
+    store::Worker worker(8, [&](std::uint64_t ticket, const std::optional<Error>& error) {
         ended.emplace_back(ticket, error ? error->text : "");
     });
     REQUIRE(worker.submit(7, [] { return std::nullopt; }));
@@ -47,7 +47,7 @@ TEST_CASE("each job ends once, in order, stored or with its error") {
 TEST_CASE("a disk that hangs holds up nobody: the queue is bounded, and a flush ends") {
     Gate gate;
     std::size_t ended = 0;
-    Worker worker(2, [&](std::uint64_t, const std::optional<Error>&) { ++ended; });
+    store::Worker worker(2, [&](std::uint64_t, const std::optional<Error>&) { ++ended; });
     const auto hang = [&gate]() -> std::optional<Error> {
         gate.pass();
         return std::nullopt;
@@ -67,7 +67,7 @@ TEST_CASE("after its end a worker tells nobody anything") {
     const auto gate = std::make_shared<Gate>();
     const auto told = std::make_shared<std::size_t>(0);
     {
-        Worker worker(4, [told](std::uint64_t, const std::optional<Error>&) { ++*told; });
+        store::Worker worker(4, [told](std::uint64_t, const std::optional<Error>&) { ++*told; });
         REQUIRE(worker.submit(1, [gate]() -> std::optional<Error> {
             gate->pass();
             return std::nullopt;
@@ -79,4 +79,4 @@ TEST_CASE("after its end a worker tells nobody anything") {
 }
 
 }  // namespace
-}  // namespace muster::store
+}  // namespace muster::os
