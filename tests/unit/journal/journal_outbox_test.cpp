@@ -38,6 +38,13 @@ std::shared_ptr<const journal::Routes> routes(const std::vector<std::string>& ho
 
 using Words = std::vector<std::string>;
 
+Words hook_and_seq(const std::vector<journal::Delivery>& deliveries) {
+    Words all;
+    for (const journal::Delivery& each : deliveries)
+        all.push_back(each.hook + ":" + std::to_string(each.seq));
+    return all;
+}
+
 struct Hooks : test::World {
     explicit Hooks(const std::string& its_directory, bool opens = true)
         : test::World(its_directory) {
@@ -57,7 +64,7 @@ struct Hooks : test::World {
         return **found;
     }
     Words waiting() {
-        return words(answer<std::vector<journal::Delivery>>(
+        return hook_and_seq(answer<std::vector<journal::Delivery>>(
             [this](auto done) { journaling->waiting(std::move(done)); }));
     }
     Words dead(const std::string& hook = "") {
@@ -65,7 +72,7 @@ struct Hooks : test::World {
         for (const auto& letter : answer<std::vector<journal::DeadLetter>>(
                  [&](auto done) { journaling->dead(hook, std::move(done)); }))
             deliveries.push_back(letter.delivery);
-        return words(deliveries);
+        return hook_and_seq(deliveries);
     }
     std::uint64_t lost() {
         std::uint64_t all = 0;
@@ -84,7 +91,7 @@ Words waiting_in(const std::string& directory) {
     REQUIRE(opened);
     const auto all = opened->db->waiting();
     REQUIRE(all);
-    return words(*all);
+    return hook_and_seq(*all);
 }
 
 }  // namespace
@@ -102,7 +109,7 @@ TEST_CASE("a hook hears of a delivery once it is written, and of none of what wa
     CHECK(hooks.puts.size() == 1);
     hooks.await_write();
     REQUIRE(hooks.puts.size() == 2);
-    CHECK(words(hooks.puts[1].deliveries) == Words{"a:2", "b:2"});
+    CHECK(hook_and_seq(hooks.puts[1].deliveries) == Words{"a:2", "b:2"});
     CHECK(hooks.waiting() == Words{"a:2", "b:2"});
     const auto changes = hooks.answer<std::vector<Change>>([&](auto done) {
         hooks.journaling->changes({2, 7}, std::move(done));
@@ -137,14 +144,14 @@ TEST_CASE("outcomes are written also when nothing happens") {
     CHECK(hooks.dead("b").empty());
     hooks.journaling->conclude(outcome("a", 2, Outcome::What::Revived));
     hooks.write();
-    CHECK(words(hooks.puts.back().deliveries) == Words{"a:2"});
+    CHECK(hook_and_seq(hooks.puts.back().deliveries) == Words{"a:2"});
 
     hooks.source.now += 9s;
     const TimePoint then = hooks.clock.now();
     hooks.journaling->resync("a");
     hooks.journaling->resync("a");
     hooks.write();
-    CHECK(words(hooks.puts.back().deliveries) == Words{"a:6"});
+    CHECK(hook_and_seq(hooks.puts.back().deliveries) == Words{"a:6"});
     CHECK(hooks.lost() == 0);
     const Change gap = hooks.all().back();
     CHECK(gap.kind == Kind::Gap);
@@ -247,10 +254,10 @@ TEST_CASE("while the disk is full the hooks wait, and nothing of it is lost") {
     hooks.pass(2s);
     hooks.await_write();
     REQUIRE(hooks.puts.size() == 2);
-    CHECK(words(hooks.puts[1].deliveries) == Words{"a:2"});
+    CHECK(hook_and_seq(hooks.puts[1].deliveries) == Words{"a:2"});
     hooks.await_write();  // what came meanwhile follows by itself
     REQUIRE(hooks.puts.size() == 3);
-    CHECK(words(hooks.puts[2].deliveries) == Words{"a:1", "a:3", "b:3"});
+    CHECK(hook_and_seq(hooks.puts[2].deliveries) == Words{"a:1", "a:3", "b:3"});
     CHECK(hooks.dead().empty());
     CHECK(hooks.waiting() == Words{"a:1", "a:2", "a:3", "b:3"});
 }
@@ -275,7 +282,7 @@ TEST_CASE("of members that another journal does not know yet the hooks have hear
         hooks.pass(3s);
         hooks.await_write();
     }
-    CHECK(words(hooks.puts[1].deliveries) == Words{"a:2"});
+    CHECK(hook_and_seq(hooks.puts[1].deliveries) == Words{"a:2"});
     CHECK(hooks.puts[2].deliveries.empty());
     CHECK(hooks.all().size() == 3);
 }
