@@ -50,7 +50,7 @@ std::uint64_t random_seed() {
 
 // Raises the descriptor limit for `requested` HTTP clients. Returns how many of them fit.
 std::size_t reserve_http_clients(std::size_t requested, Log& log) {
-    const std::size_t limit = process::raise_descriptor_limit(requested + reserved_descriptors);
+    const std::size_t limit = os::raise_descriptor_limit(requested + reserved_descriptors);
     if (limit >= requested + reserved_descriptors)
         return requested;
     const std::size_t clients =
@@ -86,7 +86,7 @@ struct Agent::Impl {
 
     void on_timer();
     void on_journal_written();
-    Hooking::Surroundings hook_dependencies();
+    hooks::Dispatcher::Dependencies hook_dependencies();
 
     AgentConfig config;
     Log& log;
@@ -97,19 +97,20 @@ struct Agent::Impl {
     events::EventBus bus;
     NodeDriver driver{loop, [this](Effects effects) { perform(std::move(effects)); }};
     swim::Seal seal{config.label, config.verify};
-    Keys keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file};
+    KeyringUpdater keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file};
     Discovery discovery{loop, driver, log, notices, config.seeds};
     GossipTransport transport{
         loop, driver, notices, seal, config.node.swim.tcp_timeout, [this](const Endpoint& peer) {
             discovery.on_peer_reached(peer);
         }};
 
-    Keeping snapshotter{loop.clock(), loop.poster(), notices.writer(),
-                        [this] { return journal.unwritten_event(); }, [this] { loop.rearm(); }};
-    Journaling journal{loop.clock(), loop.poster(), notices.writer(),
-                       [this] { return driver.member_snapshot(); },
-                       [this] { on_journal_written(); }};
-    Hooking dispatcher{loop.clock(), journal, hook_dependencies(), random_seed()};
+    store::Snapshotter snapshotter{loop.clock(), loop.poster(), notices.writer(),
+                                   [this] { return journal.earliest_unwritten_ltime(); },
+                                   [this] { loop.rearm(); }};
+    journal::Journal journal{loop.clock(), loop.poster(), notices.writer(),
+                             [this] { return driver.member_snapshot(); },
+                             [this] { on_journal_written(); }};
+    hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), random_seed()};
     EventRecorder recorder{driver, log, notices, journal, bus};
     HealthMonitor health{loop, driver, recorder, log, journal};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
@@ -124,7 +125,7 @@ struct Agent::Impl {
                             driver,
                             dispatcher,
                             log,
-                            std::move(config.read_again),
+                            std::move(config.reload),
                             std::move(config.entries),
                             config.node.tags};
     StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
@@ -140,19 +141,19 @@ Agent::Impl::Impl(AgentConfig agent_config, Log& agent_log)
     : config(std::move(agent_config)), log(agent_log) {}
 
 Agent::Impl::~Impl() {
-    log.listen({});
+    log.set_listener({});
     loop.release_watches();
 }
 
-Hooking::Surroundings Agent::Impl::hook_dependencies() {
+hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
     return {
         .caller = [this] { return hook_caller(driver, config.node.swim.name, config.api.path); },
         .conditions = [this] { return hook_conditions(driver, leader.is_candidate()); },
         .members = [this] { return driver.member_snapshot(); },
         .respond = [this](cluster::QueryHandle handle,
                           const Bytes& payload) { return driver.respond(handle, payload); },
-        .say = notices.writer(),
-        .changed = [this] { loop.rearm(); }};
+        .log = notices.writer(),
+        .on_deadline_changed = [this] { loop.rearm(); }};
 }
 
 // ---- Start ----
@@ -176,7 +177,7 @@ std::optional<Error> Agent::Impl::start() {
     status.set_start_time(now);
     discovery.start(now);
     recorder.record_start(config.version);
-    journal.look_again_at(now + settling_time);
+    journal.reconcile_at(now + settling_time);
     health.start(now + settling_time);
     driver.start(now);
     transport.start();
@@ -186,13 +187,13 @@ std::optional<Error> Agent::Impl::start() {
 
 // Opens the stored state, and creates the node from it and from the configuration.
 std::optional<Error> Agent::Impl::create_node() {
-    Result<Memory> snapshot = snapshotter.open(config.data_dir);
+    Result<Snapshot> snapshot = snapshotter.open(config.data_dir);
     if (!snapshot)
         return snapshot.error();
     if (std::optional<Error> error = journal.open(snapshotter.directory(), config.retention))
         return error;
     if (!snapshot->empty() && snapshot->name != config.node.swim.name)
-        journal.part_from_another();
+        journal.assign_new_id();
     else
         discovery.restore_address(snapshot->advertise);
 
@@ -207,9 +208,9 @@ std::optional<Error> Agent::Impl::create_node() {
     // lasts milliseconds, so the index also rises across restarts.
     node.cluster.first_index =
         static_cast<std::uint64_t>(loop.clock().wall(loop.now()) / 1'000'000);
-    node.memory = *std::move(snapshot);
-    node.memory.told = journal.newest_events();
-    node.remembers = !config.data_dir.empty();
+    node.snapshot = *std::move(snapshot);
+    node.snapshot.delivered_events = journal.recent_user_events();
+    node.saves_snapshots = !config.data_dir.empty();
     if (std::optional<Error> error = leader.open(snapshotter.directory(), node))
         return error;
     driver.create_node(node);
@@ -221,7 +222,7 @@ std::optional<Error> Agent::Impl::start_api() {
     server.emplace(loop.io(), backend, config.api);
     if (std::optional<Error> error = server->start())
         return error;
-    log.listen([this](LogLevel level, std::int64_t wall_ns, std::string_view text) {
+    log.set_listener([this](LogLevel level, std::int64_t wall_ns, std::string_view text) {
         bus.publish(
             [&](events::Subscriber& subscriber) { subscriber.on_log(level, wall_ns, text); });
     });
@@ -232,7 +233,7 @@ std::optional<Error> Agent::Impl::start_hooks() {
     if (std::optional<Error> error = dispatcher.open(config.hooks))
         return error;
     loop.watch(dispatcher.descriptor(), [this] {
-        dispatcher.serve();
+        dispatcher.on_readable();
         loop.rearm();
         shutdown.maybe_exit(loop.now());
     });
@@ -254,7 +255,7 @@ std::optional<Error> Agent::Impl::start_http() {
         descriptor = ends[1];
     }
     http::Config settings = *config.http;
-    settings.connections = reserve_http_clients(settings.connections, log);
+    settings.max_connections = reserve_http_clients(settings.max_connections, log);
     settings.warn = [this](const std::string& text) {
         loop.post([this, text] { notices.warn(text); });
     };
@@ -309,10 +310,10 @@ void Agent::Impl::tick() {
     transport.expire_streams(now);
     driver.tick(now);
     discovery.tick(now);
-    snapshotter.turn(now, driver.node_for_snapshot());
+    snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
-    journal.turn(now);
-    dispatcher.turn(now);
+    journal.tick(now);
+    dispatcher.tick(now);
     if (shutdown.exit_if_overdue(now))
         return;
     loop.rearm();
@@ -334,7 +335,7 @@ void Agent::Impl::perform(Effects effects) {
         leader.store(*std::exchange(effects.election_write, std::nullopt));
 
     if (!effects.events.empty()) {
-        const Log::Together batch(log);
+        const Log::Batch batch(log);
         for (const MemberEvent& event : effects.events)
             recorder.record(event);
     }
@@ -342,26 +343,26 @@ void Agent::Impl::perform(Effects effects) {
         health.on_conflict(conflict);
         recorder.record(conflict);
     }
-    for (const cluster::HeardEvent& event : effects.user_events)
+    for (const cluster::IncomingEvent& event : effects.user_events)
         recorder.record(event);
-    for (const cluster::HeardQuery& query : effects.queries) {
+    for (const cluster::IncomingQuery& query : effects.queries) {
         recorder.record(query);
-        dispatcher.hear(query);
+        dispatcher.handle_query(query);
     }
     for (const election::Event& event : effects.leadership)
         recorder.record(event);
     for (const Notice& notice : effects.notices)
         notices.write(notice);
     bus.publish_view(driver.node().index());
-    for (const ring::Adoption& change : effects.adoptions) {
+    for (const ring::Change& change : effects.ring_changes) {
         recorder.record(change);
         rings.on_change(change);
     }
     journal.flush(loop.now());
 
     driver.deliver_replies(effects);
-    if (effects.remember && !snapshotter.has_plan())
-        snapshotter.wanted(loop.now());
+    if (effects.snapshot_dirty && !snapshotter.is_scheduled())
+        snapshotter.mark_dirty(loop.now());
 
     // The remaining steps may give the node new input, so it gets its buffers back first.
     const std::vector<cluster::KeyRequest> key_requests = std::move(effects.key_requests);
@@ -370,7 +371,7 @@ void Agent::Impl::perform(Effects effects) {
     const bool has_lost_name = effects.name_lost;
     driver.recycle(std::move(effects));
     for (const cluster::KeyRequest& request : key_requests) {
-        keyring.perform(request, [this, handle = request.handle](const cluster::KeyAnswer& result) {
+        keyring.perform(request, [this, handle = request.handle](const cluster::KeyResult& result) {
             driver.keyring_updated(handle, result);
         });
     }
@@ -383,7 +384,7 @@ void Agent::Impl::perform(Effects effects) {
         log.error("another host has the name " + driver.node().name() +
                   ", and most members take its side: this agent ends (give one of the two another "
                   "name, see --node)");
-        loop.post([this] { stop(status_name_lost); });
+        loop.post([this] { stop(exit_code_name_lost); });
     }
 }
 
@@ -438,7 +439,7 @@ void Agent::leave() {
                           });
 }
 
-void Agent::hand_over() {
+void Agent::stop_for_restart() {
     impl_->shutdown.stop_for_restart();
 }
 
@@ -450,7 +451,7 @@ void Agent::reload() {
     (void)impl_->reloader.reload();
 }
 
-Pulse Agent::pulse() const {
+AgentStatus Agent::status() const {
     return impl_->status.summary();
 }
 

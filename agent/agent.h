@@ -30,7 +30,7 @@ namespace muster {
 
 // The exit code when most members consider this agent's name to be another host's. A restart with
 // the same configuration would fail in the same way.
-inline constexpr int status_name_lost = 3;
+inline constexpr int exit_code_name_lost = 3;
 
 struct AgentConfig {
     // The agent fills in advertise, bind_port, packet_overhead, has_seeds and the random seed.
@@ -51,7 +51,7 @@ struct AgentConfig {
     std::vector<hooks::Spec> hooks;
     std::vector<api::ConfigEntry> entries;  // the configuration as `muster config` shows it
     // Reads the configuration again. Null if it cannot be reloaded.
-    std::function<Result<Reading>()> read_again;
+    std::function<Result<ReloadedConfig>()> reload;
 };
 
 class Agent {
@@ -73,7 +73,7 @@ public:
     // Resigns leadership, saves the state and makes run() return 0, without leaving. Peers keep the
     // agent as a member until their failure detection times out. Takes at most one lease plus the
     // hooks' grace period.
-    void hand_over();
+    void stop_for_restart();
     // Makes run() return at once. Peers detect this as a failure.
     void stop(int exit_code);
     // Reloads the configuration and logs the outcome.
@@ -81,7 +81,7 @@ public:
 
     // The following methods require a started agent.
 
-    Pulse pulse() const;
+    AgentStatus status() const;
     // Returns the longest that leave() can take, not counting hooks.
     Duration longest_leave() const;
     // Returns the gossip address, with the actual port.

@@ -17,7 +17,7 @@ namespace muster::cli {
 
 namespace {
 
-using process::Descriptor;
+using os::Descriptor;
 
 constexpr std::size_t most_bytes = 4096;
 constexpr mode_t mode = 0644;
@@ -29,10 +29,10 @@ Error cannot_read(const std::string& path) {
 // As it is in the file.
 std::string text_of(const Cursor& cursor) {
     std::string text;
-    api::JsonEncoder json(text);
+    format::JsonEncoder json(text);
     json.begin_map(0);
     json.text_field("journal", cursor.journal);
-    json.natural_field("seq", cursor.seq);
+    json.uint_field("seq", cursor.seq);
     json.end_map();
     return text += '\n';
 }
@@ -70,7 +70,7 @@ Result<std::optional<Cursor>> read_cursor(const std::string& path) {
 }
 
 std::optional<Error> write_cursor(const std::string& path, const Cursor& cursor) {
-    std::optional<Error> error = process::replace_file(path, text_of(cursor), mode);
+    std::optional<Error> error = os::replace_file(path, text_of(cursor), mode);
     if (error)
         error->text.insert(0, "cannot write the cursor " + path + ": ");
     return error;

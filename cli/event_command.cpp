@@ -26,10 +26,10 @@ std::string seconds_text(Duration duration) {
     return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
 }
 
-EventCommand::End end_of(const process::End& end, bool timed_out, Duration timeout) {
+EventCommand::End end_of(const process::ExitResult& end, bool timed_out, Duration timeout) {
     if (timed_out)
         return {.why = "did not end within " + seconds_text(timeout) + ", and was ended"};
-    const std::string why = process::failure_of(end);
+    const std::string why = process::describe_failure(end);
     return {.ok = why.empty(), .why = why};
 }
 
@@ -48,7 +48,7 @@ EventCommand::End EventCommand::run(const process::Command& command, Duration ti
     Clock::time_point deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout);
     bool ending = false;
     bool timed_out = false;
-    std::optional<process::End> end;
+    std::optional<process::ExitResult> end;
     for (;;) {
         std::vector<pollfd> fds{{signals_.descriptor(), POLLIN, 0}};
         for (const int descriptor : child->descriptors())
@@ -58,9 +58,9 @@ EventCommand::End EventCommand::run(const process::Command& command, Duration ti
         const bool is_asked = signals_.take() != 0;
         asked_ = asked_ || is_asked;
         if (!end)
-            end = child->serve();
+            end = child->process_events();
         // All of the group have the same time to end.
-        if (end && (!ending || !child->has_left_others()))
+        if (end && (!ending || !child->has_orphans()))
             return end_of(*end, timed_out, timeout);
         const bool is_late = Clock::now() >= deadline;
         if (!is_asked && !is_late)

@@ -37,7 +37,7 @@ bool raw_follows(BytesView next, BytesView previous) {
 }  // namespace
 
 std::string fingerprint(BytesView base64_key) {
-    const auto key = api::decode_base64(base64_key);
+    const auto key = format::decode_base64(base64_key);
     if (!key || key->empty())
         return "?";
     const auto digest = Sha256().add(*key).digest();
@@ -51,19 +51,19 @@ std::string fingerprint(BytesView base64_key) {
 }
 
 bool follows(BytesView next_base64, BytesView previous_base64) {
-    const auto next = api::decode_base64(next_base64);
-    const auto previous = api::decode_base64(previous_base64);
+    const auto next = format::decode_base64(next_base64);
+    const auto previous = format::decode_base64(previous_base64);
     return next && previous && raw_follows(*next, *previous);
 }
 
 std::string make_successor(BytesView previous_base64, const std::function<Bytes()>& random_key) {
-    const Bytes previous = api::decode_base64(previous_base64).value_or(Bytes());
+    const Bytes previous = format::decode_base64(previous_base64).value_or(Bytes());
     Bytes next;
     do
         next = random_key();
     while (!raw_follows(next, previous));
     std::string text;
-    api::append_base64(next, text);
+    format::append_base64(next, text);
     return text;
 }
 

@@ -37,7 +37,7 @@ std::optional<Error> write_new_keyring(const std::string& path, const std::strin
                           ? " (a keyring is never overwritten: move it away first)"
                           : " (does its directory exist, and may this user write to it?)")};
     std::string text = swim::write_keyring(ring);
-    const bool written = process::write_all(file, text) && ::fsync(file) == 0;
+    const bool written = os::write_all(file, text) && ::fsync(file) == 0;
     const int error = errno;
     swim::wipe(text);
     ::close(file);

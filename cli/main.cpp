@@ -47,7 +47,7 @@ private:
 }  // namespace
 
 int main(int argc, char** argv) {
-    muster::process::mend_inherited();
+    muster::os::repair_inherited_state();
     const std::vector<std::string> arguments(argv + (argc > 0 ? 1 : 0), argv + argc);
     // One thread, and nobody sets a variable: NOLINTBEGIN(concurrency-mt-unsafe)
     const muster::api::SocketEnvironment environment{

@@ -108,11 +108,11 @@ void add_join_and_leave(CLI::App& app, Raw& raw) {
 void add_wait(CLI::App& app, Raw& raw) {
     CLI::App* wait = app.add_subcommand("wait", "wait until the cluster is as asked (else exit 3)");
     add(*wait, "--members", raw.wait.members, "N", "at least N members are alive")
-        ->check(api::not_whole);
+        ->check(format::whole_number_error);
     wait->add_flag("--leader", raw.wait.leader, "there is a leader");
     add(*wait, "--voters", raw.wait.voters, "N",
         "at least N hosts vote, and all voters are reachable")
-        ->check(api::not_whole);
+        ->check(format::whole_number_error);
     add_each(*wait, "--member", raw.wait_members, "NAME=STATUS",
              "the member is alive, suspect, leaving, left, failed, or none (unknown); repeatable");
     auto* agreed = wait->add_flag("--ring-agreed", raw.wait.ring_agreed,
@@ -127,7 +127,7 @@ void add_others(CLI::App& app, Raw& raw) {
     add(*history, "--member", raw.history.member, "NAME", "only to this member");
     add(*history, "--since", raw.since, "DURATION", "only so long ago: 10m, 3h, 2d");
     add(*history, "--from", raw.history.from, "SEQ", "from the change with this number on")
-        ->check(api::not_whole);
+        ->check(format::whole_number_error);
     history->add_flag("--follow", raw.history.follow, "and go on as more happens");
     CLI::App* explain =
         app.add_subcommand("explain", "why a member stands as it does, and what to do");
@@ -146,7 +146,7 @@ void add_others(CLI::App& app, Raw& raw) {
 
 // What CLI11 cannot know.
 void finish_wait(Raw& raw) {
-    const Result<Duration> timeout = api::parse_duration(raw.timeout);
+    const Result<Duration> timeout = format::parse_duration(raw.timeout);
     if (!timeout)
         throw CLI::ValidationError("--timeout", timeout.error().text);
     raw.wait.timeout = *timeout;
@@ -185,7 +185,7 @@ CommandOptions chosen(const std::string& command, Raw& raw) {
         return InfoOptions{};
     if (command == "history") {
         if (!raw.since.empty()) {
-            const Result<Duration> since = api::parse_duration(raw.since);
+            const Result<Duration> since = format::parse_duration(raw.since);
             if (!since)
                 throw CLI::ValidationError("--since", since.error().text);
             raw.history.since = *since;
@@ -229,7 +229,7 @@ CommandOptions chosen(const std::string& command, Raw& raw) {
 void refuse_flags_as_values(const CLI::App& app, const std::vector<std::string>& arguments) {
     for (const CLI::Option* option : app.get_options()) {
         const std::string error =
-            api::missing_value(arguments, option->get_name(), option->results());
+            format::missing_value_error(arguments, option->get_name(), option->results());
         if (!error.empty())
             throw CLI::ArgumentMismatch(error);
     }
@@ -308,7 +308,7 @@ std::variant<Options, Usage> parse(const std::vector<std::string>& arguments, Co
         std::string about;
         for (const CLI::App* each = &innermost(app); each != &app; each = each->get_parent())
             about.insert(0, " " + each->get_name());
-        return Usage{ExitStatus::Usage, std::string("muster: ") + api::printable(error.what()) +
+        return Usage{ExitStatus::Usage, std::string("muster: ") + format::printable(error.what()) +
                                             " (see muster" + about + " --help)\n"};
     }
     raw.options.json = raw.format == "json";

@@ -19,7 +19,7 @@ namespace muster::cli {
 struct MembersOptions {
     std::string status;  // expressions; empty: all
     std::string name;
-    api::TextMap tags;
+    format::TextMap tags;
     bool detailed = false;
     bool watch = false;
     std::string at;  // a moment as agent/api/messages/moment.h reads it; empty: now
@@ -63,7 +63,7 @@ struct TopOptions {
     bool once = false;  // one picture, and no keys
 };
 struct TagsOptions {
-    api::TextMap set;
+    format::TextMap set;
     std::vector<std::string> remove;
 };
 // A payload as it is given, or `-` for what is read from standard input.
@@ -80,8 +80,8 @@ struct QueryOptions {
     std::string name;
     Payload payload;
     std::vector<std::string> filter_nodes;
-    api::TextMap filter_tags;  // expressions
-    Duration timeout{};        // zero: as the agent likes
+    format::TextMap filter_tags;  // expressions
+    Duration timeout{};           // zero: as the agent likes
     bool no_ack = false;
     std::uint8_t relay_factor = 0;
 };

@@ -30,9 +30,9 @@ using Action = KeysOptions::Action;
 constexpr char payload_help[] = "bytes for whoever hears it; - reads them from standard input";
 constexpr char key_help[] = "the key in base64; - reads it from standard input";
 
-api::TextMap pairs(const std::string& option, const std::vector<std::string>& texts,
-                   const char* form) {
-    api::TextMap pairs;
+format::TextMap pairs(const std::string& option, const std::vector<std::string>& texts,
+                      const char* form) {
+    format::TextMap pairs;
     for (const std::string& text : texts) {
         auto pair = split_pair(option, text, form);
         const std::string key = pair.first;
@@ -43,7 +43,7 @@ api::TextMap pairs(const std::string& option, const std::vector<std::string>& te
 }
 
 Duration timeout_of(const std::string& text) {
-    const Result<Duration> timeout = api::parse_duration(text);
+    const Result<Duration> timeout = format::parse_duration(text);
     if (!timeout)
         throw CLI::ValidationError("--timeout", timeout.error().text);
     return *timeout;

@@ -35,7 +35,7 @@ void HookCommands::add_to(CLI::App& app) {
     for (CLI::App* each : {replay, drop}) {
         auto* seqs = add(*each, "seqs", raw.letters.seqs, "SEQ",
                          "numbers of its events, as `hooks list --dead` shows them")
-                         ->check(api::not_whole);
+                         ->check(format::whole_number_error);
         each->add_flag("--all", raw.letters.all, "all that the hook was given up on")
             ->excludes(seqs);
     }

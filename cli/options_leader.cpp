@@ -29,7 +29,7 @@ struct LeaderCommands::Raw {
 namespace {
 
 Duration duration(const std::string& option, const std::string& text) {
-    const Result<Duration> parsed = api::parse_duration(text);
+    const Result<Duration> parsed = format::parse_duration(text);
     if (!parsed)
         throw CLI::ValidationError(option, parsed.error().text);
     return *parsed;

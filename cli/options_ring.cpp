@@ -24,7 +24,7 @@ struct RingOptions::Raw {
 namespace {
 
 Duration duration_of(const std::string& option, const std::string& text) {
-    const Result<Duration> duration = api::parse_duration(text);
+    const Result<Duration> duration = format::parse_duration(text);
     if (!duration)
         throw CLI::ValidationError(option, duration.error().text);
     return *duration;

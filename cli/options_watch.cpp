@@ -43,7 +43,7 @@ void WatchCommand::add_to(CLI::App& app) {
         "only these, as a hook's `on`: member-failed,user:deploy (default: all)");
     add(*watch, "--from", raw.watch.from, "SEQ",
         "from the change with this number on; 0: from the oldest (default: from now on)")
-        ->check(api::not_whole);
+        ->check(format::whole_number_error);
     add(*watch, "--cursor", raw.watch.cursor, "FILE",
         "keep in FILE how far it has come, and go on from there; --from is for the first time");
     auto* command = add(*watch, "command", raw.watch.command, "CMD",
@@ -69,7 +69,7 @@ CommandOptions WatchCommand::chosen() {
     if (const auto interest = api::watch_interest(watch.on); !interest)
         throw CLI::ValidationError("--on", interest.error().text);
     if (!raw_->timeout.empty()) {
-        const Result<Duration> timeout = api::parse_duration(raw_->timeout);
+        const Result<Duration> timeout = format::parse_duration(raw_->timeout);
         if (!timeout)
             throw CLI::ValidationError("--timeout", timeout.error().text);
         if (*timeout <= Duration::zero() || *timeout > hooks::max_timeout)
@@ -83,7 +83,7 @@ CommandOptions WatchCommand::chosen() {
             watch.cursor.empty() ? "watch" : watch.cursor.substr(watch.cursor.rfind('/') + 1);
     if (!watch.command.empty() && !is_name(watch.name))
         throw CLI::ValidationError(
-            "--name", "'" + api::printable(watch.name) + "'" +
+            "--name", "'" + format::printable(watch.name) + "'" +
                           (is_given ? "" : ", the name of the cursor's file,") +
                           " is not possible (1 to 64 letters, digits, '-', '_', '.', with neither "
                           "'-' nor '.' first)");

@@ -13,14 +13,14 @@ namespace muster::cli {
 
 namespace {
 
-using api::JsonEncoder;
-using api::printable;
+using format::JsonEncoder;
+using format::printable;
 
 void known_number(JsonEncoder& json, std::string_view key,
                   const std::optional<std::uint64_t>& number) {
     json.key(key);
     if (number)
-        json.natural(*number);
+        json.uint(*number);
     else
         json.nil();
 }
@@ -74,7 +74,7 @@ std::string tags_json(const api::ReadTags& reply) {
     json.begin_map(0);
     json.key("tags");
     if (reply.tags) {
-        const std::vector<api::Pair> pairs(reply.tags->begin(), reply.tags->end());
+        const std::vector<format::TextPair> pairs(reply.tags->begin(), reply.tags->end());
         json.text_map(pairs);
     } else {
         json.nil();
@@ -107,10 +107,10 @@ std::string answer_text(const api::ReadAnswer& answer, const HeardAnswers& heard
         return "response from " + printable(answer.from) + ":" + response_text(answer.payload);
     std::string text;
     if (wants_acks)
-        text += api::count_of(heard.acks, "ack, ", "acks, ");
-    text += api::count_of(heard.responses, "response", "responses") + "\n";
+        text += format::pluralize(heard.acks, "ack, ", "acks, ");
+    text += format::pluralize(heard.responses, "response", "responses") + "\n";
     if (answer.lost.value_or(0) > 0)
-        text += "(" + api::count_of(*answer.lost, "answer was", "answers were") +
+        text += "(" + format::pluralize(*answer.lost, "answer was", "answers were") +
                 " lost: they came faster than they were read)\n";
     return text;
 }
@@ -121,8 +121,8 @@ std::string answer_json(const api::ReadAnswer& answer, const HeardAnswers& heard
     json.begin_map(0);
     json.text_field("type", answer.type);
     if (answer.type == "done") {
-        json.natural_field("acks", heard.acks);
-        json.natural_field("responses", heard.responses);
+        json.uint_field("acks", heard.acks);
+        json.uint_field("responses", heard.responses);
         known_number(json, "lost", answer.lost);
     } else {
         json.text_field("from", answer.from);
@@ -148,7 +148,7 @@ std::string rtt_json(const Bytes& a, const Bytes& b, Duration rtt) {
     json.begin_map(0);
     json.text_field("a", a);
     json.text_field("b", b);
-    json.real_field("rtt_ms", std::chrono::duration<double, std::milli>(rtt).count());
+    json.float64_field("rtt_ms", std::chrono::duration<double, std::milli>(rtt).count());
     json.end_map();
     return text += '\n';
 }
@@ -163,8 +163,8 @@ std::vector<Bytes> Reachability::unexpected() const {
 
 std::string reachability_text(const Reachability& found) {
     const std::vector<Bytes> missing = found.missing(), unexpected = found.unexpected();
-    std::string text = api::count_of(found.live.size(), "member is", "members are") + " alive of " +
-                       std::to_string(found.total) + ", " +
+    std::string text = format::pluralize(found.live.size(), "member is", "members are") +
+                       " alive of " + std::to_string(found.total) + ", " +
                        std::to_string(found.live.size() - missing.size()) + " answered\n";
     if (!missing.empty())
         text += "no answer from " + name_list(missing) +
@@ -179,11 +179,11 @@ std::string reachability_json(const Reachability& found) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
-    json.natural_field("total", found.total);
-    json.natural_field("live", found.live.size());
-    json.natural_field("acks", found.acks.size());
-    json.texts_field("missing", found.missing());
-    json.texts_field("unexpected", found.unexpected());
+    json.uint_field("total", found.total);
+    json.uint_field("live", found.live.size());
+    json.uint_field("acks", found.acks.size());
+    json.text_list_field("missing", found.missing());
+    json.text_list_field("unexpected", found.unexpected());
     json.end_map();
     return text += '\n';
 }

@@ -8,10 +8,10 @@ namespace muster::cli {
 
 namespace {
 
-using api::printable;
-using api::ReadChange;
+using format::printable;
+using history::ChangeRecord;
 
-std::string why(const ReadChange& change) {
+std::string why(const ChangeRecord& change) {
     std::string text = printable(change.cause);
     if (!change.by.empty())
         text += " by " + printable(change.by);
@@ -20,16 +20,16 @@ std::string why(const ReadChange& change) {
     return text;
 }
 
-std::string all_tags_text(const api::TextMap& tags) {
+std::string all_tags_text(const format::TextMap& tags) {
     std::string text;
     for (const auto& [key, value] : tags)
         text += (text.empty() ? "" : ",") + printable(key) + "=" + printable(value);
     return text;
 }
 
-std::string what(const ReadChange& change) {
+std::string what(const ChangeRecord& change) {
     const std::string subject = printable(change.subject);
-    if (is_of_member(change)) {
+    if (history::is_member_event(change)) {
         std::string text = subject + " " + printable(change.from) + " -> " + printable(change.to) +
                            " (" + why(change) + ")";
         if (change.tags_before)
@@ -37,40 +37,40 @@ std::string what(const ReadChange& change) {
                     all_tags_text(change.tags);
         return text;
     }
-    if (is_of_leader(change))
+    if (history::is_leader_event(change))
         return subject + (subject.empty() ? "" : ", ") + "term " + std::to_string(change.number);
     if (change.event == "ring-changed")
         return subject + " " + printable(change.fingerprint_before) + " -> " +
                printable(change.fingerprint);
     if (change.event == "user")
-        return subject + " (" + api::count_of(change.payload.size(), "byte", "bytes") + ")";
+        return subject + " (" + format::pluralize(change.payload.size(), "byte", "bytes") + ")";
     if (change.event == "conflict")
-        return subject + " is also claimed by " + printable(claimant(change));
-    if (is_of_turnout(change))
+        return subject + " is also claimed by " + printable(history::claimant_address(change));
+    if (history::is_reachability_event(change))
         return std::to_string(change.number) + " of " + std::to_string(change.number_before) +
                " known members alive";
     if (change.event == "gap" && !change.subject.empty())
         return "hook " + subject + " was not given " +
-               api::count_of(change.number, "event", "events") + ": too many waited for it";
+               format::pluralize(change.number, "event", "events") + ": too many waited for it";
     if (change.event == "gap")
-        return api::count_of(change.number, "change was", "changes were") +
+        return format::pluralize(change.number, "change was", "changes were") +
                " not written down in time";
     return subject + " " + printable(change.payload);
 }
 
 }  // namespace
 
-std::string change_words(const ReadChange& change) {
+std::string change_words(const ChangeRecord& change) {
     return printable(change.event) + " " + what(change);
 }
 
-std::string change_text(const ReadChange& change) {
-    return std::to_string(change.seq) + " " + api::to_rfc3339(change.wall_ns) + " " +
+std::string change_text(const ChangeRecord& change) {
+    return std::to_string(change.seq) + " " + format::to_rfc3339(change.wall_ns) + " " +
            change_words(change) + "\n";
 }
 
-std::string change_json(const ReadChange& change) {
-    return api::to_json(change) + '\n';
+std::string change_json(const ChangeRecord& change) {
+    return history::to_json(change) + '\n';
 }
 
 std::string story_text(const api::ReadStory& story) {

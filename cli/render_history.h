@@ -10,10 +10,10 @@
 namespace muster::cli {
 
 // What has happened to what, and why, without its number and time.
-std::string change_words(const api::ReadChange& change);
+std::string change_words(const history::ChangeRecord& change);
 // A line with its end.
-std::string change_text(const api::ReadChange& change);
-std::string change_json(const api::ReadChange& change);
+std::string change_text(const history::ChangeRecord& change);
+std::string change_json(const history::ChangeRecord& change);
 
 // Why a member stands as it does: a sentence a line.
 std::string story_text(const api::ReadStory& story);

@@ -13,16 +13,16 @@ namespace muster::cli {
 
 namespace {
 
-using api::JsonEncoder;
-using api::printable;
 using api::ReadHook;
 using api::ReadLetter;
+using format::JsonEncoder;
+using format::printable;
 
 // A table's last column is not longer than this, in bytes.
 constexpr std::size_t most_of_a_line = 100;
 
 std::string time_text(std::uint64_t ms) {
-    return api::to_string(std::chrono::milliseconds(ms));
+    return format::duration_to_string(std::chrono::milliseconds(ms));
 }
 
 // A word as a shell would be given it, so that one with spaces is seen to be one.
@@ -71,7 +71,7 @@ void text_or_nil(JsonEncoder& json, std::string_view key, const Bytes& text) {
 void number_or_nil(JsonEncoder& json, std::string_view key, bool is_known, std::uint64_t number) {
     json.key(key);
     if (is_known)
-        json.natural(number);
+        json.uint(number);
     else
         json.nil();
 }
@@ -80,7 +80,7 @@ void numbers(JsonEncoder& json, std::string_view key, const std::vector<std::uin
     json.key(key);
     json.begin_list(all.size());
     for (const std::uint64_t each : all)
-        json.natural(each);
+        json.uint(each);
     json.end_list();
 }
 
@@ -119,20 +119,20 @@ std::string hooks_json(const std::vector<ReadHook>& hooks) {
         text += api::object([&](JsonEncoder& json) {
             json.text_field("name", hook.name);
             json.text_field("on", hook.on);
-            json.texts_field("run", hook.run);
+            json.text_list_field("run", hook.run);
             json.boolean_field("shell", hook.shell);
             json.boolean_field("serf", hook.serf);
-            json.natural_field("timeout_ms", hook.timeout_ms);
-            json.natural_field("retries", hook.retries);
-            json.natural_field("concurrency", hook.concurrency);
-            json.natural_field("queue", hook.queue);
-            json.natural_field("waiting", hook.waiting);
-            json.natural_field("running", hook.running);
-            json.natural_field("done", hook.done);
-            json.natural_field("failed", hook.failed);
-            json.natural_field("dead", hook.dead);
-            json.natural_field("skipped", hook.skipped);
-            json.natural_field("lost", hook.lost);
+            json.uint_field("timeout_ms", hook.timeout_ms);
+            json.uint_field("retries", hook.retries);
+            json.uint_field("concurrency", hook.concurrency);
+            json.uint_field("queue", hook.queue);
+            json.uint_field("waiting", hook.waiting);
+            json.uint_field("running", hook.running);
+            json.uint_field("done", hook.done);
+            json.uint_field("failed", hook.failed);
+            json.uint_field("dead", hook.dead);
+            json.uint_field("skipped", hook.skipped);
+            json.uint_field("lost", hook.lost);
             json.text_field("breaker", hook.breaker);
             number_or_nil(json, "opens_in_ms", hook.breaker == "open", hook.opens_in_ms);
             number_or_nil(json, "oldest_ms", hook.waiting != 0, hook.oldest_ms);
@@ -155,7 +155,7 @@ std::string letters_text(const std::vector<ReadLetter>& letters) {
     for (const ReadLetter& letter : letters) {
         rows.push_back({printable(letter.hook), std::to_string(letter.seq), printable(letter.event),
                         letter.subject.empty() ? "-" : printable(letter.subject),
-                        api::to_rfc3339(letter.at_ns), std::to_string(letter.attempts),
+                        format::to_rfc3339(letter.at_ns), std::to_string(letter.attempts),
                         printable(letter.why), last_line(letter.output)});
         if (rows.back().back().empty())
             rows.back().back() = "-";
@@ -168,15 +168,15 @@ std::string letters_json(const std::vector<ReadLetter>& letters) {
     for (const ReadLetter& letter : letters) {
         text += api::object([&](JsonEncoder& json) {
             json.text_field("hook", letter.hook);
-            json.natural_field("seq", letter.seq);
+            json.uint_field("seq", letter.seq);
             json.text_field("event", letter.event);
             json.text_field("subject", letter.subject);
-            json.text_field("time", api::to_rfc3339(letter.event_ns));
-            json.natural_field("attempts", letter.attempts);
+            json.text_field("time", format::to_rfc3339(letter.event_ns));
+            json.uint_field("attempts", letter.attempts);
             json.integer_field("status", letter.status);
             json.text_field("why", letter.why);
             json.text_field("output", letter.output);
-            json.text_field("at", api::to_rfc3339(letter.at_ns));
+            json.text_field("at", format::to_rfc3339(letter.at_ns));
         });
     }
     return text;
@@ -199,7 +199,7 @@ std::string changed_letters_json(const Bytes& hook, bool drops,
                                  const api::ReadChangedLetters& changed) {
     return api::object([&](JsonEncoder& json) {
         json.text_field("hook", hook);
-        json.natural_field(drops ? "dropped" : "replayed", changed.count);
+        json.uint_field(drops ? "dropped" : "replayed", changed.count);
         numbers(json, "not_dead", changed.not_dead);
     });
 }
@@ -237,8 +237,8 @@ std::string reloaded_text(const api::ReadReloaded& reloaded) {
 
 std::string reloaded_json(const api::ReadReloaded& reloaded) {
     return api::object([&](JsonEncoder& json) {
-        json.texts_field("changed", reloaded.changed);
-        json.texts_field("needs_restart", reloaded.needs_restart);
+        json.text_list_field("changed", reloaded.changed);
+        json.text_list_field("needs_restart", reloaded.needs_restart);
     });
 }
 

@@ -10,8 +10,8 @@ namespace muster::cli {
 
 namespace {
 
-using api::printable;
-using api::TextMap;
+using format::printable;
+using format::TextMap;
 
 std::string counts_text(const TextMap& counts) {
     std::string text;

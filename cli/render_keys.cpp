@@ -12,8 +12,8 @@ namespace muster::cli {
 
 namespace {
 
-using api::JsonEncoder;
-using api::printable;
+using format::JsonEncoder;
+using format::printable;
 using Counts = std::map<Bytes, std::uint64_t, std::less<>>;
 
 void counts_map(JsonEncoder& json, std::string_view name, const std::optional<Counts>& counts) {
@@ -22,12 +22,12 @@ void counts_map(JsonEncoder& json, std::string_view name, const std::optional<Co
         return json.nil();
     json.begin_map(counts->size());
     for (const auto& [key, count] : *counts)
-        json.natural_field(key, count);
+        json.uint_field(key, count);
     json.end_map();
 }
 
-void message_map(JsonEncoder& json, std::string_view name, const api::TextMap& messages) {
-    const std::vector<api::Pair> pairs(messages.begin(), messages.end());
+void message_map(JsonEncoder& json, std::string_view name, const format::TextMap& messages) {
+    const std::vector<format::TextPair> pairs(messages.begin(), messages.end());
     json.key(name);
     json.text_map(pairs);
 }
@@ -95,12 +95,12 @@ std::string keys_json(const api::ReadKeys& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
-    json.natural_field("ok", reply.responses - std::min(reply.errors, reply.responses));
-    json.natural_field("total", reply.members);
+    json.uint_field("ok", reply.responses - std::min(reply.errors, reply.responses));
+    json.uint_field("total", reply.members);
     counts_map(json, "keys", reply.keys);
     counts_map(json, "primary_keys", reply.primary_keys);
     // Serf puts errors and remarks into one map: without an error, none of it is one.
-    message_map(json, "errors", reply.errors > 0 ? reply.messages : api::TextMap());
+    message_map(json, "errors", reply.errors > 0 ? reply.messages : format::TextMap());
     message_map(json, "messages", reply.messages);
     json.key("silent");
     if (reply.silent) {
@@ -165,7 +165,7 @@ std::string key_status_json(std::span<const Holding> holdings) {
             json.nil();
         json.key("keys");
         if (holding->keys)
-            json.natural(key_count(*holding->keys));
+            json.uint(key_count(*holding->keys));
         else
             json.nil();
         json.boolean_field("asked", holding->status == "alive");

@@ -9,8 +9,8 @@ namespace muster::cli {
 
 namespace {
 
-using api::JsonEncoder;
-using api::printable;
+using format::JsonEncoder;
+using format::printable;
 
 void text_or_null(JsonEncoder& json, std::string_view key, BytesView text) {
     json.key(key);
@@ -96,7 +96,7 @@ std::string voters_json(const api::ReadLeader& reply) {
     json.begin_map(0);
     const auto known = [&](std::string_view key, std::uint64_t number) {
         json.key(key);
-        number == 0 ? json.nil() : json.natural(number);
+        number == 0 ? json.nil() : json.uint(number);
     };
     known("version", reply.version);
     known("target", reply.target);
@@ -118,7 +118,7 @@ std::string given_up_json(const api::ReadLed& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
-    json.natural_field("term", reply.term);
+    json.uint_field("term", reply.term);
     json.end_map();
     return text += '\n';
 }
@@ -142,7 +142,7 @@ std::string token_json(const api::ReadLed& reply) {
     json.key("newest");
     reply.verdict == "unknown" ? json.nil() : json.boolean(reply.verdict == "newest");
     json.key("term");
-    reply.term == 0 ? json.nil() : json.natural(reply.term);
+    reply.term == 0 ? json.nil() : json.uint(reply.term);
     json.end_map();
     return text += '\n';
 }
@@ -157,7 +157,7 @@ std::string reset_json(const api::ReadLed& reply) {
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
     json.text_field("id", reply.id);
-    json.natural_field("waits_ms", reply.waits_ms);
+    json.uint_field("waits_ms", reply.waits_ms);
     json.end_map();
     return text += '\n';
 }

@@ -38,15 +38,15 @@ std::string log_text(const api::ReadLog& record) {
         return "(" + lost_text(*record.lost) + ")\n";
     std::string text;
     if (record.wall_ns)
-        text += api::to_rfc3339(*record.wall_ns) + " ";
+        text += format::to_rfc3339(*record.wall_ns) + " ";
     if (record.level)
-        text += api::printable(*record.level) + " ";
-    return text + api::printable(record.text) + "\n";
+        text += format::printable(*record.level) + " ";
+    return text + format::printable(record.text) + "\n";
 }
 
 std::string log_json(const api::ReadLog& record) {
     std::string text;
-    api::JsonEncoder json(text, api::true_bytes);
+    format::JsonEncoder json(text, api::true_bytes);
     SerfLine line{record.level, record.text};
     if (!record.level && !record.lost)
         line = split_serf_line(record.text);
@@ -54,7 +54,7 @@ std::string log_json(const api::ReadLog& record) {
     json.begin_map(0);
     json.key("time");
     if (record.wall_ns)
-        json.text(api::to_rfc3339(*record.wall_ns));
+        json.text(format::to_rfc3339(*record.wall_ns));
     else
         json.nil();
     json.key("level");
@@ -64,7 +64,7 @@ std::string log_json(const api::ReadLog& record) {
         json.nil();
     json.text_field("text", record.lost ? std::string_view(lost) : line.text);
     if (record.lost)
-        json.natural_field("lost", *record.lost);
+        json.uint_field("lost", *record.lost);
     json.end_map();
     return text += '\n';
 }

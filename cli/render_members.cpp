@@ -11,14 +11,14 @@ namespace muster::cli {
 
 namespace {
 
-using api::printable;
 using api::ReadMember;
+using format::printable;
 
-std::string tags_text(const api::TextMap& tags) {
+std::string tags_text(const format::TextMap& tags) {
     std::string text;
     for (const auto& [key, value] : tags) {
         // Every musterd has it, and what it says stands beside the status.
-        if (key != cluster::mark_tag)
+        if (key != cluster::muster_tag_name)
             text += (text.empty() ? "" : ",") + printable(key) + "=" + printable(value);
     }
     return text;
@@ -34,7 +34,7 @@ std::string status_text(const ReadMember& member) {
     if (member.held_until_ns)
         text += *member.held_until_ns == 0
                     ? " (held out)"
-                    : " (held out until " + api::to_rfc3339(*member.held_until_ns) + ")";
+                    : " (held out until " + format::to_rfc3339(*member.held_until_ns) + ")";
     if (cluster::is_drained(member.tags))
         text += " (drained)";
     return text;
@@ -44,7 +44,7 @@ Row row_of(const ReadMember& member, bool detailed) {
     Row row{printable(member.name), member.endpoint.plain().to_string(), status_text(member)};
     if (detailed) {
         const swim::Versions& versions = member.versions;
-        row.push_back(member.since_ns ? api::to_rfc3339(*member.since_ns) : "-");
+        row.push_back(member.since_ns ? format::to_rfc3339(*member.since_ns) : "-");
         row.push_back(or_dash(member.incarnation));
         row.push_back(std::to_string(versions.delegate_current) + " (" +
                       std::to_string(versions.delegate_min) + " to " +
@@ -84,9 +84,9 @@ std::string joined_text(const api::ReadJoined& reply) {
 
 std::string joined_json(const api::ReadJoined& reply) {
     std::string text;
-    api::JsonEncoder json(text, api::true_bytes);
+    format::JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
-    json.natural_field("joined", reply.joined);
+    json.uint_field("joined", reply.joined);
     api::write_known(json, "failed", reply.failed, [&](const auto& failures) {
         json.begin_list(failures.size());
         for (const auto& failure : failures) {

@@ -14,9 +14,9 @@ namespace muster::cli {
 
 namespace {
 
-using api::JsonEncoder;
-using api::printable;
 using api::ReadPending;
+using format::JsonEncoder;
+using format::printable;
 
 constexpr std::int64_t ns_in_ms = 1'000'000;
 
@@ -27,7 +27,7 @@ std::string percent(double share) {
 }
 
 std::string soon(std::int64_t in_ns) {
-    return api::to_string(std::chrono::milliseconds(in_ns / ns_in_ms));
+    return format::duration_to_string(std::chrono::milliseconds(in_ns / ns_in_ms));
 }
 
 std::string pending_text(const std::optional<ReadPending>& pending) {
@@ -59,14 +59,14 @@ std::string ring_owners_json(const api::ReadRingOwners& reply, const Bytes& key,
         json.text_field("ring", reply.ring);
         json.text_field("fingerprint", reply.fingerprint);
         json.text_field("key", key);
-        json.texts_field("owners", owners);
+        json.text_list_field("owners", owners);
     });
 }
 
 std::string ring_show_text(const api::ReadRing& ring) {
     std::string text = "ring " + printable(ring.ring) + ", " + printable(ring.algorithm) +
                        ", fingerprint " + printable(ring.fingerprint);
-    text += ring.since_ns != 0 ? ", since " + api::to_rfc3339(ring.since_ns) + "\n" : "\n";
+    text += ring.since_ns != 0 ? ", since " + format::to_rfc3339(ring.since_ns) + "\n" : "\n";
     if (ring.pending)
         text += "to be " + printable(ring.pending->fingerprint) + " in " +
                 soon(ring.pending->in_ns) + ", if nothing changes\n";
@@ -102,7 +102,7 @@ std::string ring_diff_json(const api::ReadRingDiff& diff) {
         json.text_field("ring", diff.ring);
         json.text_field("fingerprint", diff.fingerprint);
         json.text_field("fingerprint_after", diff.fingerprint_after);
-        json.real_field("moved", diff.moved);
+        json.float64_field("moved", diff.moved);
         json.boolean_field("exact", diff.exact);
         json.boolean_field("listed", diff.listed);
         json.key("moves");
@@ -111,7 +111,7 @@ std::string ring_diff_json(const api::ReadRingDiff& diff) {
             json.begin_map(0);
             api::text_or_nil(json, "from", move.from);
             api::text_or_nil(json, "to", move.to);
-            json.real_field("share", move.share);
+            json.float64_field("share", move.share);
             json.end_map();
         }
         json.end_list();
@@ -134,13 +134,13 @@ std::string ring_export_json(const api::ReadRingExport& whole) {
         json.text_field("ring", whole.ring);
         json.text_field("fingerprint", whole.fingerprint);
         json.text_field("algorithm", whole.algorithm);
-        json.natural_field("vnodes", whole.vnodes);
+        json.uint_field("vnodes", whole.vnodes);
         json.key("members");
         json.begin_list(whole.members.size());
         for (const api::ReadRingExport::Member& member : whole.members) {
             json.begin_map(0);
             json.text_field("name", member.name);
-            json.natural_field("weight", member.weight);
+            json.uint_field("weight", member.weight);
             json.text_field("zone", member.zone);
             json.end_map();
         }
@@ -149,8 +149,8 @@ std::string ring_export_json(const api::ReadRingExport& whole) {
         json.begin_list(whole.positions.size());
         for (std::size_t i = 0; i < whole.positions.size(); ++i) {
             json.begin_list(2);
-            json.natural(whole.positions[i]);
-            json.natural(whole.owners[i]);
+            json.uint(whole.positions[i]);
+            json.uint(whole.owners[i]);
             json.end_list();
         }
         json.end_list();
@@ -161,7 +161,7 @@ std::string drain_text(const api::ReadDrain& drain) {
     if (!drain.draining)
         return "this host is not drained\n";
     return "this host is drained " +
-           (drain.until_ns ? "until " + api::to_rfc3339(*drain.until_ns)
+           (drain.until_ns ? "until " + format::to_rfc3339(*drain.until_ns)
                            : std::string("until `muster drain off`")) +
            "\n";
 }
@@ -169,9 +169,9 @@ std::string drain_text(const api::ReadDrain& drain) {
 std::string drain_json(const api::ReadDrain& drain) {
     return api::object([&](JsonEncoder& json) {
         json.boolean_field("draining", drain.draining);
-        api::text_or_nil(
-            json, "until",
-            drain.until_ns ? std::optional<Bytes>(api::to_rfc3339(*drain.until_ns)) : std::nullopt);
+        api::text_or_nil(json, "until",
+                         drain.until_ns ? std::optional<Bytes>(format::to_rfc3339(*drain.until_ns))
+                                        : std::nullopt);
     });
 }
 

@@ -10,7 +10,7 @@ namespace muster::cli {
 
 namespace {
 
-using api::printable;
+using format::printable;
 
 std::string in_ms(Duration time) {
     char number[32];

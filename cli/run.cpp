@@ -50,7 +50,7 @@ Result<bool> wait_for_change(Client& client, Deadline deadline) {
 }  // namespace
 
 ExitStatus Run::fail(std::string_view text) {
-    terminal_->err("muster: " + api::printable(one_line(text)) + "\n");
+    terminal_->err("muster: " + format::printable(one_line(text)) + "\n");
     return ExitStatus::Error;
 }
 
@@ -128,7 +128,7 @@ ExitStatus Run::operator()(const LeaveOptions& asked) {
 ExitStatus Run::operator()(const ForceLeaveOptions& asked) {
     std::string body;
     encode_body(api::ForceLeaveRequest{.node = asked.name, .prune = asked.prune}, body);
-    const std::string name = api::printable(asked.name);
+    const std::string name = format::printable(asked.name);
     return simple(Command::ForceLeave, body,
                   asked.prune ? name + " is forgotten\n" : name + " counts as left\n");
 }
@@ -174,7 +174,7 @@ ExitStatus Run::operator()(const WaitOptions& asked) {
     };
     // One look is taken in any case.
     Target target = *target_;
-    target.until = std::max(*deadline, start + std::chrono::seconds(1));
+    target.overall_deadline = std::max(*deadline, start + std::chrono::seconds(1));
     Result<Client> client =
         Run(*options_, target, *terminal_).connect_by(*deadline, asked.ring_agreed);
     if (!client)

@@ -26,7 +26,7 @@
 namespace muster::cli {
 
 using api::Command;
-using api::Countdown;
+using api::LeaseCountdown;
 using api::LeaseTerms;
 using std::chrono::milliseconds;
 
@@ -80,16 +80,16 @@ private:
     void hold_anew();
     std::string why_lost();
     void release(bool resign);
-    process::Moments moments() const { return {until_->terminate_at(), until_->kill_at()}; }
+    process::KillDeadlines moments() const { return {until_->terminate_at(), until_->kill_at()}; }
 
     Connect connect_;
     std::optional<Client> client_;  // none: it was lost before the command ran
     const RunOptions& asked_;
     Terminal& terminal_;
-    net::Clock clock_;
+    os::Clock clock_;
     AskedToEnd signals_;
-    process::Supervised command_;
-    std::optional<Countdown> until_;
+    process::SupervisedProcess command_;
+    std::optional<LeaseCountdown> until_;
     LeaseTerms terms_;
     Led held_;
     bool connected_ = true;
@@ -157,8 +157,9 @@ Ended CommandRun::not_run(const Led& led) {
         if (leader && leader->leader && !leader->self)
             return ended;
     }
-    const std::string waited =
-        asked_.wait ? "this host did not lead within " + api::to_string(*asked_.wait) + ": " : "";
+    const std::string waited = asked_.wait ? "this host did not lead within " +
+                                                 format::duration_to_string(*asked_.wait) + ": "
+                                           : "";
     ended.why = "not run: " + waited + why_not(led);
     return ended;
 }
@@ -176,7 +177,7 @@ void CommandRun::say_trouble(const Result<Led>& led) {
     const bool held = led && led->reply.held && !led->reply.gives_up;
     const std::string trouble = !led ? "no answer" : held ? led->error : "";
     if (std::exchange(told_, trouble) != trouble && !trouble.empty())
-        terminal_.err("muster: " + api::printable(led ? why_not(*led) : led.error().text) +
+        terminal_.err("muster: " + format::printable(led ? why_not(*led) : led.error().text) +
                       "; trying again\n");
 }
 
@@ -212,7 +213,7 @@ Result<std::optional<Ended>> CommandRun::look_for_program() const {
     const auto program = process::Program::prepare(asked_.command, own_environment(), "");
     if (!program)
         return program.error();
-    const int missing = program->missing();
+    const int missing = program->check_executable();
     if (missing == 0)
         return std::optional<Ended>();
     return std::optional(Ended{missing == ENOENT ? process::not_found : process::cannot_execute,
@@ -257,9 +258,9 @@ void CommandRun::renew(Deadline deadline) {
     }
     if (!led->error.empty() || led->reply.term != held_.reply.term) {
         refusal_ = led->error.empty() ? "another term has begun" : led->error;
-        until_->end(clock_.now());
+        until_->terminate_now(clock_.now());
     }
-    command_.renewed(moments());
+    command_.set_deadlines(moments());
 }
 
 // After something that may have taken longer than the lease that was told: nothing runs yet that
@@ -290,7 +291,7 @@ Result<Ended> CommandRun::run_it() {
     }
     if (const auto error = command_.start(command, moments()))
         return *error;
-    TimePoint next_ask = until_->ask_at(clock_.now());
+    TimePoint next_ask = until_->next_poll_at(clock_.now());
     bool was_killed = false;
     for (;;) {
         const TimePoint now = clock_.now();
@@ -298,11 +299,11 @@ Result<Ended> CommandRun::run_it() {
             command_.kill_all();  // the supervisor has not done it, or is about to
             was_killed = true;
         }
-        const bool asks = connected_ && !until_->ending(now);
+        const bool asks = connected_ && !until_->is_terminating(now);
         if (asks && now >= next_ask) {
             const Duration left = until_->terminate_at() - now;
             renew(Clock::now() + std::chrono::ceil<Clock::duration>(left));
-            next_ask = until_->ask_at(clock_.now());
+            next_ask = until_->next_poll_at(clock_.now());
             continue;
         }
         const Duration left = (asks ? next_ask : until_->kill_at()) - now;
@@ -310,10 +311,10 @@ Result<Ended> CommandRun::run_it() {
         pollfd fds[] = {{signals_.descriptor(), POLLIN, 0}, {command_.descriptor(), POLLIN, 0}};
         poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(ms, 0, 1000)));
         if (const int signal = signals_.take(); signal != 0)
-            command_.ask_to_end(signal);
+            command_.send_signal(signal);
         if (fds[1].revents == 0)
             continue;
-        const std::optional<process::CommandEnd> end = command_.take_end();
+        const std::optional<process::CommandExit> end = command_.read_exit();
         if (end && end->orphaned && !was_killed)
             return Ended{asked_.lost_status,
                          asked_.name + " was ended, since the process that watched it was killed"};
@@ -332,7 +333,7 @@ Result<Ended> CommandRun::operator()() {
         return ended.error();
     if (*ended)
         return **ended;
-    if (const std::string wrong = api::lease_refusal(terms_); !wrong.empty()) {
+    if (const std::string wrong = api::validate_lease_terms(terms_); !wrong.empty()) {
         release(/*resign=*/false);
         return Error{wrong};
     }
@@ -357,7 +358,7 @@ Result<Ended> CommandRun::operator()() {
                          "not run, though its key is used: asked to end"};
         }
     }
-    if (!connected_ || until_->ending(clock_.now())) {
+    if (!connected_ || until_->is_terminating(clock_.now())) {
         release(/*resign=*/false);
         const char* what = asked_.once.empty() ? "not run" : "not run, though its key is used";
         return Ended{asked_.lost_status,

@@ -34,7 +34,7 @@ ExitStatus Run::show_past(const MembersOptions& asked) {
         return fail(client.error().text);
     api::MembersAtRequest request;
     api::set_moment(*moment, request);
-    const auto members = client->ask(Command::MembersAt, request, api::read_members);
+    const auto members = client->call_and_parse(Command::MembersAt, request, api::read_members);
     if (!members)
         return fail(members.error().text);
     return print(options_->json ? members_json(*members) : members_text(*members, asked.detailed));
@@ -55,13 +55,13 @@ ExitStatus Run::operator()(const HistoryOptions& asked) {
         request.since_ns = wall_now() - asked.since->count();
     bool empty = true;
     for (;;) {
-        const auto page = client->ask(Command::History, request, api::read_history);
+        const auto page = client->call_and_parse(Command::History, request, api::read_history);
         if (!page)
             return fail(page.error().text);
         std::string text;
         if (request.from != 0 && request.from < page->oldest)
             text += (options_->json ? api::gap_json : gap_text)(request.from, page->oldest - 1);
-        for (const api::ReadChange& change : page->changes)
+        for (const history::ChangeRecord& change : page->changes)
             text += options_->json ? change_json(change) : change_text(change);
         if (const ExitStatus status = print(text); status != ExitStatus::Done)
             return status;
@@ -72,7 +72,7 @@ ExitStatus Run::operator()(const HistoryOptions& asked) {
             continue;
         if (!asked.follow) {
             if (empty && !asked.member.empty())
-                terminal_->err("muster: nothing of '" + api::printable(asked.member) +
+                terminal_->err("muster: nothing of '" + format::printable(asked.member) +
                                "' in what was asked for (`muster members` has the names)\n");
             return ExitStatus::Done;
         }
@@ -90,8 +90,8 @@ ExitStatus Run::operator()(const ExplainOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto story =
-        client->ask(Command::Explain, api::ExplainRequest{.member = asked.member}, api::read_story);
+    const auto story = client->call_and_parse(
+        Command::Explain, api::ExplainRequest{.member = asked.member}, api::read_story);
     if (!story)
         return fail(story.error().text);
     return print(options_->json ? story_json(*story) : story_text(*story));
@@ -101,7 +101,7 @@ ExitStatus Run::operator()(const DoctorOptions& /*asked*/) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto findings = client->ask(Command::Doctor, api::read_findings);
+    const auto findings = client->call_and_parse(Command::Doctor, api::read_findings);
     if (!findings)
         return fail(findings.error().text);
     return print(options_->json ? findings_json(*findings) : findings_text(*findings),

@@ -17,13 +17,14 @@ ExitStatus Run::operator()(const HooksOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    Result<std::vector<api::ReadHook>> hooks = client->ask(Command::Hooks, api::read_hooks);
+    Result<std::vector<api::ReadHook>> hooks =
+        client->call_and_parse(Command::Hooks, api::read_hooks);
     if (!hooks)
         return fail(hooks.error().text);
     if (!asked.hook.empty())
         std::erase_if(*hooks, [&](const api::ReadHook& hook) { return hook.name != asked.hook; });
     if (!asked.hook.empty() && hooks->empty())
-        return fail("there is no hook '" + api::printable(asked.hook) +
+        return fail("there is no hook '" + format::printable(asked.hook) +
                     "' (see `muster hooks list`)");
     if (options_->json)
         return print(hooks_json(*hooks));
@@ -40,7 +41,7 @@ ExitStatus Run::show_letters(const std::string& hook) {
     api::DeadLettersRequest request{.hook = hook};
     for (bool more = true; more;) {
         const Result<api::ReadLetters> page =
-            client->ask(Command::HooksDead, request, api::read_letters);
+            client->call_and_parse(Command::HooksDead, request, api::read_letters);
         if (!page)
             return fail(page.error().text);
         letters.insert(letters.end(), page->letters.begin(), page->letters.end());
@@ -54,7 +55,7 @@ ExitStatus Run::operator()(const HookLettersOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadChangedLetters> changed = client->ask(
+    const Result<api::ReadChangedLetters> changed = client->call_and_parse(
         asked.drop ? Command::HooksDrop : Command::HooksReplay,
         api::ChangeLettersRequest{.hook = asked.hook, .seqs = asked.seqs, .all = asked.all},
         api::read_changed_letters);
@@ -70,7 +71,7 @@ ExitStatus Run::operator()(const HookTestOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadHookTest> test = client->ask(
+    const Result<api::ReadHookTest> test = client->call_and_parse(
         Command::HooksTest, api::HookTestRequest{.hook = asked.hook}, api::read_hook_test);
     if (!test)
         return fail(test.error().text);
@@ -87,7 +88,8 @@ ExitStatus Run::operator()(const ReloadOptions& /*asked*/) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadReloaded> reloaded = client->ask(Command::Reload, api::read_reloaded);
+    const Result<api::ReadReloaded> reloaded =
+        client->call_and_parse(Command::Reload, api::read_reloaded);
     if (!reloaded)
         return fail(reloaded.error().text);
     return print(options_->json ? reloaded_json(*reloaded) : reloaded_text(*reloaded));
@@ -98,7 +100,7 @@ ExitStatus Run::operator()(const ConfigOptions& /*asked*/) {
     if (!client)
         return fail(client.error().text);
     const Result<std::vector<api::ReadConfigEntry>> entries =
-        client->ask(Command::Config, api::read_configuration);
+        client->call_and_parse(Command::Config, api::read_configuration);
     if (!entries)
         return fail(entries.error().text);
     return print(options_->json ? configuration_json(*entries) : configuration_text(*entries));

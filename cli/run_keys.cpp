@@ -98,13 +98,13 @@ ExitStatus Run::operator()(const RotateOptions& asked) {
 
 ExitStatus Run::operator()(const KeygenOptions& asked) {
     std::string key;
-    api::append_base64(random_key(), key);
+    format::append_base64(random_key(), key);
     if (asked.keyring.empty())
         return print(options_->json ? R"({"key":")" + key + "\"}\n" : key + "\n");
     if (const auto error = write_new_keyring(asked.keyring, key))
         return fail(error->text);
     std::string text;
-    api::JsonEncoder json(text, api::true_bytes);
+    format::JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
     json.text_field("keyring", asked.keyring);
     json.text_field("fingerprint", fingerprint(key));

@@ -112,7 +112,8 @@ ExitStatus Run::operator()(const ResignOptions& asked) {
 ExitStatus Run::operator()(const TransferOptions& asked) {
     std::string body;
     encode_body(api::TransferRequest{.node = asked.name}, body);
-    return give_up(Command::LeaderTransfer, body, "handed over to " + api::printable(asked.name));
+    return give_up(Command::LeaderTransfer, body,
+                   "handed over to " + format::printable(asked.name));
 }
 
 ExitStatus Run::operator()(const CheckTokenOptions& asked) {

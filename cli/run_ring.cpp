@@ -46,7 +46,7 @@ std::size_t end_of_batch(const std::vector<Bytes>& keys, std::size_t start, std:
 Result<api::ReadRingExport> export_once(Client& client, const std::string& ring) {
     api::ReadRingExport whole;
     do {
-        const auto part = client.ask<api::ReadRingExport>(
+        const auto part = client.call_and_parse<api::ReadRingExport>(
             Command::RingExport,
             api::RingExportRequest{.ring = ring, .from = whole.positions.size()},
             api::read_ring_export);
@@ -84,7 +84,7 @@ Result<std::string> ring_disagreement(Client& client, const std::string& ring,
     constexpr Duration patience = std::chrono::seconds(2);
     constexpr Duration least = std::chrono::milliseconds(100);
     const Duration left = deadline - Clock::now();
-    const auto status = client.ask<api::ReadRingStatus>(
+    const auto status = client.call_and_parse<api::ReadRingStatus>(
         Command::RingStatus,
         api::RingStatusRequest{.ring = ring, .timeout = std::clamp(left, least, patience)},
         api::read_ring_status);
@@ -123,14 +123,14 @@ ExitStatus Run::operator()(const RingOwnersOptions& asked) {
         const auto from = keys.begin() + static_cast<std::ptrdiff_t>(start);
         const auto to = keys.begin() + static_cast<std::ptrdiff_t>(end);
         const auto reply =
-            client->ask<api::ReadRingOwners>(Command::RingOwners,
-                                             api::RingOwnersRequest{
-                                                 .ring = asked.ring,
-                                                 .keys = {from, to},
-                                                 .owners = asked.owners,
-                                                 .distinct_zones = asked.distinct_zones,
-                                             },
-                                             api::read_ring_owners);
+            client->call_and_parse<api::ReadRingOwners>(Command::RingOwners,
+                                                        api::RingOwnersRequest{
+                                                            .ring = asked.ring,
+                                                            .keys = {from, to},
+                                                            .owners = asked.owners,
+                                                            .distinct_zones = asked.distinct_zones,
+                                                        },
+                                                        api::read_ring_owners);
         if (!reply)
             return fail(reply.error().text);
         if (reply->owners.size() != end - start)
@@ -155,7 +155,7 @@ ExitStatus Run::operator()(const RingShowOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto ring = client->ask<api::ReadRing>(Command::Ring, request, api::read_ring);
+    const auto ring = client->call_and_parse<api::ReadRing>(Command::Ring, request, api::read_ring);
     if (!ring)
         return fail(ring.error().text);
     return print(options_->json ? ring_json(*ring) : ring_show_text(*ring));
@@ -169,7 +169,7 @@ ExitStatus Run::operator()(const RingDiffOptions& asked) {
     if (!client)
         return fail(client.error().text);
     const auto diff =
-        client->ask<api::ReadRingDiff>(Command::RingDiff, request, api::read_ring_diff);
+        client->call_and_parse<api::ReadRingDiff>(Command::RingDiff, request, api::read_ring_diff);
     if (!diff)
         return fail(diff.error().text);
     return print(options_->json ? ring_diff_json(*diff)
@@ -180,7 +180,7 @@ ExitStatus Run::operator()(const RingStatusOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto status = client->ask<api::ReadRingStatus>(
+    const auto status = client->call_and_parse<api::ReadRingStatus>(
         Command::RingStatus, api::RingStatusRequest{.ring = asked.ring, .timeout = asked.timeout},
         api::read_ring_status);
     if (!status)
@@ -211,12 +211,13 @@ ExitStatus Run::operator()(const DrainOptions& asked) {
     if (!client)
         return fail(client.error().text);
     const bool asks = asked.action == DrainOptions::Action::Status;
-    const auto drain = asks ? client->ask<api::ReadDrain>(Command::DrainStatus, api::read_drain)
-                            : client->ask<api::ReadDrain>(
-                                  Command::Drain,
-                                  api::DrainRequest{.on = asked.action == DrainOptions::Action::On,
-                                                    .time = asked.time.value_or(Duration::zero())},
-                                  api::read_drain);
+    const auto drain =
+        asks ? client->call_and_parse<api::ReadDrain>(Command::DrainStatus, api::read_drain)
+             : client->call_and_parse<api::ReadDrain>(
+                   Command::Drain,
+                   api::DrainRequest{.on = asked.action == DrainOptions::Action::On,
+                                     .time = asked.time.value_or(Duration::zero())},
+                   api::read_drain);
     if (!drain)
         return fail(drain.error().text);
     return print(options_->json ? drain_json(*drain) : drain_text(*drain),

@@ -55,7 +55,7 @@ void RotationRun::say(const std::string& text, const std::string& step,
         return;
     }
     std::string line;
-    api::JsonEncoder json(line, api::true_bytes);
+    format::JsonEncoder json(line, api::true_bytes);
     json.begin_map(0);
     json.text_field("step", step);
     for (const auto& [field, key] :
@@ -117,7 +117,7 @@ std::optional<Error> RotationRun::take(Kind step) {
                        " of " + std::to_string(went.members) + "\n";
     if (went.errors > 0) {
         for (const auto& [name, message] : went.messages)
-            text += "  " + api::printable(name) + ": " + api::printable(message) + "\n";
+            text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
     }
     say(text, to_string(step), went.silent.value_or(std::vector<Bytes>()));
     return std::nullopt;

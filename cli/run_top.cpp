@@ -42,11 +42,11 @@ Size terminal_size() {
 class TopRun {
 public:
     // `first`: what is shown until the agent has been asked again.
-    TopRun(const Target& target, Terminal& terminal, Facts first)
+    TopRun(const Target& target, Terminal& terminal, Model first)
         : terminal_(terminal),
           signals_({SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH}),
           asker_(target, std::move(first)),
-          facts_(asker_.take()) {}
+          facts_(asker_.latest()) {}
 
     ExitStatus operator()();
 
@@ -61,10 +61,10 @@ private:
 
     Terminal& terminal_;
     AskedToEnd signals_;  // before the thread, which is to get none
-    Asker asker_;
-    std::shared_ptr<const Facts> facts_;
-    View view_;
-    Picture shown_;  // empty: nothing that could be relied on
+    Poller asker_;
+    std::shared_ptr<const Model> facts_;
+    UiState view_;
+    Frame shown_;  // empty: nothing that could be relied on
     std::string typed_;
     termios before_{};
     bool ends_ = false;
@@ -103,8 +103,8 @@ void TopRun::stop_for_a_while() {
 }
 
 void TopRun::draw() {
-    Picture wanted = picture(*facts_, view_, terminal_size(), wall_now());
-    const std::string text = redrawn(shown_, wanted, has_colours());
+    Frame wanted = render_frame(*facts_, view_, terminal_size(), wall_now());
+    const std::string text = diff_frames(shown_, wanted, has_colours());
     ends_ = (!text.empty() && !terminal_.out(text)) || ends_;
     shown_ = std::move(wanted);
 }
@@ -130,11 +130,11 @@ void TopRun::take_keys() {
         return;
     }
     typed_.append(bytes.data(), static_cast<std::size_t>(size));
-    while (const std::optional<Press> press = take_press(typed_)) {
-        const View::Next next = view_.press(*press);
-        if (next == View::Next::Redraw)
+    while (const std::optional<KeyPress> press = take_key_press(typed_)) {
+        const UiState::Action next = view_.handle_key(*press);
+        if (next == UiState::Action::Redraw)
             shown_.clear();
-        ends_ = ends_ || next == View::Next::Quit;
+        ends_ = ends_ || next == UiState::Action::Quit;
     }
 }
 
@@ -153,14 +153,14 @@ ExitStatus TopRun::operator()() {
             take_keys();
         take_signals();
         if (waited[2].revents != 0)
-            facts_ = asker_.take();
+            facts_ = asker_.latest();
     }
     leave();
     return ExitStatus::Done;
 }
 
 ExitStatus Run::operator()(const TopOptions& asked) {
-    Facts facts;
+    Model facts;
     {
         // Also before a terminal is drawn on: an agent that is not there is an error to read.
         Result<Client> client = connect();
@@ -172,9 +172,9 @@ ExitStatus Run::operator()(const TopOptions& asked) {
     if (asked.once) {
         constexpr std::size_t unlimited = 100'000;
         const bool is_seen = terminal_->is_interactive();
-        return print(
-            printed(whole_picture(facts, is_seen ? terminal_size().columns : unlimited, wall_now()),
-                    is_seen && has_colours()));
+        return print(frame_to_text(
+            render_full_frame(facts, is_seen ? terminal_size().columns : unlimited, wall_now()),
+            is_seen && has_colours()));
     }
     const std::string_view kind = environment("TERM");
     if (!terminal_->is_interactive() || isatty(STDIN_FILENO) != 1 || kind.empty() || kind == "dumb")

@@ -62,7 +62,7 @@ private:
     std::optional<Error> begin(Client& client);
     std::optional<Error> change_journal(Client& client, const api::ReadWatch& reply);
     std::optional<Error> take(Client& client, const api::ReadWatched& record);
-    std::optional<Error> tell_change(Client& client, const api::ReadChange& change);
+    std::optional<Error> tell_change(Client& client, const history::ChangeRecord& change);
     std::optional<Error> tell_gap(Client& client, std::uint64_t from,
                                   std::optional<std::uint64_t> to, std::uint64_t last);
     std::optional<Error> call(Client& client, history::Change change);
@@ -95,7 +95,7 @@ private:
 };
 
 void WatchRun::say(const std::string& text) {
-    terminal_.err("muster: " + api::printable(text) + "\n");
+    terminal_.err("muster: " + format::printable(text) + "\n");
 }
 
 void WatchRun::fail(const std::string& text) {
@@ -267,12 +267,12 @@ std::optional<Error> WatchRun::take(Client& client, const api::ReadWatched& reco
     return std::nullopt;
 }
 
-std::optional<Error> WatchRun::tell_change(Client& client, const api::ReadChange& change) {
+std::optional<Error> WatchRun::tell_change(Client& client, const history::ChangeRecord& change) {
     if (!command_) {
         print(options_.json ? change_json(change) : change_text(change), change.seq + 1);
         return std::nullopt;
     }
-    std::optional<history::Change> event = api::change_from(change);
+    std::optional<history::Change> event = history::change_from(change);
     if (event)
         return call(client, *std::move(event));
     say("change " + std::to_string(change.seq) + " is a " + change.event +
@@ -310,13 +310,13 @@ std::optional<Error> WatchRun::call(Client& client, history::Change change) {
         caller->api.clear();  // it is no socket
     hooks::Call call;
     if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap) {
-        Result<history::View> members = ask_members(client);
+        Result<history::MemberSnapshot> members = ask_members(client);
         if (!members)
             return members.error();
         call.members = *std::move(members);
     }
     call.changes = {std::move(change)};
-    call.journal = journal_;
+    call.journal_id = journal_;
     unsigned failures = 0;
     while (!try_it(call, *caller, failures)) {
         if (ends_ || command_->is_asked_to_end())
@@ -331,14 +331,14 @@ std::optional<Error> WatchRun::call(Client& client, history::Change change) {
 bool WatchRun::try_it(const hooks::Call& call, const hooks::Caller& caller, unsigned& failures) {
     hooks::Call now = call;
     now.attempt = failures + 1;
-    hooks::Given given = hooks::given_for(now, spec_, caller);
+    hooks::Invocation given = hooks::make_invocation(now, spec_, caller);
     process::Command command;
     command.arguments = asked_.command;
     command.environment = own_environment();
     command.environment.insert(command.environment.end(), given.environment.begin(),
                                given.environment.end());
     command.input = std::move(given.input);
-    command.keeps_output = false;
+    command.capture_output = false;
     const EventCommand::End end = command_->run(command, spec_.timeout);
     if (end.ok)
         return true;

@@ -11,14 +11,14 @@ std::string render_table(const std::vector<Row>& rows) {
     for (const Row& row : rows) {
         widths.resize(std::max(widths.size(), row.size()));
         for (std::size_t column = 0; column < row.size(); ++column)
-            widths[column] = std::max(widths[column], api::width(row[column]));
+            widths[column] = std::max(widths[column], format::display_width(row[column]));
     }
     std::string table;
     for (const Row& row : rows) {
         for (std::size_t column = 0; column < row.size(); ++column) {
             table += row[column];
             if (column + 1 < row.size())
-                table.append(widths[column] + 2 - api::width(row[column]), ' ');
+                table.append(widths[column] + 2 - format::display_width(row[column]), ' ');
         }
         table += '\n';
     }

@@ -44,8 +44,8 @@ std::string unmet(const WaitOptions& wanted, const api::ReadMembers& found) {
     for (const auto& [name, status] : wanted.statuses) {
         const BytesView now = status_of(name, found);
         if (now != status)
-            add(api::printable(name) + " is " +
-                (now == "none" ? "not known" : api::printable(now)) + ", not " + status);
+            add(format::printable(name) + " is " +
+                (now == "none" ? "not known" : format::printable(now)) + ", not " + status);
     }
     return missing;
 }
@@ -64,23 +64,23 @@ std::string unmet(const WaitOptions& wanted, const api::ReadLeader& found) {
             std::to_string(*wanted.voters) + " voters");
     for (const api::ReadVoter& voter : found.voters) {
         if (!voter.reachable)
-            add("voter " + api::printable(voter.name) + " is not reachable");
+            add("voter " + format::printable(voter.name) + " is not reachable");
     }
     return missing;
 }
 
 std::string wait_text(bool reached, Duration after, const std::string& missing) {
-    const std::string time = api::to_string(std::chrono::milliseconds(whole_ms(after)));
+    const std::string time = format::duration_to_string(std::chrono::milliseconds(whole_ms(after)));
     return reached ? "reached after " + time + "\n"
                    : "not reached within " + time + ": " + missing + "\n";
 }
 
 std::string wait_json(bool reached, Duration after, const std::string& missing) {
     std::string text;
-    api::JsonEncoder json(text, api::true_bytes);
+    format::JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
     json.boolean_field("reached", reached);
-    json.natural_field("after_ms", whole_ms(after));
+    json.uint_field("after_ms", whole_ms(after));
     if (!reached)
         json.text_field("missing", missing);
     json.end_map();

@@ -7,16 +7,16 @@ namespace muster::cli {
 
 namespace {
 
-using history::Standing;
+using history::MemberState;
 
 // A leave that is only announced is none yet, as in the history.
-Standing standing_of(const api::ReadMember& member) {
+MemberState standing_of(const api::ReadMember& member) {
     const BytesView status = member.shown_status();
     if (status == "suspect")
-        return Standing::Suspect;
+        return MemberState::Suspect;
     if (status == "left")
-        return Standing::Left;
-    return status == "failed" ? Standing::Failed : Standing::Alive;
+        return MemberState::Left;
+    return status == "failed" ? MemberState::Failed : MemberState::Alive;
 }
 
 }  // namespace
@@ -25,7 +25,7 @@ Result<hooks::Caller> ask_caller(Client& client) {
     const Result<api::ReadStats> stats = client.stats();
     if (!stats)
         return stats.error();
-    const auto leader = client.ask(api::Command::Leader, api::read_leader);
+    const auto leader = client.call_and_parse(api::Command::Leader, api::read_leader);
     if (!leader)
         return leader.error();
     hooks::Caller caller;
@@ -43,14 +43,14 @@ Result<hooks::Caller> ask_caller(Client& client) {
     return caller;
 }
 
-Result<history::View> ask_members(Client& client) {
+Result<history::MemberSnapshot> ask_members(Client& client) {
     const Result<api::ReadMembers> members = client.members({});
     if (!members)
         return members.error();
-    history::View view;
+    history::MemberSnapshot view;
     for (const api::ReadMember& member : members->members) {
         const Result<Bytes> tags = cluster::encode_tags(member.tags);
-        view[member.name] = {.standing = standing_of(member),
+        view[member.name] = {.state = standing_of(member),
                              .endpoint = member.endpoint,
                              .tags = tags ? *tags : Bytes(),
                              .versions = member.versions,

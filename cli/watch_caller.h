@@ -10,6 +10,6 @@ namespace muster::cli {
 
 Result<hooks::Caller> ask_caller(Client& client);
 // All members as they are now.
-Result<history::View> ask_members(Client& client);
+Result<history::MemberSnapshot> ask_members(Client& client);
 
 }  // namespace muster::cli

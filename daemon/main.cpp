@@ -28,8 +28,8 @@ namespace {
 
 using namespace muster;
 
-constexpr int cannot_start = 1;
-constexpr int wrong_configuration = 2;
+constexpr int exit_failure = 1;
+constexpr int exit_invalid_config = 2;
 
 // Returns the web page's directory: PREFIX/share/muster/page for PREFIX/bin/musterd.
 std::string page_files() {
@@ -52,22 +52,22 @@ AgentConfig take_agent_config(Settings& settings) {
 }
 
 std::optional<Error> make_directories(const Settings& settings) {
-    constexpr unsigned for_all = 0755;
-    constexpr unsigned for_us = 0700;
-    if (auto error = make_directory(parent_of(settings.agent.api.path), for_all, "see --api"))
+    constexpr unsigned public_mode = 0755;
+    constexpr unsigned private_mode = 0700;
+    if (auto error = make_directory(parent_of(settings.agent.api.path), public_mode, "see --api"))
         return error;
-    return make_directory(settings.agent.data_dir, for_us, "see --data-dir and --ephemeral");
+    return make_directory(settings.agent.data_dir, private_mode, "see --data-dir and --ephemeral");
 }
 
 // Logs the notes about the keys. On the first start, saves the credential's keys to the keyring
 // file.
-std::optional<Error> take_over(const Settings& settings, Log& log) {
+std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
     for (const std::string& note : settings.notes)
         log.warn(note);
     if (!settings.seeds_keyring)
         return std::nullopt;
     if (const std::optional<Error> error =
-            save_keyring(settings.agent.keyring_file, settings.agent.keyring))
+            store::save_keyring(settings.agent.keyring_file, settings.agent.keyring))
         return Error{"cannot keep the credential's keys: " + error->text};
     log.info("the first keys are those of the credential keyring; from now on those in " +
              settings.agent.keyring_file + " are used");
@@ -79,20 +79,21 @@ std::optional<Error> take_over(const Settings& settings, Log& log) {
 LogConfig log_config(const Settings& settings) {
     LogConfig config = settings.log;
     if (config.format == LogFormat::Text &&
-        is_journal_stream(config.fd, real_surroundings().variable("JOURNAL_STREAM")))
+        is_journal_stream(config.fd, process_environment().variable("JOURNAL_STREAM")))
         config.journal = "/run/systemd/journal/socket";
     return config;
 }
 
 // Loads the configuration again. Changes that a running agent cannot apply are listed as needing a
 // restart.
-Result<Reading> read_again(const std::vector<std::string>& arguments, const Loaded& running) {
+Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
+                                     const LoadedConfig& running) {
     if (is_read_once(running.config_file))
         return Error{
             "the configuration was read from " +
             (running.config_file == standard_input ? "standard input" : running.config_file) +
             ", and cannot be read again"};
-    const Loaded loaded = load(arguments, real_surroundings());
+    const LoadedConfig loaded = load(arguments, process_environment());
     if (!loaded.errors.empty()) {
         std::string all;
         for (const std::string& error : loaded.errors)
@@ -100,66 +101,66 @@ Result<Reading> read_again(const std::vector<std::string>& arguments, const Load
         return Error{"the configuration is wrong, and nothing of it was taken over: " + all};
     }
     const Settings& settings = loaded.settings;
-    return Reading{settings.agent.hooks, settings.agent.node.tags, settings.log.level,
-                   differences(running, loaded), loaded.entries};
+    return ReloadedConfig{settings.agent.hooks, settings.agent.node.tags, settings.log.level,
+                          changes_needing_restart(running, loaded), loaded.entries};
 }
 
-void go_about(Ending ending, Agent& agent, Log& log) {
-    switch (ending) {
-        case Ending::None:
+void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {
+    switch (mode) {
+        case ShutdownMode::None:
             return;
-        case Ending::HandOver:
-            return agent.hand_over();
-        case Ending::Leave:
+        case ShutdownMode::StopForRestart:
+            return agent.stop_for_restart();
+        case ShutdownMode::Leave:
             return agent.leave();
-        case Ending::Now:
+        case ShutdownMode::Immediate:
             log.warn("a second signal: ending without the rest of the leave");
             return agent.stop(1);
     }
 }
 
-int run(Loaded& loaded, const std::vector<std::string>& arguments) {
+int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     Settings& settings = loaded.settings;
     Signals signals;
-    ForgettingTimer forgetting;
+    MemoryTrimTimer trim_timer;
     Log log(log_config(settings));
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
     std::optional<Error> error = make_directories(settings);
     if (!error)
-        error = take_over(settings, log);
+        error = prepare_keys(settings, log);
     AgentConfig config = take_agent_config(settings);
-    Service service(settings.service, real_surroundings().variable, log);
+    SystemdService service(settings.service, process_environment().variable, log);
     config.entries = loaded.entries;
-    config.read_again = [&] {
+    config.reload = [&] {
         service.reloading();
-        return read_again(arguments, loaded);
+        return reload_config(arguments, loaded);
     };
     Agent agent(std::move(config), log);
     if (!error)
         error = agent.start();
     if (error) {
         log.error(error->text);
-        return cannot_start;
+        return exit_failure;
     }
-    Ending ending = Ending::None;
+    ShutdownMode mode = ShutdownMode::None;
     agent.watch(signals.fd(), [&] {
-        const Signals::Taken taken = signals.take();
-        if (taken.reload)
+        const Signals::Received received = signals.take();
+        if (received.reload)
             agent.reload();
-        for (const EndingWish wish : taken.ends) {
-            const Ending before = ending;
-            ending = ending_after(before, wish, settings.service.leave_on_shutdown);
+        for (const ShutdownRequest request : received.shutdown_requests) {
+            const ShutdownMode before = mode;
+            mode = next_shutdown_mode(before, request, settings.service.leave_on_shutdown);
             service.stopping(agent.longest_leave());
-            if (ending != before)
-                go_about(ending, agent, log);
+            if (mode != before)
+                begin_shutdown(mode, agent, log);
         }
     });
-    agent.watch(forgetting.fd(), [&] {
-        forgetting.take();
-        forget_what_is_over();
+    agent.watch(trim_timer.fd(), [&] {
+        trim_timer.acknowledge();
+        trim_memory();
     });
-    service.begin(agent);
+    service.start(agent);
     const int status = agent.run();
     service.stopping(Duration::zero());
     return status;
@@ -178,19 +179,19 @@ int print_import(const std::vector<std::string>& names) {
         }
         files.push_back({name, *std::move(text)});
     }
-    Imported imported;
+    ImportResult imported;
     if (errors.empty())
         imported = import_serf(files, read_whole_file);
     errors.insert(errors.end(), imported.errors.begin(), imported.errors.end());
     if (errors.empty()) {
-        Surroundings surroundings = real_surroundings();
-        surroundings.variable = [](const char*) { return nullptr; };
-        surroundings.read_file = [&](const std::string&) { return imported.toml; };
+        Environment environment = process_environment();
+        environment.variable = [](const char*) { return nullptr; };
+        environment.read_file = [&](const std::string&) { return imported.toml; };
         // The keyring file may be on another host.
-        surroundings.read_keyring = [](const std::string&) { return swim::Keyring{}; };
-        surroundings.list_folder = nullptr;
+        environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };
+        environment.list_directory = nullptr;
         // Drop the file name and line from each error, because the file does not exist.
-        for (const std::string& error : load({"--validate", "--config=made"}, surroundings).errors)
+        for (const std::string& error : load({"--validate", "--config=made"}, environment).errors)
             errors.push_back("as musterd's " + error.substr(error.find(": ") + 2));
     }
     for (const std::string& note : imported.notes)
@@ -198,38 +199,39 @@ int print_import(const std::vector<std::string>& names) {
     for (const std::string& error : errors)
         std::fprintf(stderr, "musterd: error: %s\n", error.c_str());
     if (!errors.empty())
-        return wrong_configuration;
+        return exit_invalid_config;
     std::fputs(imported.toml.c_str(), stdout);
     return 0;
 }
 
-int answer(Loaded loaded, const std::vector<std::string>& arguments) {
+int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
     for (const std::string& error : loaded.errors)
         std::fprintf(stderr, "musterd: %s\n", error.c_str());
     if (!loaded.errors.empty()) {
-        return loaded.wish == Loaded::Wish::Run && loaded.only_lacks_keyring ? cannot_start
-                                                                             : wrong_configuration;
+        return loaded.action == LoadedConfig::Action::Run && loaded.only_keyring_failed
+                   ? exit_failure
+                   : exit_invalid_config;
     }
     // A running daemon logs the warnings instead.
     for (const std::string& warning : loaded.warnings) {
-        if (loaded.wish != Loaded::Wish::Run)
+        if (loaded.action != LoadedConfig::Action::Run)
             std::fprintf(stderr, "musterd: warning: %s\n", warning.c_str());
     }
-    switch (loaded.wish) {
-        case Loaded::Wish::Help:
+    switch (loaded.action) {
+        case LoadedConfig::Action::Help:
             std::fputs(loaded.help.c_str(), stdout);
             return 0;
-        case Loaded::Wish::Version:
+        case LoadedConfig::Action::Version:
             std::puts("musterd " MUSTER_VERSION);
             return 0;
-        case Loaded::Wish::Validate:
+        case LoadedConfig::Action::Validate:
             std::puts("configuration is valid");
             return 0;
-        case Loaded::Wish::Rehearse:
+        case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);
-        case Loaded::Wish::ImportSerf:
+        case LoadedConfig::Action::ImportSerf:
             return print_import(loaded.serf_files);
-        case Loaded::Wish::Run:
+        case LoadedConfig::Action::Run:
             break;
     }
     return run(loaded, arguments);
@@ -238,16 +240,16 @@ int answer(Loaded loaded, const std::vector<std::string>& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    process::mend_inherited();
-    be_small();
-    keep_secrets();
+    os::repair_inherited_state();
+    limit_memory_use();
+    disable_memory_dumps();
     try {
         const std::vector<std::string> arguments(argv + (argc > 0 ? 1 : 0), argv + argc);
-        const int status = answer(load(arguments, real_surroundings()), arguments);
+        const int status = dispatch(load(arguments, process_environment()), arguments);
         if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)
             return status;
         std::fprintf(stderr, "musterd: cannot write the output: %s\n", errno_text(errno).c_str());
-        return cannot_start;
+        return exit_failure;
     } catch (const std::exception& error) {
         std::fprintf(stderr, "musterd: %s\n", error.what());
         return 1;

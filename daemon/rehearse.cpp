@@ -26,41 +26,41 @@ double seconds(Duration duration) {
     return thousandths(std::chrono::duration<double>(duration).count());
 }
 
-class Writer {
+class ReportWriter {
 public:
-    explicit Writer(std::string& out) : json_(out) {}
+    explicit ReportWriter(std::string& out) : json_(out) {}
 
     void write(const sim::Report& r, double events_per_second) {
         json_.begin_map(0);
         json_.text_field("scenario", r.scenario);
-        json_.natural_field("nodes", r.nodes);
-        json_.natural_field("seed", r.seed);
-        texts("faults", r.faults);
-        real("assembled_s", seconds(r.assembled));
+        json_.uint_field("nodes", r.nodes);
+        json_.uint_field("seed", r.seed);
+        string_list("faults", r.faults);
+        float64("assembled_s", seconds(r.assembled));
         json_.boolean_field("agreed_before", r.agreed);
         detection(r);
-        json_.natural_field("unreported", r.unreported);
+        json_.uint_field("unreported", r.unreported);
         json_.key("false_positives");
         json_.begin_map(0);
-        json_.natural_field("healthy", r.false_positives);
-        json_.natural_field("impaired", r.of_impaired);
-        json_.natural_field("late", r.late);
+        json_.uint_field("healthy", r.false_positives);
+        json_.uint_field("impaired", r.impaired_reports);
+        json_.uint_field("late", r.late);
         json_.end_map();
         convergence(r);
         leader(r.leader);
         traffic(r.traffic);
         simulation(r, events_per_second);
-        texts("broken", r.broken);
+        string_list("broken", r.broken);
         json_.end_map();
     }
 
 private:
-    void real(std::string_view key, double value) {
+    void float64(std::string_view key, double value) {
         json_.key(key);
-        json_.real(value);
+        json_.float64(value);
     }
 
-    void texts(std::string_view key, const std::vector<std::string>& all) {
+    void string_list(std::string_view key, const std::vector<std::string>& all) {
         json_.key(key);
         json_.begin_list(all.size());
         for (const std::string& one : all)
@@ -71,13 +71,13 @@ private:
     // Writes null unless `known`.
     void duration(std::string_view key, bool known, double value) {
         json_.key(key);
-        known ? json_.real(value) : json_.nil();
+        known ? json_.float64(value) : json_.nil();
     }
 
-    void spread(std::string_view key, const sim::Spread& s) {
+    void spread(std::string_view key, const sim::Distribution& s) {
         json_.key(key);
         json_.begin_map(0);
-        json_.natural_field("count", s.count);
+        json_.uint_field("count", s.count);
         duration("first_ms", s.count > 0, milliseconds(s.first));
         duration("median_ms", s.count > 0, milliseconds(s.median));
         duration("p99_ms", s.count > 0, milliseconds(s.p99));
@@ -95,7 +95,7 @@ private:
         json_.begin_map(0);
         json_.boolean_field("reached", r.converged);
         duration("time_s", r.converged, seconds(r.convergence));
-        real("bound_s", seconds(r.bound));
+        float64("bound_s", seconds(r.bound));
         json_.text_field("divergence", r.divergence);
         json_.end_map();
     }
@@ -107,18 +107,18 @@ private:
             return;
         }
         json_.begin_map(0);
-        json_.natural_field("voters", times.voters);
-        json_.natural_field("changes", times.changes);
-        real("without_s", seconds(times.in_all));
-        real("without_longest_s", seconds(times.longest));
+        json_.uint_field("voters", times.voters);
+        json_.uint_field("changes", times.changes);
+        float64("without_s", seconds(times.total));
+        float64("without_longest_s", seconds(times.longest));
         json_.end_map();
     }
 
     void rate(std::string_view key, const sim::Rate& rate) {
         json_.key(key);
         json_.begin_map(0);
-        real("mean", thousandths(rate.mean));
-        real("max", thousandths(rate.max));
+        float64("mean", thousandths(rate.mean));
+        float64("max", thousandths(rate.max));
         json_.end_map();
     }
 
@@ -137,16 +137,16 @@ private:
                       static_cast<unsigned long long>(r.transcript));
         json_.key("simulation");
         json_.begin_map(0);
-        real("time_s", seconds(r.simulated));
-        real("measured_s", seconds(r.measured));
-        json_.natural_field("events", r.events);
-        json_.natural_field("events_per_second",
-                            static_cast<std::uint64_t>(std::max(0.0, events_per_second)));
+        float64("time_s", seconds(r.simulated));
+        float64("measured_s", seconds(r.measured));
+        json_.uint_field("events", r.events);
+        json_.uint_field("events_per_second",
+                         static_cast<std::uint64_t>(std::max(0.0, events_per_second)));
         json_.text_field("transcript", transcript);
         json_.end_map();
     }
 
-    api::JsonEncoder json_;
+    format::JsonEncoder json_;
 };
 
 std::string known_scenarios() {
@@ -160,53 +160,53 @@ std::string known_scenarios() {
 
 std::string to_json(const sim::Report& report, double events_per_second) {
     std::string out;
-    Writer(out).write(report, events_per_second);
+    ReportWriter(out).write(report, events_per_second);
     return out + "\n";
 }
 
-std::optional<Error> check_rehearsal(const RehearsalWishes& wishes, std::size_t voters) {
-    if (sim::find_scenario(wishes.scenario) == nullptr) {
-        return Error{(wishes.scenario.empty() ? "which scenario? (--scenario NAME)"
-                                              : "there is no scenario '" + wishes.scenario + "'") +
+std::optional<Error> validate_rehearsal(const RehearseFlags& flags, std::size_t voters) {
+    if (sim::find_scenario(flags.scenario) == nullptr) {
+        return Error{(flags.scenario.empty() ? "which scenario? (--scenario NAME)"
+                                             : "there is no scenario '" + flags.scenario + "'") +
                      std::string("; there are:") + known_scenarios()};
     }
-    if (wishes.nodes < sim::min_nodes || wishes.nodes > sim::max_nodes) {
+    if (flags.nodes < sim::min_nodes || flags.nodes > sim::max_nodes) {
         return Error{"a rehearsal has from " + std::to_string(sim::min_nodes) + " to " +
                      std::to_string(sim::max_nodes) + " members, not " +
-                     std::to_string(wishes.nodes) + " (see --nodes)"};
+                     std::to_string(flags.nodes) + " (see --nodes)"};
     }
-    if (voters > wishes.nodes) {
-        return Error{std::to_string(wishes.nodes) + " members have no room for the " +
+    if (voters > flags.nodes) {
+        return Error{std::to_string(flags.nodes) + " members have no room for the " +
                      std::to_string(voters) + " voters of the configuration (see --nodes)"};
     }
     return std::nullopt;
 }
 
-int rehearse(const Settings& settings, const RehearsalWishes& wishes) {
-    const std::size_t voters = settings.election().founders();
-    if (const auto error = check_rehearsal(wishes, voters)) {
+int rehearse(const Settings& settings, const RehearseFlags& flags) {
+    const std::size_t voters = settings.election().bootstrap_size();
+    if (const auto error = validate_rehearsal(flags, voters)) {
         std::fprintf(stderr, "musterd: %s\n", error->text.c_str());
         return 2;
     }
-    sim::Rehearsal wanted;
-    wanted.node = settings.agent.node;
-    wanted.voters = voters;
-    wanted.label = settings.agent.label;
-    wanted.keyring = settings.agent.keyring;
-    wanted.verify = settings.agent.verify;
-    wanted.nodes = wishes.nodes;
-    wanted.seed = wishes.seed;
+    sim::Rehearsal rehearsal;
+    rehearsal.node = settings.agent.node;
+    rehearsal.voters = voters;
+    rehearsal.label = settings.agent.label;
+    rehearsal.keyring = settings.agent.keyring;
+    rehearsal.verify = settings.agent.verify;
+    rehearsal.nodes = flags.nodes;
+    rehearsal.seed = flags.seed;
     constexpr std::size_t pair_bytes = 2048;  // approximate state per pair of members
-    use_huge_pages(pair_bytes * wishes.nodes * wishes.nodes);
+    use_huge_pages(pair_bytes * flags.nodes * flags.nodes);
     const std::clock_t start = std::clock();
     const sim::Report report = sim::rehearse(
-        *sim::find_scenario(wishes.scenario), wanted, [](Duration at, const std::string& what) {
+        *sim::find_scenario(flags.scenario), rehearsal, [](Duration at, const std::string& what) {
             std::fprintf(stderr, "%8.1f s  %s\n", std::chrono::duration<double>(at).count(),
                          what.c_str());
         });
-    const double took = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
-    const double rate = took > 0 ? static_cast<double>(report.events) / took : 0;
-    const std::string text = wishes.json ? to_json(report, rate) : sim::to_text(report);
+    const double cpu_seconds = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+    const double rate = cpu_seconds > 0 ? static_cast<double>(report.events) / cpu_seconds : 0;
+    const std::string text = flags.json ? to_json(report, rate) : sim::to_text(report);
     std::fputs(text.c_str(), stdout);
     return report.converged && report.broken.empty() ? 0 : 1;
 }

@@ -37,13 +37,13 @@ int drop_clean_segments(dl_phdr_info* object, std::size_t /*size*/, void* /*unus
 
 }  // namespace
 
-void be_small() {
+void limit_memory_use() {
     mallopt(M_ARENA_MAX, 1);  // NOLINT(concurrency-mt-unsafe): no other thread exists yet
     // This is glibc's initial threshold. Unless it is set explicitly, glibc raises it to the
     // largest block ever freed and retains up to twice that. One large push/pull would then raise
     // resident memory permanently.
-    constexpr int given_back_from = 128 * 1024;
-    mallopt(M_MMAP_THRESHOLD, given_back_from);  // NOLINT(concurrency-mt-unsafe): as above
+    constexpr int mmap_threshold = 128 * 1024;
+    mallopt(M_MMAP_THRESHOLD, mmap_threshold);  // NOLINT(concurrency-mt-unsafe): as above
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     // Large enough for getaddrinfo with any NSS module.
@@ -56,39 +56,39 @@ void be_small() {
 void use_huge_pages(std::size_t bytes) {
     mallopt(M_MMAP_MAX, 0);         // NOLINT(concurrency-mt-unsafe): there is one thread
     mallopt(M_TRIM_THRESHOLD, -1);  // NOLINT(concurrency-mt-unsafe): as above
-    void* room = nullptr;
-    if (posix_memalign(&room, static_cast<std::size_t>(sysconf(_SC_PAGESIZE)), bytes) == 0) {
-        madvise(room, bytes, MADV_HUGEPAGE);
-        std::free(room);  // NOLINT(cppcoreguidelines-no-malloc): hands the block to malloc
+    void* block = nullptr;
+    if (posix_memalign(&block, static_cast<std::size_t>(sysconf(_SC_PAGESIZE)), bytes) == 0) {
+        madvise(block, bytes, MADV_HUGEPAGE);
+        std::free(block);  // NOLINT(cppcoreguidelines-no-malloc): hands the block to malloc
     }
 }
 
-void keep_secrets() {
+void disable_memory_dumps() {
 #ifndef __SANITIZE_ADDRESS__  // LeakSanitizer needs to ptrace its own process
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 #endif
 }
 
-void forget_what_is_over() {
+void trim_memory() {
     malloc_trim(0);
     dl_iterate_phdr(drop_clean_segments, nullptr);
 }
 
-ForgettingTimer::ForgettingTimer()
+MemoryTrimTimer::MemoryTrimTimer()
     : fd_(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)) {
     constexpr time_t first = 15;
-    constexpr time_t again = 600;
-    const itimerspec times{.it_interval = {.tv_sec = again, .tv_nsec = 0},
+    constexpr time_t interval = 600;
+    const itimerspec times{.it_interval = {.tv_sec = interval, .tv_nsec = 0},
                            .it_value = {.tv_sec = first, .tv_nsec = 0}};
     if (fd_ < 0 || timerfd_settime(fd_, 0, &times, nullptr) != 0)
         throw std::system_error(errno, std::generic_category(), "cannot make a timer");
 }
 
-ForgettingTimer::~ForgettingTimer() {
+MemoryTrimTimer::~MemoryTrimTimer() {
     close(fd_);
 }
 
-void ForgettingTimer::take() const {
+void MemoryTrimTimer::acknowledge() const {
     std::uint64_t expired = 0;
     while (read(fd_, &expired, sizeof expired) == static_cast<ssize_t>(sizeof expired)) {
     }

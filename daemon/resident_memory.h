@@ -8,7 +8,7 @@ namespace muster {
 
 // Uses one malloc arena for all threads, makes thread stacks small, and returns large blocks to the
 // kernel when they are freed. Call once, before any thread starts.
-void be_small();
+void limit_memory_use();
 
 // Backs the next `bytes` of the heap with huge pages, if available, and never releases them. This
 // is for rehearsals only, which jump between the tables of different members at every step.
@@ -17,26 +17,26 @@ void use_huge_pages(std::size_t bytes);
 
 // Disables core dumps, and stops other processes of this user from reading this one's memory. Call
 // before any key is read.
-void keep_secrets();
+void disable_memory_dumps();
 
 // Returns freed heap memory to the kernel and drops resident code pages. This releases what was
 // needed only for finished work, such as startup, a join or a burst of requests. Pages that are
 // needed again are reloaded from the page cache.
-void forget_what_is_over();
+void trim_memory();
 
 // A timer whose descriptor becomes readable when trim_memory() should run: soon after startup, when
 // the join is usually over, and then every ten minutes. The constructor throws std::system_error on
 // failure. Not thread-safe.
-class ForgettingTimer {
+class MemoryTrimTimer {
 public:
-    ForgettingTimer();
-    ~ForgettingTimer();
-    ForgettingTimer(const ForgettingTimer&) = delete;
-    ForgettingTimer& operator=(const ForgettingTimer&) = delete;
+    MemoryTrimTimer();
+    ~MemoryTrimTimer();
+    MemoryTrimTimer(const MemoryTrimTimer&) = delete;
+    MemoryTrimTimer& operator=(const MemoryTrimTimer&) = delete;
 
     int fd() const { return fd_; }
     // Consumes the expirations. The descriptor stays readable until this is called.
-    void take() const;
+    void acknowledge() const;
 
 private:
     int fd_;

@@ -7,21 +7,21 @@ namespace muster::swim {
 namespace {
 
 // Ping several times, so that one lost packet does not hide the original from a clone.
-constexpr unsigned asks = 3;
+constexpr unsigned clone_check_pings = 3;
 
 }  // namespace
 
-Relocation::Action first_statement(HeldAs held) {
-    switch (held) {
-        case HeldAs::Left:
-            return Relocation::Action::Arrive;
-        case HeldAs::Alive:
-            return Relocation::Action::Depart;
-        case HeldAs::Unknown:
-        case HeldAs::Dead:
+AddressChange::Action first_action(StateAtPeer peer_state) {
+    switch (peer_state) {
+        case StateAtPeer::Left:
+            return AddressChange::Action::Arrive;
+        case StateAtPeer::Alive:
+            return AddressChange::Action::Depart;
+        case StateAtPeer::Unknown:
+        case StateAtPeer::Dead:
             break;
     }
-    return Relocation::Action::Revive;
+    return AddressChange::Action::Revive;
 }
 
 Duration spread_time(Duration gossip_interval, std::size_t n) {
@@ -32,57 +32,57 @@ Duration spread_time(Duration gossip_interval, std::size_t n) {
     return gossip_interval * rounds;
 }
 
-void Relocation::ask(TimePoint now) {
-    phase_ = Phase::Asking;
-    asked_ = 0;
+void AddressChange::start_check(TimePoint now) {
+    phase_ = Phase::Checking;
+    pings_sent_ = 0;
     due_ = now;
-    latest_ = now + timing_.patience;
+    peer_deadline_ = now + timing_.timeout;
 }
 
-void Relocation::depart(TimePoint now) {
-    phase_ = Phase::Asking;
-    asked_ = asks;
+void AddressChange::depart(TimePoint now) {
+    phase_ = Phase::Checking;
+    pings_sent_ = clone_check_pings;
     due_ = now;
-    latest_ = now;
-    held_ = HeldAs::Alive;
+    peer_deadline_ = now;
+    peer_state_ = StateAtPeer::Alive;
 }
 
-void Relocation::answered() {
-    copy_ = true;
+void AddressChange::note_clone() {
+    clone_ = true;
 }
 
-bool Relocation::heard(TimePoint now, HeldAs held) {
-    if (copy_) {
+bool AddressChange::note_peer_state(TimePoint now, StateAtPeer peer_state) {
+    if (clone_) {
         return false;
     }
-    if (phase_ == Phase::Asking) {
-        held_ = std::max(held, held_.value_or(held));
+    if (phase_ == Phase::Checking) {
+        peer_state_ = std::max(peer_state, peer_state_.value_or(peer_state));
         return false;
     }
-    if (!settled() || (held != HeldAs::Alive && held != HeldAs::Dead)) {
+    if (!settled() || (peer_state != StateAtPeer::Alive && peer_state != StateAtPeer::Dead)) {
         return false;
     }
     if (departed_) {
         return true;
     }
     // The address was announced without a leave, but this peer remembers the old one. Start over.
-    held_ = held;
-    ask(now);
+    peer_state_ = peer_state;
+    start_check(now);
     return false;
 }
 
-void Relocation::sent(TimePoint now, Duration spread) {
+void AddressChange::note_sent(TimePoint now, Duration spread) {
     if (phase_ == Phase::Reviving || phase_ == Phase::Departing || phase_ == Phase::Arriving) {
         due_ = std::min(due_, now + spread);
     }
 }
 
-Relocation::Action Relocation::next(TimePoint now, bool alone) {
+AddressChange::Action AddressChange::next(TimePoint now, bool alone) {
     switch (phase_) {
         case Phase::Settled:
             return Action::None;
-        case Phase::Asking:
-            return copy_ ? arrive(now) : ask_on(now, alone);
+        case Phase::Checking:
+            return clone_ ? arrive(now) : continue_check(now, alone);
         case Phase::Reviving:
         case Phase::Departing:
             break;
@@ -95,7 +95,7 @@ Relocation::Action Relocation::next(TimePoint now, bool alone) {
     }
     // The ack may arrive late. Updates that were sent cannot be undone, but skip the remaining
     // ones.
-    if (copy_) {
+    if (clone_) {
         return arrive(now);
     }
     if (now < due_) {
@@ -104,21 +104,21 @@ Relocation::Action Relocation::next(TimePoint now, bool alone) {
     return phase_ == Phase::Reviving ? begin(now, Phase::Departing, Action::Depart) : arrive(now);
 }
 
-Relocation::Action Relocation::ask_on(TimePoint now, bool alone) {
-    if (asked_ < asks && now >= due_) {
-        ++asked_;
-        due_ = now + (asked_ < asks ? timing_.spacing : timing_.spacing * 2);
-        return Action::Ask;
+AddressChange::Action AddressChange::continue_check(TimePoint now, bool alone) {
+    if (pings_sent_ < clone_check_pings && now >= due_) {
+        ++pings_sent_;
+        due_ = now + (pings_sent_ < clone_check_pings ? timing_.spacing : timing_.spacing * 2);
+        return Action::PingOldAddress;
     }
-    if (asked_ < asks || (now < due_ && due_ != latest_)) {
+    if (pings_sent_ < clone_check_pings || (now < due_ && due_ != peer_deadline_)) {
         return Action::None;
     }
-    if (!held_ && alone && now < latest_) {
+    if (!peer_state_ && alone && now < peer_deadline_) {
         // Wait for a peer, whose table will show our state.
-        due_ = latest_;
+        due_ = peer_deadline_;
         return Action::None;
     }
-    switch (first_statement(held_.value_or(alone ? HeldAs::Left : HeldAs::Unknown))) {
+    switch (first_action(peer_state_.value_or(alone ? StateAtPeer::Left : StateAtPeer::Unknown))) {
         case Action::Revive:
             return begin(now, Phase::Reviving, Action::Revive);
         case Action::Depart:
@@ -128,25 +128,25 @@ Relocation::Action Relocation::ask_on(TimePoint now, bool alone) {
     }
 }
 
-Relocation::Action Relocation::begin(TimePoint now, Phase phase, Action action) {
+AddressChange::Action AddressChange::begin(TimePoint now, Phase phase, Action action) {
     phase_ = phase;
-    due_ = now + timing_.patience;
-    spoken_ = true;
+    due_ = now + timing_.timeout;
+    announced_ = true;
     departed_ = departed_ || action == Action::Depart;
     return action;
 }
 
-Relocation::Action Relocation::arrive(TimePoint now) {
-    held_.reset();
-    spoken_ = true;
-    if (departed_ && !copy_) {
+AddressChange::Action AddressChange::arrive(TimePoint now) {
+    peer_state_.reset();
+    announced_ = true;
+    if (departed_ && !clone_) {
         return begin(now, Phase::Arriving, Action::Arrive);
     }
     stop();
     return Action::Arrive;
 }
 
-TimePoint Relocation::next_deadline() const {
+TimePoint AddressChange::next_deadline() const {
     return phase_ == Phase::Settled ? never : due_;
 }
 

@@ -25,38 +25,38 @@
 namespace muster::swim {
 
 // This node's state in a peer's member table. Later values need at least as many steps to correct.
-enum class HeldAs : std::uint8_t { Left, Alive, Unknown, Dead };
+enum class StateAtPeer : std::uint8_t { Left, Alive, Unknown, Dead };
 
-class Relocation {
+class AddressChange {
 public:
     enum class Action : std::uint8_t {
         None,
-        Ask,     // ping our name at the old address
-        Revive,  // send alive at the old address, with a higher incarnation
-        Depart,  // send left
-        Arrive,  // send alive at the new address
-        Repeat,  // resend that alive: peers that got it before the leave rejected it
+        PingOldAddress,  // ping our name at the old address
+        Revive,          // send alive at the old address, with a higher incarnation
+        Depart,          // send left
+        Arrive,          // send alive at the new address
+        Repeat,          // resend that alive: peers that got it before the leave rejected it
     };
 
     struct Timing {
-        Duration spacing{};   // between pings; the wait after the last ping is twice this
-        Duration patience{};  // the longest wait in any one step
+        Duration spacing{};  // between pings; the wait after the last ping is twice this
+        Duration timeout{};  // the longest wait in any one step
     };
-    explicit Relocation(Timing timing) : timing_(timing) {}
+    explicit AddressChange(Timing timing) : timing_(timing) {}
 
     // Begins the check for a clone, after a restart at a different address. No update is sent until
     // the check ends.
-    void ask(TimePoint now);
+    void start_check(TimePoint now);
     // Begins a move at run time. The check is skipped, because the old address was our own.
     void depart(TimePoint now);
     // Records that another process answered to our name at the old address.
-    void answered();
+    void note_clone();
     // Records this node's state at a peer. Returns true if that peer missed our updates and should
     // be sent them directly, because the other peers already have them.
-    bool heard(TimePoint now, HeldAs held);
+    bool note_peer_state(TimePoint now, StateAtPeer peer_state);
     // Records that the last update has reached its retransmit limit. It is assumed to reach all
     // members within `spread`.
-    void sent(TimePoint now, Duration spread);
+    void note_sent(TimePoint now, Duration spread);
     // Abandons the remaining steps. Call when the node leaves.
     void stop() { phase_ = Phase::Settled; }
 
@@ -66,32 +66,32 @@ public:
     TimePoint next_deadline() const;
 
     // Returns true while the node must not reveal itself to peers.
-    bool silent() const { return phase_ == Phase::Asking && !spoken_; }
+    bool silent() const { return phase_ == Phase::Checking && !announced_; }
     // Returns true if every further update uses the new address.
     bool settled() const { return phase_ == Phase::Settled || phase_ == Phase::Arriving; }
     // Returns true if another process answered at the old address.
-    bool is_copy() const { return copy_; }
+    bool is_clone() const { return clone_; }
 
 private:
-    enum class Phase : std::uint8_t { Settled, Asking, Reviving, Departing, Arriving };
+    enum class Phase : std::uint8_t { Settled, Checking, Reviving, Departing, Arriving };
 
-    Action ask_on(TimePoint now, bool alone);
+    Action continue_check(TimePoint now, bool alone);
     Action begin(TimePoint now, Phase phase, Action action);
     Action arrive(TimePoint now);
 
     Timing timing_;
     Phase phase_ = Phase::Settled;
-    bool copy_ = false;
-    bool spoken_ = false;    // at least one update was sent
-    bool departed_ = false;  // a leave was sent
-    unsigned asked_ = 0;
-    TimePoint due_ = never;  // time of the next ping or step
-    TimePoint latest_{};     // when to stop waiting for a peer to appear
-    std::optional<HeldAs> held_;
+    bool clone_ = false;
+    bool announced_ = false;  // at least one update was sent
+    bool departed_ = false;   // a leave was sent
+    unsigned pings_sent_ = 0;
+    TimePoint due_ = never;      // time of the next ping or step
+    TimePoint peer_deadline_{};  // when to stop waiting for a peer to appear
+    std::optional<StateAtPeer> peer_state_;
 };
 
 // Returns the first update to send to a peer that records this node as `peer_state`.
-Relocation::Action first_statement(HeldAs held);
+AddressChange::Action first_action(StateAtPeer peer_state);
 
 // Estimates how long an update needs to reach all members after our last transmission of it:
 //

@@ -7,45 +7,46 @@ namespace muster::swim {
 
 namespace {
 
-constexpr std::size_t most = 16;
+constexpr std::size_t max_retry_peers = 16;
 
 }  // namespace
 
-void Stragglers::add(TimePoint now, BytesView peer, HeldAs held, std::uint32_t incarnation) {
-    const auto known = std::find_if(all_.begin(), all_.end(),
-                                    [&](const Straggler& one) { return one.peer == peer; });
-    if (peer.empty() || known != all_.end() || all_.size() >= most ||
+void AddressChangeRetries::add(TimePoint now, BytesView peer, StateAtPeer peer_state,
+                               std::uint32_t incarnation) {
+    const auto known = std::find_if(retries_.begin(), retries_.end(),
+                                    [&](const Retry& retry) { return retry.peer == peer; });
+    if (peer.empty() || known != retries_.end() || retries_.size() >= max_retry_peers ||
         incarnation >= std::numeric_limits<std::uint32_t>::max() - 2) {
         return;
     }
-    const Relocation::Action first = first_statement(held);
+    const AddressChange::Action first = first_action(peer_state);
     // Reviving a dead entry needs a higher incarnation than the one at which it died.
-    const bool dead = first == Relocation::Action::Revive;
-    all_.push_back({Bytes(peer), first, dead ? incarnation + 1 : incarnation, now});
+    const bool dead = first == AddressChange::Action::Revive;
+    retries_.push_back({Bytes(peer), first, dead ? incarnation + 1 : incarnation, now});
 }
 
-std::optional<Stragglers::Statement> Stragglers::next(TimePoint now) {
-    const auto due = std::find_if(all_.begin(), all_.end(),
-                                  [&](const Straggler& one) { return one.due <= now; });
-    if (due == all_.end()) {
+std::optional<AddressChangeRetries::Step> AddressChangeRetries::next(TimePoint now) {
+    const auto due = std::find_if(retries_.begin(), retries_.end(),
+                                  [&](const Retry& retry) { return retry.due <= now; });
+    if (due == retries_.end()) {
         return std::nullopt;
     }
-    Statement statement{due->peer, due->action, due->incarnation};
+    Step step{due->peer, due->action, due->incarnation};
     due->due = now + spacing_;
-    if (due->action == Relocation::Action::Revive) {
-        due->action = Relocation::Action::Depart;
-    } else if (due->action == Relocation::Action::Depart) {
-        due->action = Relocation::Action::Arrive;
+    if (due->action == AddressChange::Action::Revive) {
+        due->action = AddressChange::Action::Depart;
+    } else if (due->action == AddressChange::Action::Depart) {
+        due->action = AddressChange::Action::Arrive;
     } else {
-        all_.erase(due);
+        retries_.erase(due);
     }
-    return statement;
+    return step;
 }
 
-TimePoint Stragglers::next_deadline() const {
+TimePoint AddressChangeRetries::next_deadline() const {
     TimePoint next = never;
-    for (const Straggler& one : all_) {
-        next = std::min(next, one.due);
+    for (const Retry& retry : retries_) {
+        next = std::min(next, retry.due);
     }
     return next;
 }

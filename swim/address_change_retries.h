@@ -17,34 +17,34 @@
 
 namespace muster::swim {
 
-class Stragglers {
+class AddressChangeRetries {
 public:
     // `spacing` is the time between two updates to the same peer.
-    explicit Stragglers(Duration spacing) : spacing_(spacing) {}
+    explicit AddressChangeRetries(Duration spacing) : spacing_(spacing) {}
 
     // Starts a retry for `peer`, which records us at the old address with this state and
     // incarnation. Does nothing if a retry for it is in progress, or if too many are.
-    void add(TimePoint now, BytesView peer, HeldAs held, std::uint32_t incarnation);
+    void add(TimePoint now, BytesView peer, StateAtPeer peer_state, std::uint32_t incarnation);
 
-    struct Statement {
+    struct Step {
         Bytes peer;
-        Relocation::Action action = Relocation::Action::None;
+        AddressChange::Action action = AddressChange::Action::None;
         std::uint32_t incarnation = 0;  // for Revive and Depart
     };
     // Returns the next step that is due, or nullopt if there is none.
-    std::optional<Statement> next(TimePoint now);
+    std::optional<Step> next(TimePoint now);
     TimePoint next_deadline() const;
 
 private:
-    struct Straggler {
+    struct Retry {
         Bytes peer;
-        Relocation::Action action;  // the next action
+        AddressChange::Action action;  // the next action
         std::uint32_t incarnation = 0;
         TimePoint due{};
     };
 
     Duration spacing_;
-    std::vector<Straggler> all_;
+    std::vector<Retry> retries_;
 };
 
 }  // namespace muster::swim

@@ -11,7 +11,7 @@ namespace {
 
 // The number of items that take() skips before it gives up on filling a packet. This is reached
 // only when members share an endpoint.
-constexpr unsigned most_skipped = 1000;
+constexpr unsigned max_skipped_items = 1000;
 
 }  // namespace
 
@@ -25,11 +25,11 @@ bool BroadcastQueue::Rank::operator()(const Item& a, const Item& b) const {
     return a.number > b.number;
 }
 
-bool BroadcastQueue::Rank::operator()(const Item& a, const Place& b) const {
+bool BroadcastQueue::Rank::operator()(const Item& a, const RankKey& b) const {
     return a.transmits != b.transmits ? a.transmits < b.transmits : a.message.size() > b.size;
 }
 
-bool BroadcastQueue::Rank::operator()(const Place& a, const Item& b) const {
+bool BroadcastQueue::Rank::operator()(const RankKey& a, const Item& b) const {
     return a.transmits != b.transmits ? a.transmits < b.transmits : a.size > b.message.size();
 }
 
@@ -50,7 +50,7 @@ void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ti
         by_subject_.emplace(inserted->subject, inserted);
     }
     bytes_ += message.size();
-    ++news_;
+    ++new_items_;
 }
 
 void BroadcastQueue::drop(BytesView subject, std::vector<std::uint64_t>& finished) {
@@ -61,7 +61,7 @@ void BroadcastQueue::drop(BytesView subject, std::vector<std::uint64_t>& finishe
 }
 
 std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsigned limit,
-                                 Round round, Recipient recipient, std::size_t most,
+                                 Round round, Recipient recipient, std::size_t max_messages,
                                  std::vector<BytesView>& out) {
     std::size_t used = 0;
     unsigned skipped = 0;
@@ -69,17 +69,17 @@ std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsig
     last_recipient_ = recipient.id;
     const unsigned extra_limit = limit / 2;
     auto item = by_rank_.begin();
-    while (item != by_rank_.end() && used + overhead < budget && out.size() < most &&
-           skipped < most_skipped) {
+    while (item != by_rank_.end() && used + overhead < budget && out.size() < max_messages &&
+           skipped < max_skipped_items) {
         const std::size_t space = budget - used - overhead;
         if (item->message.size() > space) {
             // Skip the items that are too long. The result may have a higher transmit count.
-            item = by_rank_.lower_bound(Place{item->transmits, space});
+            item = by_rank_.lower_bound(RankKey{item->transmits, space});
             continue;
         }
         const bool spent =
-            round == Round::Extra && (!is_news(*item) || item->extra_transmits >= extra_limit);
-        if (!item->taken && !spent && !better_elsewhere(*item, recipient)) {
+            round == Round::Extra && (!is_new(*item) || item->extra_transmits >= extra_limit);
+        if (!item->taken && !spent && !prefers_other_recipient(*item, recipient)) {
             item->taken = true;
             taken_.push_back(item);
             out.push_back(item->message);
@@ -92,17 +92,18 @@ std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsig
     return used;
 }
 
-bool BroadcastQueue::better_elsewhere(const Item& item, Recipient recipient) {
-    const std::size_t told = std::min<std::size_t>(item.told_next, item.told.size());
-    const auto end = item.told.begin() + static_cast<std::ptrdiff_t>(told);
-    return told <= recipient.others && std::find(item.told.begin(), end, recipient.id) != end;
+bool BroadcastQueue::prefers_other_recipient(const Item& item, Recipient recipient) {
+    const std::size_t count = std::min<std::size_t>(item.next_recipient, item.recipients.size());
+    const auto end = item.recipients.begin() + static_cast<std::ptrdiff_t>(count);
+    return count <= recipient.others &&
+           std::find(item.recipients.begin(), end, recipient.id) != end;
 }
 
-void BroadcastQueue::tell(Item& item, std::uint32_t id) {
-    const std::size_t told = std::min<std::size_t>(item.told_next, item.told.size());
-    const auto end = item.told.begin() + static_cast<std::ptrdiff_t>(told);
-    if (id != 0 && std::find(item.told.begin(), end, id) == end) {
-        item.told[item.told_next++ % item.told.size()] = id;
+void BroadcastQueue::add_recipient(Item& item, std::uint32_t id) {
+    const std::size_t count = std::min<std::size_t>(item.next_recipient, item.recipients.size());
+    const auto end = item.recipients.begin() + static_cast<std::ptrdiff_t>(count);
+    if (id != 0 && std::find(item.recipients.begin(), end, id) == end) {
+        item.recipients[item.next_recipient++ % item.recipients.size()] = id;
     }
 }
 
@@ -120,7 +121,7 @@ void BroadcastQueue::commit(unsigned limit, std::vector<std::uint64_t>& finished
         if (last_round_ == Round::Extra) {
             ++item.extra_transmits;
         }
-        tell(item, last_recipient_);
+        add_recipient(item, last_recipient_);
         by_rank_.insert(std::move(node));
     }
     taken_.clear();
@@ -135,8 +136,8 @@ std::uint64_t BroadcastQueue::backlog() const {
 }
 
 void BroadcastQueue::end_extra_round() {
-    first_news_ = next_number_;
-    news_ = 0;
+    first_new_ = next_number_;
+    new_items_ = 0;
 }
 
 void BroadcastQueue::finish(Items::iterator item, std::vector<std::uint64_t>& finished) {
@@ -147,23 +148,23 @@ void BroadcastQueue::finish(Items::iterator item, std::vector<std::uint64_t>& fi
         by_subject_.erase(item->subject);
     }
     bytes_ -= item->message.size();
-    if (is_news(*item)) {
-        --news_;
+    if (is_new(*item)) {
+        --new_items_;
     }
     by_rank_.erase(item);
 }
 
 void BroadcastQueue::check() const {
     std::size_t bytes = 0;
-    std::size_t news = 0;
+    std::size_t new_items = 0;
     std::size_t subjects = 0;
     for (const Item& item : by_rank_) {
         bytes += item.message.size();
-        news += is_news(item) ? 1U : 0U;
+        new_items += is_new(item) ? 1U : 0U;
         subjects += item.subject.empty() ? 0U : 1U;
         MUSTER_ASSERT(!item.taken);
     }
-    MUSTER_ASSERT(bytes == bytes_ && news == news_ && subjects == by_subject_.size());
+    MUSTER_ASSERT(bytes == bytes_ && new_items == new_items_ && subjects == by_subject_.size());
     MUSTER_ASSERT(by_rank_.size() <= capacity_ && taken_.empty());
 }
 

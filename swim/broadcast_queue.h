@@ -48,7 +48,7 @@ public:
     // exhausted, counting `overhead` per message, or when `out` holds `max_messages`. The views
     // appended to `out` are valid until the next call of commit(), push() or drop().
     std::size_t take(std::size_t budget, std::size_t overhead, unsigned limit, Round round,
-                     Recipient recipient, std::size_t most, std::vector<BytesView>& out);
+                     Recipient recipient, std::size_t max_messages, std::vector<BytesView>& out);
     // Counts the items selected by take() as transmitted. REQUIRES: `limit` is the same as in those
     // calls.
     void commit(unsigned limit, std::vector<std::uint64_t>& finished);
@@ -64,7 +64,7 @@ public:
     // Returns the total size of the queued messages.
     std::size_t bytes() const { return bytes_; }
     // Returns true if some item has not yet taken part in an extra round.
-    bool has_news() const { return news_ > 0; }
+    bool has_new_items() const { return new_items_ > 0; }
 
     // Aborts if the cached counts do not match the items.
     void check() const;
@@ -77,12 +77,12 @@ private:
         std::uint64_t number = 0;  // insertion order
         unsigned transmits = 0;
         unsigned extra_transmits = 0;
-        std::array<std::uint32_t, 4> told{};  // ring buffer of the last recipients
-        unsigned told_next = 0;               // write position, and the total number added
-        mutable bool taken = false;           // not part of the rank
+        std::array<std::uint32_t, 4> recipients{};  // ring buffer of the last recipients
+        unsigned next_recipient = 0;                // write position, and the total number added
+        mutable bool taken = false;                 // not part of the rank
     };
     // A search key for the first item with this transmit count and at most `size` bytes.
-    struct Place {
+    struct RankKey {
         unsigned transmits;
         std::size_t size;
     };
@@ -90,15 +90,15 @@ private:
     struct Rank {
         using is_transparent = void;
         bool operator()(const Item& a, const Item& b) const;
-        bool operator()(const Item& a, const Place& b) const;
-        bool operator()(const Place& a, const Item& b) const;
+        bool operator()(const Item& a, const RankKey& b) const;
+        bool operator()(const RankKey& a, const Item& b) const;
     };
     using Items = std::set<Item, Rank>;
 
     void finish(Items::iterator item, std::vector<std::uint64_t>& finished);
-    static bool better_elsewhere(const Item& item, Recipient recipient);
-    static void tell(Item& item, std::uint32_t id);
-    bool is_news(const Item& item) const { return item.number >= first_news_; }
+    static bool prefers_other_recipient(const Item& item, Recipient recipient);
+    static void add_recipient(Item& item, std::uint32_t id);
+    bool is_new(const Item& item) const { return item.number >= first_new_; }
 
     std::size_t capacity_;
     Items by_rank_;
@@ -106,8 +106,8 @@ private:
     std::vector<Items::iterator> taken_;
     std::uint64_t next_number_ = 0;
     std::size_t bytes_ = 0;
-    std::uint64_t first_news_ = 0;  // items with at least this number are new
-    std::size_t news_ = 0;          // number of new items in the queue
+    std::uint64_t first_new_ = 0;  // items with at least this number are new
+    std::size_t new_items_ = 0;    // number of new items in the queue
     Round last_round_ = Round::Regular;
     std::uint32_t last_recipient_ = 0;
 };

@@ -13,11 +13,11 @@
 namespace muster::swim {
 
 // The saved state of this node's previous run under the same name.
-struct FormerLife {
+struct PreviousRun {
     Endpoint endpoint;              // in the exact form that was advertised
     std::uint32_t incarnation = 0;  // its highest known incarnation
     bool left = false;              // it announced a leave
-    bool operator==(const FormerLife&) const = default;
+    bool operator==(const PreviousRun&) const = default;
 };
 
 struct Config {
@@ -29,7 +29,7 @@ struct Config {
     std::uint16_t bind_port = 7946;
     // The node starts above the previous run's incarnation. If the address has changed, it also
     // performs an address change (swim/address_change.h).
-    std::optional<FormerLife> former;
+    std::optional<PreviousRun> previous_run;
     // The advertised versions. The default matches a Serf agent (docs/protocol/serf.md section
     // 4.1).
     Versions versions{1, 5, 2, 2, 5, 5};

@@ -6,9 +6,9 @@
 
 namespace muster::swim {
 
-class LocalState {
+class Delegate {
 public:
-    virtual ~LocalState() = default;
+    virtual ~Delegate() = default;
 
     // Appends the user state of a push/pull (Serf's clocks, statuses and recent events).
     virtual void append_user_state(bool join, Bytes& out) const = 0;

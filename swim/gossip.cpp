@@ -11,7 +11,7 @@ constexpr Duration extra_delay = std::chrono::microseconds(500);
 constexpr Duration first_spacing = std::chrono::milliseconds(20);
 // A round gives up after this many members for which there was nothing to send. A broadcast
 // remembers only four recipients, so this is reached only when members share an endpoint.
-constexpr unsigned most_in_vain = 8;
+constexpr unsigned max_empty_attempts = 8;
 
 }  // namespace
 
@@ -34,7 +34,7 @@ TimePoint Gossip::next_phase(TimePoint after) const {
     return phase_ + ((after - phase_) / config_.gossip_interval + 1) * config_.gossip_interval;
 }
 
-void Gossip::notice(TimePoint now) {
+void Gossip::update_timers(TimePoint now) {
     if (!started_ || sender_.idle() || table_.size() < 2) {
         next_tick_ = never;
         next_extra_ = never;
@@ -43,7 +43,7 @@ void Gossip::notice(TimePoint now) {
     if (next_tick_ == never) {
         next_tick_ = next_phase(now);
     }
-    if (config_.broadcast_at_once && next_extra_ == never && sender_.has_news()) {
+    if (config_.broadcast_at_once && next_extra_ == never && sender_.has_new_items()) {
         if (now - last_extra_ > config_.gossip_interval) {
             spacing_ = first_spacing;
         }
@@ -76,7 +76,7 @@ void Gossip::tick(TimePoint now, Output& out) {
 // independent random choice (section 9.3), twice as many updates miss a member (58 instead of 29 in
 // 2,000, with 5 to 50 members).
 void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
-    const auto hears = [&](const Member& member) {
+    const auto is_recipient = [&](const Member& member) {
         if (member.name == config_.name) {
             return false;
         }
@@ -86,26 +86,26 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
     };
     const std::size_t n = table_.size();
     unsigned sent = 0;
-    unsigned in_vain = 0;
-    const Member* hearer = nullptr;
-    for (std::size_t looked = 0; looked < n && sent < config_.gossip_nodes; ++looked) {
+    unsigned empty_attempts = 0;
+    const Member* last_recipient = nullptr;
+    for (std::size_t visited = 0; visited < n && sent < config_.gossip_nodes; ++visited) {
         const Member& member = *table_.entries()[cursor_ % n];
-        if (hears(member)) {
+        if (is_recipient(member)) {
             if (sender_.gossip(member.endpoint, member.understands_crc(), round, out)) {
                 ++sent;
             } else if (round == BroadcastQueue::Round::Extra || sender_.idle()) {
                 // Leave the cursor here, so that the next round starts with this member.
                 return;
-            } else if (++in_vain == most_in_vain) {
+            } else if (++empty_attempts == max_empty_attempts) {
                 break;
             }
-            hearer = &member;
+            last_recipient = &member;
         }
         ++cursor_;
     }
     // Every item is waiting for a recipient that does not exist. Resend so that the queues drain.
-    if (round == BroadcastQueue::Round::Regular && sent == 0 && hearer != nullptr) {
-        sender_.gossip_again(hearer->endpoint, hearer->understands_crc(), out);
+    if (round == BroadcastQueue::Round::Regular && sent == 0 && last_recipient != nullptr) {
+        sender_.gossip_again(last_recipient->endpoint, last_recipient->understands_crc(), out);
     }
 }
 

@@ -21,7 +21,7 @@ public:
     // Picks a random phase for the ticks, so that agents started together do not gossip in step.
     void start(TimePoint now);
     // Starts or stops the timers to match the queues. Call after every input.
-    void notice(TimePoint now);
+    void update_timers(TimePoint now);
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;

@@ -22,26 +22,28 @@ Duration nack_delay(const Config& config) {
 
 }  // namespace
 
-Endpoint answer_to(const Source& source, const Endpoint& from) {
+Endpoint reply_address(const Source& source, const Endpoint& from) {
     if (source.port == 0) {
         return from;
     }
     return Endpoint::from_bytes(source.ip, source.port).value_or(from);
 }
 
-Relays::Relays(const Config& config, Membership& membership, Sender& sender, Counters& counters)
-    : config_(config), membership_(membership), sender_(sender), counters_(counters) {}
+IndirectProbes::IndirectProbes(const Config& config, Membership& membership, Sender& sender,
+                               SequenceNumbers& sequences)
+    : config_(config), membership_(membership), sender_(sender), sequences_(sequences) {}
 
-void Relays::request(TimePoint now, const Endpoint& from, const IndirectPing& request,
-                     Output& out) {
+void IndirectProbes::request(TimePoint now, const Endpoint& from, const IndirectPing& request,
+                             Output& out) {
     const std::uint16_t port = request.target_port != 0 ? request.target_port : config_.bind_port;
     const auto target = Endpoint::from_bytes(request.target_ip, port);
     if (!target || request.node.size() > max_name || relays_.size() >= max_relays) {
         return;
     }
-    relays_.push_back({counters_.next_sequence(), request.sequence, answer_to(request.source, from),
-                       request.nack, now + nack_delay(config_), now + config_.probe_timeout});
-    const Endpoint& self = membership_.here();
+    relays_.push_back({sequences_.next_sequence(), request.sequence,
+                       reply_address(request.source, from), request.nack, now + nack_delay(config_),
+                       now + config_.probe_timeout});
+    const Endpoint& self = membership_.local_endpoint();
     message_.clear();
     encode(Ping{relays_.back().sequence, request.node, {self.ip(), self.port(), config_.name}},
            message_);
@@ -49,7 +51,7 @@ void Relays::request(TimePoint now, const Endpoint& from, const IndirectPing& re
     sender_.send(*target, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
 }
 
-bool Relays::ack(TimePoint now, const Ack& ack, Output& out) {
+bool IndirectProbes::ack(TimePoint now, const Ack& ack, Output& out) {
     const auto relay = std::find_if(relays_.begin(), relays_.end(), [&](const Relay& candidate) {
         return candidate.sequence == ack.sequence;
     });
@@ -58,7 +60,7 @@ bool Relays::ack(TimePoint now, const Ack& ack, Output& out) {
     }
     if (now <= relay->expires) {
         message_.clear();
-        encode(Ack{relay->requested, {}}, message_);
+        encode(Ack{relay->requester_sequence, {}}, message_);
         const BytesView parts[] = {message_};
         sender_.send(relay->requester, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
     }
@@ -66,12 +68,12 @@ bool Relays::ack(TimePoint now, const Ack& ack, Output& out) {
     return true;
 }
 
-void Relays::tick(TimePoint now, Output& out) {
+void IndirectProbes::tick(TimePoint now, Output& out) {
     for (Relay& relay : relays_) {
         if (relay.nack && now >= relay.nack_at) {
             relay.nack = false;
             message_.clear();
-            encode(Nack{relay.requested}, message_);
+            encode(Nack{relay.requester_sequence}, message_);
             const BytesView parts[] = {message_};
             sender_.send(relay.requester, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
         }
@@ -79,7 +81,7 @@ void Relays::tick(TimePoint now, Output& out) {
     std::erase_if(relays_, [&](const Relay& relay) { return now >= relay.expires; });
 }
 
-TimePoint Relays::next_deadline() const {
+TimePoint IndirectProbes::next_deadline() const {
     TimePoint next = never;
     for (const Relay& relay : relays_) {
         next = std::min(next, relay.nack ? relay.nack_at : relay.expires);

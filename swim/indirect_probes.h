@@ -13,9 +13,10 @@
 
 namespace muster::swim {
 
-class Relays {
+class IndirectProbes {
 public:
-    Relays(const Config& config, Membership& membership, Sender& sender, Counters& counters);
+    IndirectProbes(const Config& config, Membership& membership, Sender& sender,
+                   SequenceNumbers& sequences);
 
     void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Output& out);
     // Forwards the ack and returns true if it belongs to a relayed ping.
@@ -26,8 +27,8 @@ public:
 
 private:
     struct Relay {
-        std::uint32_t sequence = 0;   // of our ping
-        std::uint32_t requested = 0;  // of the requester's probe
+        std::uint32_t sequence = 0;            // of our ping
+        std::uint32_t requester_sequence = 0;  // of the requester's probe
         Endpoint requester;
         bool nack = false;
         TimePoint nack_at{};
@@ -37,12 +38,12 @@ private:
     const Config& config_;
     Membership& membership_;
     Sender& sender_;
-    Counters& counters_;
+    SequenceNumbers& sequences_;
     std::vector<Relay> relays_;
     Bytes message_;
 };
 
 // Returns the address to reply to: the message's Source if it is complete, otherwise `from`.
-Endpoint answer_to(const Source& source, const Endpoint& from);
+Endpoint reply_address(const Source& source, const Endpoint& from);
 
 }  // namespace muster::swim

@@ -7,40 +7,40 @@ namespace muster::swim {
 
 namespace {
 
-constexpr std::size_t smallest_crowd = 10;  // gossip is fast enough for fewer
-constexpr std::size_t largest_crowd = 256;  // later joins rely on gossip and push/pull
+constexpr std::size_t min_join_batch = 10;   // gossip is fast enough for fewer
+constexpr std::size_t max_join_batch = 256;  // later joins rely on gossip and push/pull
 // These three are relative to the gossip interval. With the `lan` profile, the quiet period is 50
 // ms, a gap of 1 s starts a new batch, and 16 packets are sent every 2 ms (90 Mbit/s).
-constexpr int lulls_per_interval = 4;
-constexpr int crowds_apart = 5;
+constexpr int quiet_periods_per_interval = 4;
+constexpr int batch_gap_intervals = 5;
 constexpr int bursts_per_interval = 100;
-constexpr unsigned burst = 16;  // a socket buffer holds about 90 packets
+constexpr unsigned packets_per_burst = 16;  // a socket buffer holds about 90 packets
 
 }  // namespace
 
-void Introductions::joined(TimePoint now, BytesView name) {
+void JoinForwarder::joined(TimePoint now, BytesView name) {
     if (config_.gossip_interval <= Duration::zero())
         return;
-    if (newcomers_.empty() || now - last_ > crowds_apart * config_.gossip_interval) {
-        newcomers_.clear();
-        lull_ = config_.gossip_interval / lulls_per_interval;
+    if (joiners_.empty() || now - last_join_ > batch_gap_intervals * config_.gossip_interval) {
+        joiners_.clear();
+        quiet_period_ = config_.gossip_interval / quiet_periods_per_interval;
         due_ = never;
     }
-    if (newcomers_.size() == largest_crowd)
+    if (joiners_.size() == max_join_batch)
         return;
-    newcomers_.push_back({Bytes(name), newcomers_.size() + 1});
-    last_ = now;
-    if (newcomers_.size() >= smallest_crowd)
-        due_ = now + lull_;
+    joiners_.push_back({Bytes(name), joiners_.size() + 1});
+    last_join_ = now;
+    if (joiners_.size() >= min_join_batch)
+        due_ = now + quiet_period_;
 }
 
-void Introductions::tick(TimePoint now, Output& out) {
+void JoinForwarder::tick(TimePoint now, Output& out) {
     if (now < due_)
         return;
     unsigned sent = 0;
-    for (Newcomer& newcomer : newcomers_) {
-        while (tell(newcomer, out)) {
-            if (++sent == burst) {
+    for (Joiner& joiner : joiners_) {
+        while (forward_to(joiner, out)) {
+            if (++sent == packets_per_burst) {
                 due_ = now + config_.gossip_interval / bursts_per_interval;
                 return;
             }
@@ -48,24 +48,23 @@ void Introductions::tick(TimePoint now, Output& out) {
     }
     due_ = never;
     // Back off, so that a trickle of joins does not cost a packet to every joiner each time.
-    lull_ *= 2;
+    quiet_period_ *= 2;
 }
 
-const Member* Introductions::present(const Newcomer& newcomer) const {
-    const Member* member = table_.find(newcomer.name);
-    const bool is = member != nullptr && member->state == State::Alive && !member->doubted;
-    return is ? member : nullptr;
+const Member* JoinForwarder::find_alive(const Joiner& joiner) const {
+    const Member* member = table_.find(joiner.name);
+    const bool usable = member != nullptr && member->state == State::Alive && !member->unverified;
+    return usable ? member : nullptr;
 }
 
-bool Introductions::tell(Newcomer& newcomer, Output& out) {
-    const Member* hearer = newcomer.knows < newcomers_.size() ? present(newcomer) : nullptr;
-    if (hearer == nullptr)
+bool JoinForwarder::forward_to(Joiner& joiner, Output& out) {
+    const Member* recipient = joiner.known < joiners_.size() ? find_alive(joiner) : nullptr;
+    if (recipient == nullptr)
         return false;
     std::vector<Bytes> messages;
     std::size_t used = 0;
-    for (; newcomer.knows < newcomers_.size() && messages.size() < max_compound_parts;
-         ++newcomer.knows) {
-        const Member* later = present(newcomers_[newcomer.knows]);
+    for (; joiner.known < joiners_.size() && messages.size() < max_compound_parts; ++joiner.known) {
+        const Member* later = find_alive(joiners_[joiner.known]);
         if (later == nullptr)
             continue;
         Bytes message;
@@ -81,7 +80,7 @@ bool Introductions::tell(Newcomer& newcomer, Output& out) {
     if (messages.empty())
         return false;
     const std::vector<BytesView> parts(messages.begin(), messages.end());
-    sender_.send(hearer->endpoint, parts, Sender::Fill::Bare, hearer->understands_crc(), out);
+    sender_.send(recipient->endpoint, parts, Sender::Fill::Bare, recipient->understands_crc(), out);
     return true;
 }
 

@@ -22,9 +22,9 @@
 
 namespace muster::swim {
 
-class Introductions {
+class JoinForwarder {
 public:
-    Introductions(const Config& config, const MemberTable& table, Sender& sender)
+    JoinForwarder(const Config& config, const MemberTable& table, Sender& sender)
         : config_(config), table_(table), sender_(sender) {}
 
     // Records that `name` joined through this node with no other member in its table, and has
@@ -35,23 +35,23 @@ public:
     TimePoint next_deadline() const { return due_; }
 
 private:
-    struct Newcomer {
+    struct Joiner {
         Bytes name;
-        std::size_t knows = 0;  // it knows the first `known` entries of joiners_
+        std::size_t known = 0;  // it knows the first `known` entries of joiners_
     };
 
     // Returns the joiner's table entry, or null unless it is alive and verified.
-    const Member* present(const Newcomer& newcomer) const;
+    const Member* find_alive(const Joiner& joiner) const;
     // Sends `joiner` one packet of members that it does not know. Returns false if there is nothing
     // to send.
-    bool tell(Newcomer& newcomer, Output& out);
+    bool forward_to(Joiner& joiner, Output& out);
 
     const Config& config_;
     const MemberTable& table_;
     Sender& sender_;
-    std::vector<Newcomer> newcomers_;  // the current batch, in order of joining
-    TimePoint last_;                   // time of the latest join
-    Duration lull_{};                  // forwarding starts after this long without a join
+    std::vector<Joiner> joiners_;  // the current batch, in order of joining
+    TimePoint last_join_;          // time of the latest join
+    Duration quiet_period_{};      // forwarding starts after this long without a join
     TimePoint due_ = never;
 };
 

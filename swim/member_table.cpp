@@ -14,7 +14,7 @@ const Member* MemberTable::find(BytesView name) const {
     return found == by_name_.end() ? nullptr : found->second;
 }
 
-const Member* MemberTable::resident(const Endpoint& peer, BytesView self) const {
+const Member* MemberTable::find_by_address(const Endpoint& peer, BytesView self) const {
     struct Neighbours {
         const Member* last = nullptr;
         std::size_t count = 0;
@@ -59,19 +59,19 @@ void MemberTable::set_state(Member& member, State state, TimePoint now) {
     if (member.state == State::Suspect) {
         std::erase(suspects_, &member);
         member.suspicion.reset();
-        retimed(member);
-        ++unrest_;
+        update_deadlines(member);
+        ++suspects_version_;
     }
     member.state = state;
     member.state_change = now;
     if (member.is_live() != was_live) {
         live_ = was_live ? live_ - 1 : live_ + 1;
-        ++turnover_;
-        last_turned_ = &member;
+        ++live_version_;
+        last_changed_ = &member;
     }
     if (state == State::Suspect) {
         suspects_.push_back(&member);
-        ++unrest_;
+        ++suspects_version_;
     }
 }
 
@@ -82,45 +82,45 @@ std::vector<Bytes> MemberTable::reap(TimePoint before, BytesView self) {
             return false;
         }
         by_name_.erase(member->name);
-        last_turned_ = last_turned_ == member.get() ? nullptr : last_turned_;
+        last_changed_ = last_changed_ == member.get() ? nullptr : last_changed_;
         names.push_back(std::move(member->name));
         return true;
     });
     return names;
 }
 
-void MemberTable::Earliest::take(const Member& member) {
-    const auto lower = [&](TimePoint& earliest, const Member*& of, TimePoint time) {
+void MemberTable::Earliest::add(const Member& member) {
+    const auto lower = [&](TimePoint& earliest, const Member*& owner, TimePoint time) {
         if (time < earliest) {
             earliest = time;
-            of = &member;
+            owner = &member;
         }
     };
     const Suspicion& suspicion = *member.suspicion;
-    lower(due.verdict, whose[0], suspicion.deadline());
-    if (suspicion.ours) {
-        lower(due.ours, whose[1], suspicion.tell_at);
+    lower(deadlines.expiry, owners[0], suspicion.deadline());
+    if (suspicion.is_local) {
+        lower(deadlines.notify_local, owners[1], suspicion.notify_at);
     } else {
-        lower(due.hearsay, whose[2], suspicion.tell_at);
+        lower(deadlines.notify_remote, owners[2], suspicion.notify_at);
     }
 }
 
 MemberTable::Earliest MemberTable::find_earliest() const {
     Earliest earliest;
     for (const Member* const member : suspects_) {
-        earliest.take(*member);
+        earliest.add(*member);
     }
     return earliest;
 }
 
-void MemberTable::retimed(const Member& member) {
+void MemberTable::update_deadlines(const Member& member) {
     if (!earliest_) {
         return;
     }
-    if (std::count(earliest_->whose.begin(), earliest_->whose.end(), &member) > 0) {
+    if (std::count(earliest_->owners.begin(), earliest_->owners.end(), &member) > 0) {
         earliest_.reset();
     } else if (member.suspicion) {
-        earliest_->take(member);
+        earliest_->add(member);
     }
 }
 
@@ -136,7 +136,7 @@ void MemberTable::check() const {
     }
     MUSTER_ASSERT(live == live_ && suspects == suspects_.size());
     MUSTER_ASSERT(by_name_.size() == order_.size());
-    MUSTER_ASSERT(!earliest_ || earliest_->due == find_earliest().due);
+    MUSTER_ASSERT(!earliest_ || earliest_->deadlines == find_earliest().deadlines);
 }
 
 }  // namespace muster::swim

@@ -31,15 +31,15 @@ struct Member {
     std::unique_ptr<Suspicion> suspicion;  // while state is Suspect
     std::uint32_t incarnation = 0;
     State state = State::Dead;
-    bool doubted = false;  // no sign that it is alive since this node's last long pause
+    bool unverified = false;  // no sign that it is alive since this node's last long pause
     Endpoint endpoint;
     Versions versions;
-    std::uint32_t probed = 0;  // in probe intervals of our clock (swim/probe_schedule.h)
-    bool overdue = false;      // our last probe got no direct ack in time
+    std::uint32_t last_probed = 0;   // in probe intervals of our clock (swim/probe_schedule.h)
+    bool missed_direct_ack = false;  // our last probe got no direct ack in time
     Bytes meta;
     TimePoint state_change{};
-    LastHeard heard;  // acks to our own probes
-    Relapses relapses;
+    LastHeard last_heard;  // acks to our own probes
+    RefutationRate refutation_rate;
 
     bool is_live() const { return state == State::Alive || state == State::Suspect; }
     bool is_gone() const { return !is_live(); }
@@ -53,11 +53,11 @@ public:
     // Returns the number of alive or suspect entries.
     std::size_t live() const { return live_; }
     // Returns a counter that is incremented whenever a member joins or leaves the live set.
-    std::uint64_t turnover() const { return turnover_; }
+    std::uint64_t live_version() const { return live_version_; }
     // Returns the member that last changed live_version(), or null if it has been erased.
-    Member* last_turned() const { return last_turned_; }
+    Member* last_changed() const { return last_changed_; }
     // Returns a counter that changes whenever the set of suspects changes.
-    std::uint64_t unrest() const { return unrest_; }
+    std::uint64_t suspects_version() const { return suspects_version_; }
 
     Member* find(BytesView name);
     const Member* find(BytesView name) const;
@@ -66,7 +66,7 @@ public:
     // An inbound connection does not come from the advertised port, so without an exact match this
     // returns the only member on that host other than `self`. Live members take precedence, because
     // an address may have been reused.
-    const Member* resident(const Endpoint& peer, BytesView self) const;
+    const Member* find_by_address(const Endpoint& peer, BytesView self) const;
 
     // Inserts an entry that is dead at incarnation 0, at a random position in the probe order.
     // REQUIRES: find(name) == nullptr
@@ -85,35 +85,35 @@ public:
     // Fills `out` with k distinct random entries that satisfy `accept`, or with all such entries if
     // there are fewer.
     template <class Predicate>
-    void choose(std::size_t k, Random& random, Predicate wanted, std::vector<Member*>& out);
+    void choose(std::size_t k, Random& random, Predicate accept, std::vector<Member*>& out);
 
     // Returns the suspect members, in no particular order.
     const std::vector<Member*>& suspects() const { return suspects_; }
 
     // The earliest deadlines over all suspicions, or `never`. They are cached because they are read
     // after every input.
-    struct Due {
-        TimePoint verdict = never;  // Suspicion::deadline()
-        TimePoint ours = never;     // notify_at of suspicions raised by our probes
-        TimePoint hearsay = never;  // notify_at of the other suspicions
-        bool operator==(const Due&) const = default;
+    struct Deadlines {
+        TimePoint expiry = never;         // Suspicion::deadline()
+        TimePoint notify_local = never;   // notify_at of suspicions raised by our probes
+        TimePoint notify_remote = never;  // notify_at of the other suspicions
+        bool operator==(const Deadlines&) const = default;
     };
-    const Due& due() const {
-        return (earliest_ ? *earliest_ : earliest_.emplace(find_earliest())).due;
+    const Deadlines& deadlines() const {
+        return (earliest_ ? *earliest_ : earliest_.emplace(find_earliest())).deadlines;
     }
     // Updates the cached deadlines. Call after creating a member's suspicion or changing one of its
     // times. All suspects are rescanned only if this member held one of the earliest deadlines,
     // which is rare even when thousands fail at once.
-    void retimed(const Member& member);
+    void update_deadlines(const Member& member);
 
     // Aborts if the counts, deadlines or index do not match the entries. Takes linear time.
     void check() const;
 
 private:
     struct Earliest {
-        Due due;
-        std::array<const Member*, 3> whose{};  // the member that holds each deadline
-        void take(const Member& member);
+        Deadlines deadlines;
+        std::array<const Member*, 3> owners{};  // the member that holds each deadline
+        void add(const Member& member);
     };
     Earliest find_earliest() const;
 
@@ -123,13 +123,13 @@ private:
     mutable std::optional<Earliest> earliest_;
     std::vector<std::size_t> draw_;  // reused by choose()
     std::size_t live_ = 0;
-    std::uint64_t turnover_ = 0;
-    Member* last_turned_ = nullptr;
-    std::uint64_t unrest_ = 0;
+    std::uint64_t live_version_ = 0;
+    Member* last_changed_ = nullptr;
+    std::uint64_t suspects_version_ = 0;
 };
 
 template <class Predicate>
-void MemberTable::choose(std::size_t k, Random& random, Predicate wanted,
+void MemberTable::choose(std::size_t k, Random& random, Predicate accept,
                          std::vector<Member*>& out) {
     out.clear();
     // In a large table, a few random draws almost always succeed. If they do not, fall back to a
@@ -140,7 +140,7 @@ void MemberTable::choose(std::size_t k, Random& random, Predicate wanted,
     };
     for (std::size_t tries = 0; tries < 3 * k && n >= 3 * k && out.size() < k; ++tries) {
         Member* member = order_[static_cast<std::size_t>(random.below(n))].get();
-        if (wanted(*member) && !taken(member)) {
+        if (accept(*member) && !taken(member)) {
             out.push_back(member);
         }
     }
@@ -154,7 +154,7 @@ void MemberTable::choose(std::size_t k, Random& random, Predicate wanted,
     for (std::size_t i = 0; i < n && out.size() < k; ++i) {
         std::swap(draw_[i], draw_[i + static_cast<std::size_t>(random.below(n - i))]);
         Member* member = order_[draw_[i]].get();
-        if (wanted(*member) && !taken(member)) {
+        if (accept(*member) && !taken(member)) {
             out.push_back(member);
         }
     }

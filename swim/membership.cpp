@@ -21,18 +21,19 @@ bool acceptable_versions(BytesView vsn) {
 }
 
 Cause cause_of_alive(Origin origin, const Member& member) {
-    if (origin.kind == Origin::Kind::Exchange) {
+    if (origin.kind == Origin::Kind::PushPull) {
         return {CauseKind::PushPull, Bytes(origin.peer), {}};
     }
-    const bool accused = member.state == State::Suspect || member.state == State::Dead;
-    return {accused && member.incarnation > 0 ? CauseKind::Refuted : CauseKind::Alive, {}, {}};
+    const bool was_suspected = member.state == State::Suspect || member.state == State::Dead;
+    return {
+        was_suspected && member.incarnation > 0 ? CauseKind::Refuted : CauseKind::Alive, {}, {}};
 }
 
 Cause cause_of_suspect(Origin origin, BytesView from) {
     switch (origin.kind) {
         case Origin::Kind::OwnProbe:
             return {CauseKind::ProbeFailed, Bytes(from), {}};
-        case Origin::Kind::Exchange:
+        case Origin::Kind::PushPull:
             return {CauseKind::PushPull, Bytes(origin.peer), {}};
         default:
             return {CauseKind::Accused, Bytes(from), {}};
@@ -44,8 +45,8 @@ Cause cause_of_dead(Origin origin, const Dead& dead, const Member& member) {
         return {CauseKind::Left, {}, {}};
     }
     if (origin.kind == Origin::Kind::Timeout && member.suspicion) {
-        const auto& accusers = member.suspicion->accusers();
-        return {CauseKind::TimedOut, accusers.front(), {accusers.begin() + 1, accusers.end()}};
+        const auto& reporters = member.suspicion->reporters();
+        return {CauseKind::TimedOut, reporters.front(), {reporters.begin() + 1, reporters.end()}};
     }
     return {CauseKind::DeclaredDead, Bytes(dead.from), {}};
 }
@@ -59,7 +60,7 @@ Membership::Membership(const Config& config, MemberTable& table, Sender& sender,
       sender_(sender),
       awareness_(awareness),
       random_(random),
-      incarnation_(config.former ? config.former->incarnation : 0) {}
+      incarnation_(config.previous_run ? config.previous_run->incarnation : 0) {}
 
 Member& Membership::self() {
     MUSTER_ASSERT(self_ != nullptr);
@@ -71,7 +72,7 @@ const Member& Membership::self() const {
     return *self_;
 }
 
-void Membership::resize() {
+void Membership::update_population() {
     sender_.set_member_population(table_.size());
 }
 
@@ -80,17 +81,17 @@ void Membership::announce(TimePoint now, const Endpoint& endpoint, BytesView met
     const bool first = self_ == nullptr;
     if (first) {
         self_ = &table_.insert(config_.name, endpoint, random_);
-        resize();
+        update_population();
     }
     leaving_ = false;
     silent_ = false;
-    here_ = endpoint;
+    local_endpoint_ = endpoint;
     const Endpoint before_endpoint = std::exchange(self_->endpoint, endpoint);
     self_->meta = meta;
     self_->versions = config_.versions;
-    self_->incarnation = raise();
+    self_->incarnation = next_incarnation();
     if (!first && before_endpoint != endpoint) {
-        arrived_ = incarnation_;
+        moved_at_incarnation_ = incarnation_;
     }
     const State before = self_->state;
     if (before != State::Alive) {
@@ -106,20 +107,20 @@ void Membership::announce(TimePoint now, const Endpoint& endpoint, BytesView met
 void Membership::leave(TimePoint now, std::uint64_t ticket, Output& out) {
     leaving_ = true;
     silent_ = false;
-    const Dead statement{incarnation_, config_.name, config_.name};
-    declare_dead(now, self(), statement, {CauseKind::Left, {}, {}}, out);
-    broadcast_dead(statement, ticket, out);
+    const Dead message{incarnation_, config_.name, config_.name};
+    declare_dead(now, self(), message, {CauseKind::Left, {}, {}}, out);
+    broadcast_dead(message, ticket, out);
 }
 
-void Membership::doubt_all() {
+void Membership::mark_all_unverified() {
     for (const auto& member : table_.entries()) {
-        member->doubted = member.get() != self_;
+        member->unverified = member.get() != self_;
     }
 }
 
 void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output& out) {
     if (alive.node.size() > max_name || alive.meta.size() > max_meta) {
-        ++refused_;
+        ++rejected_;
         return;
     }
     const bool about_self = alive.node == config_.name;
@@ -137,12 +138,12 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
             return;
         }
         member = &table_.insert(alive.node, *endpoint, random_);
-        resize();
+        update_population();
     }
-    member->doubted = false;
+    member->unverified = false;
     bool moves = false;
     if (about_self && member->endpoint != *endpoint &&
-        (endpoint == former_ || endpoint->plain() == here_.plain())) {
+        (endpoint == old_endpoint_ || endpoint->plain() == local_endpoint_.plain())) {
         // This is not a conflict. It is an echo of our earlier update, or the peer is out of date.
         incarnation_ = std::max(incarnation_, alive.incarnation);
         return;
@@ -163,15 +164,15 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
     if (about_self) {
         const bool same =
             alive.meta == member->meta && Versions::from_bytes(alive.vsn) == member->versions;
-        if (judge_about_self({member->state, member->incarnation}, Claim::Alive, alive.incarnation,
-                             same, leaving_) == Verdict::Refute) {
+        if (judge_about_self({member->state, member->incarnation}, UpdateKind::Alive,
+                             alive.incarnation, same, leaving_) == Verdict::Refute) {
             refute(alive.incarnation, out);
         }
         return;
     }
-    if (!moves && judge({member->state, member->incarnation}, Claim::Alive, alive.incarnation) ==
-                      Verdict::Ignore) {
-        remind(*member, out);
+    if (!moves && judge({member->state, member->incarnation}, UpdateKind::Alive,
+                        alive.incarnation) == Verdict::Ignore) {
+        maybe_send_dead_to(*member, out);
         return;
     }
     apply_alive(now, *member, alive, *endpoint, cause_of_alive(origin, *member), out);
@@ -181,15 +182,15 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
 // rejoined through a peer that had reaped it, so it does not know its previous incarnation. A dead
 // message makes it refute at once. Under memberlist's rules it would stay dead here until the next
 // push/pull. Only about eight members need to send that message.
-void Membership::remind(const Member& member, Output& out) {
+void Membership::maybe_send_dead_to(const Member& member, Output& out) {
     constexpr double enough = 8;
     if (config_.correct_stale && !member.is_live() &&
         random_.chance(enough / static_cast<double>(table_.live()))) {
-        tell_of_its_end(member, out);
+        send_dead_to(member, out);
     }
 }
 
-void Membership::tell_of_its_end(const Member& member, Output& out) {
+void Membership::send_dead_to(const Member& member, Output& out) {
     const BytesView from = member.state == State::Left ? BytesView(member.name) : config_.name;
     message_.clear();
     encode(Dead{member.incarnation, member.name, from}, message_);
@@ -212,7 +213,8 @@ void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
     const State before = member.state;
     const bool changed = member.meta != alive.meta;
     if (!changed && before != State::Left && alive.incarnation > member.incarnation) {
-        member.relapses.note(now, config_.probe_interval, alive.incarnation - member.incarnation);
+        member.refutation_rate.note(now, config_.probe_interval,
+                                    alive.incarnation - member.incarnation);
     }
     member.endpoint = endpoint;
     member.meta = alive.meta;
@@ -222,28 +224,33 @@ void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
         table_.set_state(member, State::Alive, now);
     }
     broadcast_alive(member, 0, out);
-    const auto tell = [&](WireEvent::Kind kind, Cause why) {
-        out.events.push_back(
-            {kind, member.name, before, State::Alive, member.incarnation, std::move(why), {}});
+    const auto emit = [&](WireEvent::Kind kind, Cause event_cause) {
+        out.events.push_back({kind,
+                              member.name,
+                              before,
+                              State::Alive,
+                              member.incarnation,
+                              std::move(event_cause),
+                              {}});
     };
     if (before == State::Dead || before == State::Left) {
-        tell(WireEvent::Kind::Join, std::move(cause));
+        emit(WireEvent::Kind::Join, std::move(cause));
         return;
     }
     if (before == State::Suspect) {
-        tell(WireEvent::Kind::Cleared, cause);
+        emit(WireEvent::Kind::Cleared, cause);
     }
     if (changed) {
-        tell(WireEvent::Kind::Update, {CauseKind::Updated, {}, {}});
+        emit(WireEvent::Kind::Update, {CauseKind::Updated, {}, {}});
     }
     if (!changed && before == State::Alive) {
-        tell(WireEvent::Kind::Refreshed, cause);
+        emit(WireEvent::Kind::Refreshed, cause);
     }
 }
 
 void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, Output& out) {
     if (suspect.from.size() > max_name) {
-        ++refused_;
+        ++rejected_;
         return;
     }
     Member* member = table_.find(suspect.node);
@@ -251,33 +258,33 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
         return;
     }
     if (member == self_) {
-        if (judge_about_self({member->state, member->incarnation}, Claim::Suspect,
+        if (judge_about_self({member->state, member->incarnation}, UpdateKind::Suspect,
                              suspect.incarnation,
                              /*same=*/false, leaving_) == Verdict::Refute) {
             refute(suspect.incarnation, out);
-        } else if (!hear_straggler(HeldAs::Alive, suspect.incarnation, suspect.from)) {
-            correct(suspect.incarnation, suspect.from, out);
+        } else if (!note_stale_reporter(StateAtPeer::Alive, suspect.incarnation, suspect.from)) {
+            correct_reporter(suspect.incarnation, suspect.from, out);
         }
         return;
     }
     const Verdict verdict =
-        judge({member->state, member->incarnation}, Claim::Suspect, suspect.incarnation);
+        judge({member->state, member->incarnation}, UpdateKind::Suspect, suspect.incarnation);
     if (verdict == Verdict::Ignore) {
         return;
     }
-    const auto pass_on = [&] {
+    const auto rebroadcast = [&] {
         message_.clear();
         encode(suspect, message_);
         sender_.broadcast(member->name, message_, 0, out);
     };
     if (verdict == Verdict::Confirm) {
         if (member->suspicion->confirm(suspect.from)) {
-            table_.retimed(*member);
-            pass_on();
+            table_.update_deadlines(*member);
+            rebroadcast();
         }
         return;
     }
-    pass_on();
+    rebroadcast();
     member->incarnation = suspect.incarnation;
     table_.set_state(*member, State::Suspect, now);
     // Expect no confirmations if there are too few members to provide them (section 8.5).
@@ -291,9 +298,9 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
                           min * static_cast<Duration::rep>(config_.suspicion_max_timeout_mult)},
         suspect.from);
     if (config_.accuse_first) {
-        member->suspicion->tell_at = now + hearsay_delay(config_, min);
+        member->suspicion->notify_at = now + hearsay_delay(config_, min);
     }
-    table_.retimed(*member);
+    table_.update_deadlines(*member);
     out.events.push_back({WireEvent::Kind::Suspect,
                           member->name,
                           State::Alive,
@@ -305,7 +312,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
 
 void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& out) {
     if (dead.from.size() > max_name) {
-        ++refused_;
+        ++rejected_;
         return;
     }
     Member* member = table_.find(dead.node);
@@ -313,15 +320,16 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
         return;
     }
     if (member == self_) {
-        if (judge_about_self({member->state, member->incarnation}, Claim::Dead, dead.incarnation,
+        if (judge_about_self({member->state, member->incarnation}, UpdateKind::Dead,
+                             dead.incarnation,
                              /*same=*/false, leaving_) == Verdict::Refute) {
             refute(dead.incarnation, out);
-        } else if (!hear_straggler(HeldAs::Dead, dead.incarnation, dead.from)) {
-            correct(dead.incarnation, dead.from, out);
+        } else if (!note_stale_reporter(StateAtPeer::Dead, dead.incarnation, dead.from)) {
+            correct_reporter(dead.incarnation, dead.from, out);
         }
         return;
     }
-    if (judge({member->state, member->incarnation}, Claim::Dead, dead.incarnation) ==
+    if (judge({member->state, member->incarnation}, UpdateKind::Dead, dead.incarnation) ==
         Verdict::Ignore) {
         return;
     }
@@ -332,8 +340,8 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
     declare_dead(now, *member, dead, std::move(cause), out);
     // A peer's table may contain the leave of a previous run that all other members have reaped.
     // Left members receive no gossip, so notify the member directly to let it refute.
-    if (origin.kind == Origin::Kind::Exchange && config_.correct_stale) {
-        tell_of_its_end(*member, out);
+    if (origin.kind == Origin::Kind::PushPull && config_.correct_stale) {
+        send_dead_to(*member, out);
     }
 }
 
@@ -354,15 +362,15 @@ void Membership::declare_dead(TimePoint now, Member& member, const Dead& dead, C
 
 // Only a forged or corrupted message can push the incarnation to its maximum. It then wraps to 1,
 // which peers accept once they have reaped the dead entry.
-std::uint32_t Membership::raise() {
+std::uint32_t Membership::next_incarnation() {
     incarnation_ = incarnation_ == std::numeric_limits<std::uint32_t>::max() ? 1 : incarnation_ + 1;
     return incarnation_;
 }
 
 // See section 7.5.
-void Membership::refute(std::uint32_t accused, Output& out) {
-    incarnation_ = std::max(incarnation_, accused);
-    self().incarnation = raise();
+void Membership::refute(std::uint32_t reported_incarnation, Output& out) {
+    incarnation_ = std::max(incarnation_, reported_incarnation);
+    self().incarnation = next_incarnation();
     ++refutations_;
     awareness_.apply(1);
     if (!silent_) {
@@ -380,9 +388,10 @@ void Membership::refute(std::uint32_t accused, Output& out) {
 // Sends our alive message to a member that suspects an incarnation we have already refuted. That
 // member missed the refutation, whose broadcast has finished. Under memberlist's rules we would
 // ignore the message, and the member would declare us dead.
-void Membership::correct(std::uint32_t accused, BytesView accuser, Output& out) {
-    const Member* member = table_.find(accuser);
-    if (!config_.correct_stale || leaving_ || silent_ || accused >= incarnation_ ||
+void Membership::correct_reporter(std::uint32_t reported_incarnation, BytesView reporter,
+                                  Output& out) {
+    const Member* member = table_.find(reporter);
+    if (!config_.correct_stale || leaving_ || silent_ || reported_incarnation >= incarnation_ ||
         member == nullptr || member == self_ || !member->is_live()) {
         return;
     }
@@ -412,7 +421,7 @@ void Membership::broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& 
 
 void Membership::expire_suspicions(TimePoint now, Output& out) {
     // Declaring a member dead removes it from the list, so search again after each one.
-    while (table_.due().verdict <= now) {
+    while (table_.deadlines().expiry <= now) {
         const auto& suspects = table_.suspects();
         const auto expired = std::find_if(
             suspects.begin(), suspects.end(),
@@ -423,11 +432,11 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
         // A node that has received nothing for the whole suspicion is isolated and decides alone.
         // The extension is bounded, because members that already know of the death do not confirm
         // it.
-        const bool in_touch = now - heard_others_ < suspicion.longest();
+        const bool in_touch = now - last_packet_ < suspicion.max_timeout();
         if (config_.second_opinion && in_touch && suspicion.unconfirmed() &&
-            now < suspicion.start() + 2 * suspicion.longest()) {
-            suspicion.wait(now + config_.interval());
-            table_.retimed(member);
+            now < suspicion.start() + 2 * suspicion.max_timeout()) {
+            suspicion.extend(now + config_.interval());
+            table_.update_deadlines(member);
             continue;
         }
         dead(now, {member.incarnation, member.name, config_.name}, {Origin::Kind::Timeout, {}},
@@ -436,7 +445,7 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
 }
 
 TimePoint Membership::next_suspicion_deadline() const {
-    return table_.due().verdict;
+    return table_.deadlines().expiry;
 }
 
 // Merging a peer's table (docs/protocol/memberlist.md sections 3.13 and 9.4).
@@ -444,7 +453,7 @@ TimePoint Membership::next_suspicion_deadline() const {
 namespace {
 
 // The versions that all alive members of both tables support. Every member must use one of them.
-struct Common {
+struct VersionRange {
     std::uint8_t protocol_min = 0;
     std::uint8_t protocol_max = 255;
     std::uint8_t delegate_min = 0;
@@ -457,7 +466,7 @@ struct Common {
         delegate_max = std::min(delegate_max, versions.delegate_max);
     }
 
-    std::optional<std::string> refuses(BytesView name, const Versions& versions) const {
+    std::optional<std::string> check(BytesView name, const Versions& versions) const {
         const auto outside = [&](const char* what, unsigned current, unsigned min, unsigned max) {
             return std::string(what) + " version " + std::to_string(current) + " of member " +
                    std::string(name) + " is outside what all understand: [" + std::to_string(min) +
@@ -474,32 +483,32 @@ struct Common {
 };
 
 // Fewer than six bytes count as version 0 (section 3.13 step 2).
-Versions spoken(BytesView vsn) {
+Versions versions_or_zero(BytesView vsn) {
     return vsn.size() < 6 ? Versions{} : Versions::from_bytes(vsn);
 }
 
 }  // namespace
 
-std::optional<std::string> Membership::incompatible(const PushPull& remote) const {
-    Common common;
+std::optional<std::string> Membership::incompatible(const PushPullMessage& remote) const {
+    VersionRange range;
     for (const NodeState& node : remote.nodes) {
         if (node.state == static_cast<std::int64_t>(State::Alive) && node.vsn.size() >= 5) {
-            common.narrow(Versions::from_bytes(node.vsn));
+            range.narrow(Versions::from_bytes(node.vsn));
         }
     }
     for (const auto& member : table_.entries()) {
         if (member->state == State::Alive) {
-            common.narrow(member->versions);
+            range.narrow(member->versions);
         }
     }
     for (const NodeState& node : remote.nodes) {
-        if (auto refusal = common.refuses(node.name, spoken(node.vsn))) {
-            return refusal;
+        if (auto error = range.check(node.name, versions_or_zero(node.vsn))) {
+            return error;
         }
     }
     for (const auto& member : table_.entries()) {
-        if (auto refusal = common.refuses(member->name, member->versions)) {
-            return refusal;
+        if (auto error = range.check(member->name, member->versions)) {
+            return error;
         }
     }
     return std::nullopt;
@@ -507,11 +516,11 @@ std::optional<std::string> Membership::incompatible(const PushPull& remote) cons
 
 void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer,
                        Output& out) {
-    const Origin origin{Origin::Kind::Exchange, peer};
+    const Origin origin{Origin::Kind::PushPull, peer};
     // memberlist records itself as the reporter of a peer's suspicion. A lone reporter would then
     // see its own suspicion come back as a confirmation (docs/detection.md, S13).
-    const bool ours = !config_.second_opinion || peer.empty();
-    const BytesView accuser = ours ? config_.name : peer;
+    const bool report_as_self = !config_.second_opinion || peer.empty();
+    const BytesView reporter = report_as_self ? config_.name : peer;
     const auto suspected = [this](BytesView name) {
         const Member* member = table_.find(name);
         return member != nullptr && member->state == State::Suspect;
@@ -528,8 +537,8 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
             // A member that the peer records as dead only becomes suspect here.
             case static_cast<std::int64_t>(State::Suspect):
             case static_cast<std::int64_t>(State::Dead):
-                if (ours || !suspected(node.name)) {
-                    suspect(now, {node.incarnation, node.name, accuser}, origin, out);
+                if (report_as_self || !suspected(node.name)) {
+                    suspect(now, {node.incarnation, node.name, reporter}, origin, out);
                 }
                 break;
             default:
@@ -545,24 +554,24 @@ namespace {
 
 // The largest cluster in which an address change is also sent directly to each member. In larger
 // clusters, gossip sends enough copies that members rarely miss an update.
-constexpr std::size_t told_directly = 64;
+constexpr std::size_t max_direct_members = 64;
 // The same limit for the final leave. It is higher because a member that misses the leave cannot
 // learn of it after we restart. With 500 members, that happens to one pair in 60,000. From this
 // size on, each member transmits an update 16 times instead of 12, and misses are very rare.
-constexpr std::size_t told_of_our_end = 1000;
+constexpr std::size_t max_final_leave_members = 1000;
 
 }  // namespace
 
-void Membership::begin(TimePoint now, const Endpoint& endpoint, const Endpoint& here,
-                       BytesView meta, Output& out) {
+void Membership::start_silently(TimePoint now, const Endpoint& endpoint,
+                                const Endpoint& local_endpoint, BytesView meta, Output& out) {
     MUSTER_ASSERT(self_ == nullptr);
     self_ = &table_.insert(config_.name, endpoint, random_);
-    resize();
+    update_population();
     silent_ = true;
-    here_ = here;
+    local_endpoint_ = local_endpoint;
     self_->meta = meta;
     self_->versions = config_.versions;
-    self_->incarnation = raise();
+    self_->incarnation = next_incarnation();
     const State before = self_->state;
     table_.set_state(*self_, State::Alive, now);
     out.events.push_back({WireEvent::Kind::Join,
@@ -575,19 +584,19 @@ void Membership::begin(TimePoint now, const Endpoint& endpoint, const Endpoint& 
 }
 
 void Membership::revive(TimePoint now, std::uint64_t ticket, Output& out) {
-    MUSTER_ASSERT(former_.has_value());
+    MUSTER_ASSERT(old_endpoint_.has_value());
     leaving_ = false;
     silent_ = false;
-    self().endpoint = *former_;
-    self().incarnation = raise();
+    self().endpoint = *old_endpoint_;
+    self().incarnation = next_incarnation();
     if (self().state != State::Alive) {
         table_.set_state(self(), State::Alive, now);
     }
     broadcast_alive(self(), ticket, out);
 }
 
-void Membership::set_here(const Endpoint& here) {
-    here_ = here;
+void Membership::set_local_endpoint(const Endpoint& local_endpoint) {
+    local_endpoint_ = local_endpoint;
 }
 
 void Membership::depart(TimePoint now, std::uint64_t ticket, Output& out) {
@@ -603,21 +612,21 @@ void Membership::repeat(Output& out) {
 
 // In a small cluster, gossip sends each update only a few times. A member that misses one keeps
 // sending to the old address, so we might never find out and retry.
-void Membership::tell_all(Output& out) {
-    tell_each(told_directly, out);
+void Membership::send_to_all(Output& out) {
+    send_to_each(max_direct_members, out);
 }
 
 // This is not done in leave(), because Serf reports a failure if the dead message arrives before
 // our leave intent.
-void Membership::say_goodbye(Output& out) {
+void Membership::send_final_leave(Output& out) {
     MUSTER_ASSERT(leaving_);
     message_.clear();
     encode(Dead{incarnation_, config_.name, config_.name}, message_);
-    tell_each(told_of_our_end, out);
+    send_to_each(max_final_leave_members, out);
 }
 
-void Membership::tell_each(std::size_t most, Output& out) {
-    if (table_.live() > most) {
+void Membership::send_to_each(std::size_t max_live, Output& out) {
+    if (table_.live() > max_live) {
         return;
     }
     const BytesView parts[] = {message_};
@@ -632,36 +641,37 @@ void Membership::tell_each(std::size_t most, Output& out) {
 // Adopts the other form (4 or 16 bytes) of our address if a peer uses it. That happens when a Serf
 // agent ran here under our name and did not leave. Peers compare raw bytes and would reject our
 // form. This is done only once, because two peers could disagree.
-void Membership::take_form(const Endpoint& held) {
-    if (former_ || leaving_ || held == here_ || held.plain() != here_.plain() ||
-        std::exchange(has_taken_form_, true)) {
+void Membership::adopt_address_form(const Endpoint& recorded) {
+    if (old_endpoint_ || leaving_ || recorded == local_endpoint_ ||
+        recorded.plain() != local_endpoint_.plain() || std::exchange(adopted_address_form_, true)) {
         return;
     }
-    here_ = held;
-    self().endpoint = held;
+    local_endpoint_ = recorded;
+    self().endpoint = recorded;
 }
 
-void Membership::hear_about_self(const PushPull& remote, BytesView peer) {
+void Membership::read_own_entry(const PushPullMessage& remote, BytesView peer) {
     const auto entry =
         std::find_if(remote.nodes.begin(), remote.nodes.end(),
                      [&](const NodeState& node) { return node.name == config_.name; });
     const auto endpoint =
         entry == remote.nodes.end() ? std::nullopt : Endpoint::from_bytes(entry->ip, entry->port);
-    if (!former_) {
+    if (!old_endpoint_) {
         if (endpoint && entry->state != static_cast<std::int64_t>(State::Left)) {
-            take_form(*endpoint);
+            adopt_address_form(*endpoint);
         }
         return;
     }
     if (entry == remote.nodes.end()) {
-        heard_ = Heard{HeldAs::Unknown, 0, Bytes(peer)};
+        peer_report_ = PeerReport{StateAtPeer::Unknown, 0, Bytes(peer)};
         return;
     }
-    if (endpoint == here_ || entry->state == static_cast<std::int64_t>(State::Left)) {
-        heard_ = Heard{HeldAs::Left, entry->incarnation, Bytes(peer)};
-    } else if (endpoint == former_) {
+    if (endpoint == local_endpoint_ || entry->state == static_cast<std::int64_t>(State::Left)) {
+        peer_report_ = PeerReport{StateAtPeer::Left, entry->incarnation, Bytes(peer)};
+    } else if (endpoint == old_endpoint_) {
         const bool dead = entry->state == static_cast<std::int64_t>(State::Dead);
-        heard_ = Heard{dead ? HeldAs::Dead : HeldAs::Alive, entry->incarnation, Bytes(peer)};
+        peer_report_ = PeerReport{dead ? StateAtPeer::Dead : StateAtPeer::Alive, entry->incarnation,
+                                  Bytes(peer)};
     } else {
         return;  // an unrelated address, so not a previous run of this node
     }
@@ -670,35 +680,37 @@ void Membership::hear_about_self(const PushPull& remote, BytesView peer) {
 
 // A peer that suspects an incarnation from the old address still records us there. Returns true if
 // this is such a peer.
-bool Membership::hear_straggler(HeldAs held, std::uint32_t accused, BytesView accuser) {
-    if (!former_ || accused >= arrived_ || accuser == config_.name) {
+bool Membership::note_stale_reporter(StateAtPeer state, std::uint32_t reported_incarnation,
+                                     BytesView reporter) {
+    if (!old_endpoint_ || reported_incarnation >= moved_at_incarnation_ ||
+        reporter == config_.name) {
         return false;
     }
-    heard_ = Heard{held, accused, Bytes(accuser)};
+    peer_report_ = PeerReport{state, reported_incarnation, Bytes(reporter)};
     return true;
 }
 
-void Membership::tell(TimePoint now, const Stragglers::Statement& statement, Output& out) {
-    const Member* peer = table_.find(statement.peer);
-    if (peer == nullptr || !peer->is_live() || leaving_ || !former_) {
+void Membership::send_retry(TimePoint now, const AddressChangeRetries::Step& step, Output& out) {
+    const Member* peer = table_.find(step.peer);
+    if (peer == nullptr || !peer->is_live() || leaving_ || !old_endpoint_) {
         return;
     }
     // The peer will rebroadcast this update, so it must be stale for all other members.
-    if (self().incarnation <= statement.incarnation) {
-        incarnation_ = std::max(incarnation_, statement.incarnation);
-        announce(now, Endpoint(here_), Bytes(self().meta), 0, out);
+    if (self().incarnation <= step.incarnation) {
+        incarnation_ = std::max(incarnation_, step.incarnation);
+        announce(now, Endpoint(local_endpoint_), Bytes(self().meta), 0, out);
     }
     message_.clear();
-    switch (statement.action) {
-        case Relocation::Action::Revive: {
+    switch (step.action) {
+        case AddressChange::Action::Revive: {
             const auto vsn = self().versions.to_bytes();
-            encode(Alive{statement.incarnation, config_.name, former_->ip(), former_->port(),
+            encode(Alive{step.incarnation, config_.name, old_endpoint_->ip(), old_endpoint_->port(),
                          self().meta, BytesView(vsn.data(), vsn.size())},
                    message_);
             break;
         }
-        case Relocation::Action::Depart:
-            encode(Dead{statement.incarnation, config_.name, config_.name}, message_);
+        case AddressChange::Action::Depart:
+            encode(Dead{step.incarnation, config_.name, config_.name}, message_);
             break;
         default:
             encode_alive(self(), message_);

@@ -28,7 +28,7 @@ namespace muster::swim {
 struct Origin {
     enum class Kind : std::uint8_t {
         Gossip,    // in a packet
-        Exchange,  // in `peer`'s table
+        PushPull,  // in `peer`'s table
         OwnProbe,  // our own probe failed
         Timeout,   // a suspicion expired here
     };
@@ -51,8 +51,8 @@ public:
     // Adds this node to the table without announcing it. Peers learn of it only after announce(),
     // revive() or depart(). `endpoint` is the previous run's address and `local_endpoint` is the
     // current one.
-    void begin(TimePoint now, const Endpoint& endpoint, const Endpoint& here, BytesView meta,
-               Output& out);
+    void start_silently(TimePoint now, const Endpoint& endpoint, const Endpoint& local_endpoint,
+                        BytesView meta, Output& out);
     // Broadcasts that this node is alive at its old address, with a higher incarnation.
     void revive(TimePoint now, std::uint64_t ticket, Output& out);
     // Broadcasts that this node has left. Afterwards, alive messages about it are ignored and dead
@@ -65,15 +65,15 @@ public:
     void repeat(Output& out);
     // Also sends the update that was just broadcast directly to every live member, if the cluster
     // is small.
-    void tell_all(Output& out);
+    void send_to_all(Output& out);
     // Sends the leave directly to every live member, unless the cluster is very large. Call just
     // before exiting. REQUIRES: leaving()
-    void say_goodbye(Output& out);
+    void send_final_leave(Output& out);
     // Sets the address at which this node is reachable, regardless of the advertised one.
-    void set_here(const Endpoint& here);
+    void set_local_endpoint(const Endpoint& local_endpoint);
     // Sets this node's old address. Updates that list our name there are treated as stale instead
     // of as a name conflict. With nullopt, they are a conflict.
-    void set_former(std::optional<Endpoint> former) { former_ = former; }
+    void set_old_endpoint(std::optional<Endpoint> endpoint) { old_endpoint_ = endpoint; }
 
     void alive(TimePoint now, const Alive& alive, Origin origin, Output& out);
     void suspect(TimePoint now, const Suspect& suspect, Origin origin, Output& out);
@@ -81,10 +81,10 @@ public:
 
     // Checks the protocol versions in both tables (section 3.13). Returns an error that names the
     // incompatible member and version, or nullopt if there is none.
-    std::optional<std::string> incompatible(const PushPull& remote) const;
+    std::optional<std::string> incompatible(const PushPullMessage& remote) const;
     // Reads this node's entry in a compatible table. Records a PeerReport if there is an old
     // address. Otherwise adopts the peer's form of our address. Call before merge().
-    void hear_about_self(const PushPull& remote, BytesView peer);
+    void read_own_entry(const PushPullMessage& remote, BytesView peer);
     // Merges all or part of a compatible table.
     void merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
 
@@ -92,9 +92,9 @@ public:
     // gossip_to_the_dead_time. A member may have left during the pause and been reaped by all
     // peers, and we must not reintroduce it. It is verified again when a peer reports it alive or
     // it acks a probe.
-    void doubt_all();
+    void mark_all_unverified();
     // Records that a packet arrived from another member.
-    void heard_others(TimePoint now) { heard_others_ = now; }
+    void note_packet_received(TimePoint now) { last_packet_ = now; }
     // Declares members dead whose suspicion has expired. An unconfirmed suspicion lasts up to twice
     // as long while packets still arrive, because a node that loses most of its packets suspects
     // all healthy members.
@@ -105,41 +105,44 @@ public:
     const Member& self() const;
     // Returns the address for replies to this node. During an address change it differs from the
     // advertised one.
-    const Endpoint& here() const { return here_; }
-    const std::optional<Endpoint>& former() const { return former_; }
+    const Endpoint& local_endpoint() const { return local_endpoint_; }
+    const std::optional<Endpoint>& old_endpoint() const { return old_endpoint_; }
     bool silent() const { return silent_; }
     bool leaving() const { return leaving_; }
     // Sends one step of an address change directly to a single peer.
-    void tell(TimePoint now, const Stragglers::Statement& statement, Output& out);
+    void send_retry(TimePoint now, const AddressChangeRetries::Step& step, Output& out);
     // This node's state at a peer, taken from the peer's table or from its suspect or dead message.
     // Recorded only if there is an old address.
-    struct Heard {
-        HeldAs held = HeldAs::Unknown;
+    struct PeerReport {
+        StateAtPeer state = StateAtPeer::Unknown;
         std::uint32_t incarnation = 0;
         Bytes peer;  // empty if unknown
     };
-    std::optional<Heard> take_heard() { return std::exchange(heard_, std::nullopt); }
+    std::optional<PeerReport> take_peer_report() {
+        return std::exchange(peer_report_, std::nullopt);
+    }
     // Returns and resets the number of updates rejected for an oversized name or metadata.
-    std::uint64_t take_refused() { return std::exchange(refused_, 0); }
+    std::uint64_t take_rejected() { return std::exchange(rejected_, 0); }
 
     std::uint64_t refutations() const { return refutations_; }
 
 private:
-    void take_form(const Endpoint& held);
-    bool hear_straggler(HeldAs held, std::uint32_t accused, BytesView accuser);
+    void adopt_address_form(const Endpoint& recorded);
+    bool note_stale_reporter(StateAtPeer state, std::uint32_t reported_incarnation,
+                             BytesView reporter);
     void apply_alive(TimePoint now, Member& member, const Alive& alive, const Endpoint& endpoint,
                      Cause cause, Output& out);
-    std::uint32_t raise();
-    void refute(std::uint32_t accused, Output& out);
-    void correct(std::uint32_t accused, BytesView accuser, Output& out);
-    void remind(const Member& member, Output& out);
-    void tell_of_its_end(const Member& member, Output& out);
+    std::uint32_t next_incarnation();
+    void refute(std::uint32_t reported_incarnation, Output& out);
+    void correct_reporter(std::uint32_t reported_incarnation, BytesView reporter, Output& out);
+    void maybe_send_dead_to(const Member& member, Output& out);
+    void send_dead_to(const Member& member, Output& out);
     void broadcast_alive(const Member& member, std::uint64_t ticket, Output& out);
     void broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& out);
-    void tell_each(std::size_t most, Output& out);
+    void send_to_each(std::size_t max_live, Output& out);
     void declare_dead(TimePoint now, Member& member, const Dead& dead, Cause cause, Output& out);
     bool may_move(const Member& member, TimePoint now) const;
-    void resize();
+    void update_population();
 
     const Config& config_;
     MemberTable& table_;
@@ -150,14 +153,14 @@ private:
     std::uint32_t incarnation_ = 0;
     bool leaving_ = false;
     bool silent_ = false;
-    Endpoint here_;
-    bool has_taken_form_ = false;
-    std::optional<Endpoint> former_;
-    std::uint32_t arrived_ = 0;  // lower incarnations belong to the old address
-    std::optional<Heard> heard_;
+    Endpoint local_endpoint_;
+    bool adopted_address_form_ = false;
+    std::optional<Endpoint> old_endpoint_;
+    std::uint32_t moved_at_incarnation_ = 0;  // lower incarnations belong to the old address
+    std::optional<PeerReport> peer_report_;
     std::uint64_t refutations_ = 0;
-    std::uint64_t refused_ = 0;
-    TimePoint heard_others_{};
+    std::uint64_t rejected_ = 0;
+    TimePoint last_packet_{};
     Bytes message_;  // encoding buffer
 };
 

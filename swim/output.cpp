@@ -38,12 +38,12 @@ void Output::clear() {
     events.clear();
     user_messages.clear();
     user_states.clear();
-    exchanges.clear();
+    push_pulls.clear();
     round_trips.clear();
     pings.clear();
-    refusals.clear();
-    lives_elsewhere.reset();
-    arrived = false;
+    rejected_states.clear();
+    name_in_use_at.reset();
+    address_changed = false;
     finished.clear();
 }
 

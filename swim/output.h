@@ -103,13 +103,13 @@ struct UserMessage {
 // The peer's user state from a push/pull that was merged.
 struct UserState {
     Bytes payload;
-    bool join = false;  // the push/pull was a join
-    bool ours = false;  // this node initiated that join
-    StreamId id;        // the push/pull's stream
+    bool join = false;      // the push/pull was a join
+    bool our_join = false;  // this node initiated that join
+    StreamId id;            // the push/pull's stream
 };
 
 // The outcome of a push/pull that this node initiated.
-struct ExchangeResult {
+struct PushPullResult {
     StreamId id;
     Endpoint peer;
     std::string error;          // empty if the reply was received and merged
@@ -134,7 +134,7 @@ struct PingResult {
 };
 
 // A peer's state that was not merged, because its protocol versions are incompatible with ours.
-struct Refusal {
+struct RejectedState {
     Endpoint peer;
     std::string error;
 };
@@ -147,15 +147,15 @@ struct Output {
     std::vector<WireEvent> events;
     std::vector<UserMessage> user_messages;
     std::vector<UserState> user_states;
-    std::vector<ExchangeResult> exchanges;
+    std::vector<PushPullResult> push_pulls;
     std::vector<RoundTrip> round_trips;
     std::vector<PingResult> pings;
-    std::vector<Refusal> refusals;
+    std::vector<RejectedState> rejected_states;
     // Set if another process answers to our name at the address of our previous run.
-    std::optional<Endpoint> lives_elsewhere;
+    std::optional<Endpoint> name_in_use_at;
     // Set when an address change has finished spreading. Some peers may have taken the leave that
     // preceded it for a real one.
-    bool arrived = false;
+    bool address_changed = false;
     // Tickets of broadcasts that reached their retransmit limit, or were replaced or dropped.
     std::vector<std::uint64_t> finished;
 

@@ -17,44 +17,44 @@
 
 namespace muster::swim {
 
-class Unmerged {
+class PendingMerge {
 public:
     // `peer` is the sender's name, or empty if unknown. `user_state` is delivered after the last
     // batch.
-    Unmerged(std::span<const NodeState> nodes, BytesView peer, UserState last)
-        : last_(std::move(last)), peer_(peer), nodes_(nodes.begin(), nodes.end()) {
-        static constexpr std::array texts = {&NodeState::name, &NodeState::ip, &NodeState::meta,
-                                             &NodeState::vsn};
+    PendingMerge(std::span<const NodeState> nodes, BytesView peer, UserState user_state)
+        : user_state_(std::move(user_state)), peer_(peer), nodes_(nodes.begin(), nodes.end()) {
+        static constexpr std::array fields = {&NodeState::name, &NodeState::ip, &NodeState::meta,
+                                              &NodeState::vsn};
         std::size_t size = 0;
         for (const NodeState& node : nodes_) {
-            for (const auto text : texts)
-                size += (node.*text).size();
+            for (const auto field : fields)
+                size += (node.*field).size();
         }
         bytes_.reserve(size);  // keeps the views into bytes_ valid
         for (NodeState& node : nodes_) {
-            for (const auto text : texts) {
+            for (const auto field : fields) {
                 const std::size_t offset = bytes_.size();
-                bytes_ += node.*text;
-                node.*text = BytesView(bytes_).substr(offset);
+                bytes_ += node.*field;
+                node.*field = BytesView(bytes_).substr(offset);
             }
         }
     }
-    Unmerged(const Unmerged&) = delete;
-    Unmerged& operator=(const Unmerged&) = delete;
+    PendingMerge(const PendingMerge&) = delete;
+    PendingMerge& operator=(const PendingMerge&) = delete;
 
-    std::span<const NodeState> next(std::size_t most) {
+    std::span<const NodeState> next(std::size_t max_count) {
         const auto part = std::span(nodes_).subspan(merged_);
-        const std::size_t count = std::min(most, part.size());
+        const std::size_t count = std::min(max_count, part.size());
         merged_ += count;
         return part.first(count);
     }
     bool done() const { return merged_ == nodes_.size(); }
 
     const Bytes& peer() const { return peer_; }
-    UserState& last() { return last_; }
+    UserState& user_state() { return user_state_; }
 
 private:
-    UserState last_;
+    UserState user_state_;
     Bytes peer_;
     Bytes bytes_;
     std::vector<NodeState> nodes_;

@@ -17,7 +17,7 @@
 
 namespace muster::swim {
 
-enum class Claim : std::uint8_t { Alive, Suspect, Dead };  // Dead includes "left"
+enum class UpdateKind : std::uint8_t { Alive, Suspect, Dead };  // Dead includes "left"
 
 enum class Verdict : std::uint8_t {
     Ignore,   // stale or already known
@@ -27,18 +27,18 @@ enum class Verdict : std::uint8_t {
 };
 
 // A member's current entry in the table.
-struct Held {
+struct KnownState {
     State state = State::Dead;
     std::uint32_t incarnation = 0;
 };
 
 // Returns how to handle an update about another member.
-Verdict judge(Held held, Claim claim, std::uint32_t incarnation);
+Verdict judge(KnownState known, UpdateKind kind, std::uint32_t incarnation);
 
 // Returns how to handle an update about this node. `same` means that an alive update matches our
 // metadata and versions. `leaving` means that we have announced a leave, so a dead update is
 // correct.
-Verdict judge_about_self(Held held, Claim claim, std::uint32_t incarnation, bool same,
+Verdict judge_about_self(KnownState known, UpdateKind kind, std::uint32_t incarnation, bool same,
                          bool leaving);
 
 }  // namespace muster::swim

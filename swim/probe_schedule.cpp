@@ -18,21 +18,21 @@ constexpr std::uint64_t rounds_ahead = 64;
 
 std::size_t slot_distance(std::uint64_t round, std::size_t n) {
     const std::uint64_t m = n - 1;
-    std::array<char, 16> said;
+    std::array<char, 16> input;
     for (unsigned i = 0; i < 8; ++i) {
-        said[i] = static_cast<char>((round / m) >> (8U * i));
-        said[8 + i] = static_cast<char>(std::uint64_t{n} >> (8U * i));
+        input[i] = static_cast<char>((round / m) >> (8U * i));
+        input[8 + i] = static_cast<char>(std::uint64_t{n} >> (8U * i));
     }
-    const std::uint64_t drawn = xxh3_64({said.data(), said.size()});
-    std::uint64_t a = 1 + (drawn & 0xFFFFFFFFU) % m;
+    const std::uint64_t hash = xxh3_64({input.data(), input.size()});
+    std::uint64_t a = 1 + (hash & 0xFFFFFFFFU) % m;
     while (std::gcd(a, m) != 1) {
         a = 1 + a % m;
     }
-    return static_cast<std::size_t>(1 + (a * (round % m) + (drawn >> 32U)) % m);
+    return static_cast<std::size_t>(1 + (a * (round % m) + (hash >> 32U)) % m);
 }
 
 // Returns the position of `name` in ranks_, or where it would be inserted.
-std::vector<Slots::Rank>::iterator Slots::place(BytesView name) {
+std::vector<ProbeSchedule::Rank>::iterator ProbeSchedule::find_rank(BytesView name) {
     const std::uint64_t hash = xxh3_64(name);
     return std::partition_point(ranks_.begin(), ranks_.end(), [&](const Rank& rank) {
         return rank.hash != hash ? rank.hash < hash : rank.member->name < name;
@@ -40,13 +40,13 @@ std::vector<Slots::Rank>::iterator Slots::place(BytesView name) {
 }
 
 // Brings ranks_ up to date. Returns false if this node is not live, or is the only live member.
-bool Slots::rank() {
-    if (ranked_ != table_.turnover()) {
-        Member* const turned = table_.last_turned();
-        if (ranked_ + 1 == table_.turnover() && turned != nullptr) {
-            const auto position = place(turned->name);
-            if (turned->is_live()) {
-                ranks_.insert(position, {xxh3_64(turned->name), turned});
+bool ProbeSchedule::rank() {
+    if (ranked_version_ != table_.live_version()) {
+        Member* const changed = table_.last_changed();
+        if (ranked_version_ + 1 == table_.live_version() && changed != nullptr) {
+            const auto position = find_rank(changed->name);
+            if (changed->is_live()) {
+                ranks_.insert(position, {xxh3_64(changed->name), changed});
             } else {
                 ranks_.erase(position);
             }
@@ -61,21 +61,21 @@ bool Slots::rank() {
                 return std::tie(a.hash, a.member->name) < std::tie(b.hash, b.member->name);
             });
         }
-        ranked_ = table_.turnover();
-        longest_ = UINT32_MAX / 2;
-        self_ = static_cast<std::size_t>(place(config_.name) - ranks_.begin());
+        ranked_version_ = table_.live_version();
+        oldest_age_ = UINT32_MAX / 2;
+        self_ = static_cast<std::size_t>(find_rank(config_.name) - ranks_.begin());
     }
     return ranks_.size() >= 2 && self_ < ranks_.size() &&
            ranks_[self_].member->name == config_.name;
 }
 
-const Slots::Rank& Slots::after_us(std::size_t ranks) const {
+const ProbeSchedule::Rank& ProbeSchedule::after_us(std::size_t ranks) const {
     return ranks_[(self_ + ranks) % ranks_.size()];
 }
 
 // Counts the consecutive suspects ranked after this node. A suspect may be unable to probe, so the
 // nearest alive member before it takes over its slots.
-std::size_t Slots::suspects_after_us() const {
+std::size_t ProbeSchedule::suspects_after_us() const {
     std::size_t count = 0;
     while (count + 1 < ranks_.size() && after_us(count + 1).member->state == State::Suspect) {
         ++count;
@@ -85,81 +85,82 @@ std::size_t Slots::suspects_after_us() const {
 
 // Returns the first slot in `round` later than `after` that belongs to this node or to one of the
 // next `owners` ranks.
-std::optional<Slots::Slot> Slots::first_in(std::uint64_t round, std::uint64_t after,
-                                           std::size_t owners) const {
+std::optional<ProbeSchedule::Slot> ProbeSchedule::first_in(std::uint64_t round, std::uint64_t after,
+                                                           std::size_t owners) const {
     const auto interval = static_cast<std::uint64_t>(config_.probe_interval.count());
     const std::size_t distance = slot_distance(round, ranks_.size());
     std::optional<Slot> first;
     for (std::size_t owner = 0; owner <= owners; ++owner) {
-        const std::uint64_t moment = round * interval + after_us(owner + distance).hash % interval;
-        if (moment > after && (!first || moment < first->moment)) {
-            first = Slot{moment, owner};
+        const std::uint64_t wall_time =
+            round * interval + after_us(owner + distance).hash % interval;
+        if (wall_time > after && (!first || wall_time < first->wall_time)) {
+            first = Slot{wall_time, owner};
         }
     }
     return first;
 }
 
-std::optional<TimePoint> Slots::next(TimePoint now, unsigned score) {
-    unrest_ = table_.unrest();
-    if (!config_.probe_slots || !ahead_ || now.time_since_epoch() + *ahead_ < Duration::zero() ||
-        !rank()) {
+std::optional<TimePoint> ProbeSchedule::next(TimePoint now, unsigned score) {
+    suspects_version_ = table_.suspects_version();
+    if (!config_.probe_slots || !wall_offset_ ||
+        now.time_since_epoch() + *wall_offset_ < Duration::zero() || !rank()) {
         return std::nullopt;
     }
     const auto interval = static_cast<std::uint64_t>(config_.probe_interval.count());
-    const auto wall = static_cast<std::uint64_t>((now.time_since_epoch() + *ahead_).count());
+    const auto wall = static_cast<std::uint64_t>((now.time_since_epoch() + *wall_offset_).count());
     // Continue after the last slot, or restart from now after a pause or a wall clock change. The
     // restart is stored. Otherwise, with a nonzero score, every call would postpone the next slot.
-    if (taken_ > wall + interval || taken_ + (score + 2) * interval < wall) {
-        taken_ = wall;
+    if (last_slot_ > wall + interval || last_slot_ + (score + 2) * interval < wall) {
+        last_slot_ = wall;
     }
-    std::uint64_t round = taken_ / interval + (score > 0 ? score + 1 : 0);
+    std::uint64_t round = last_slot_ / interval + (score > 0 ? score + 1 : 0);
     const std::size_t owners = score > 0 ? 0 : suspects_after_us();
-    std::optional<Slot> slot = first_in(round, taken_, owners);
+    std::optional<Slot> slot = first_in(round, last_slot_, owners);
     while (!slot) {
-        slot = first_in(++round, taken_, owners);
+        slot = first_in(++round, last_slot_, owners);
     }
     next_ = *slot;
-    const auto moment = static_cast<Duration::rep>(next_.moment);
-    return std::max(now, TimePoint(Duration(moment) - *ahead_));
+    const auto wall_time = static_cast<Duration::rep>(next_.wall_time);
+    return std::max(now, TimePoint(Duration(wall_time) - *wall_offset_));
 }
 
 // Returns a member that has not been probed for 2n (score + 1) intervals, or null. The schedule
 // alone never skips a member for long, but differing member lists or clocks can. This uses our own
 // clock, because the wall clock may be set back repeatedly.
-Member* Slots::overdue(std::uint32_t now, unsigned score) {
-    const std::uint64_t patience = 2 * ranks_.size() * (score + 1);
-    if (std::uint64_t{now - scanned_} + longest_ < patience) {
+Member* ProbeSchedule::overdue(std::uint32_t now, unsigned score) {
+    const std::uint64_t max_age = 2 * ranks_.size() * (score + 1);
+    if (std::uint64_t{now - scanned_} + oldest_age_ < max_age) {
         return nullptr;
     }
     scanned_ = now;
-    longest_ = 0;
+    oldest_age_ = 0;
     Member* first = nullptr;
     for (const Rank& rank : ranks_) {
         Member& member = *rank.member;
-        if (member.probed == 0) {
-            member.probed = now;  // seen for the first time
+        if (member.last_probed == 0) {
+            member.last_probed = now;  // seen for the first time
         }
-        if (is_worth_asking(member) && now - member.probed >= longest_) {
-            longest_ = now - member.probed;
+        if (is_worth_probing(member) && now - member.last_probed >= oldest_age_) {
+            oldest_age_ = now - member.last_probed;
             first = &member;
         }
     }
-    return longest_ >= patience ? first : nullptr;
+    return oldest_age_ >= max_age ? first : nullptr;
 }
 
 // Skips suspects whose suspicion this node can no longer confirm. Otherwise a node that is alone
 // with two dead members, and so has a high awareness score, might keep probing the first one at
 // growing intervals and find the second one late.
-bool Slots::is_worth_asking(const Member& member) const {
+bool ProbeSchedule::is_worth_probing(const Member& member) const {
     return &member != ranks_[self_].member &&
-           (member.suspicion == nullptr || member.suspicion->awaits(config_.name));
+           (member.suspicion == nullptr || member.suspicion->would_confirm(config_.name));
 }
 
 // Returns the slot's target. If that member is not worth probing, returns the first target of a
 // later round that is.
-Member* Slots::scheduled() const {
+Member* ProbeSchedule::scheduled() const {
     const auto length = static_cast<std::uint64_t>(config_.probe_interval.count());
-    const std::uint64_t round = next_.moment / length;
+    const std::uint64_t round = next_.wall_time / length;
     const auto in = [&](std::uint64_t later) {
         return after_us(next_.owner + slot_distance(round + later, ranks_.size())).member;
     };
@@ -168,15 +169,15 @@ Member* Slots::scheduled() const {
         return nullptr;  // the slot was taken over from a suspect, and we are its target
     }
     for (std::uint64_t later = 0; later < rounds_ahead; ++later) {
-        if (Member* const member = in(later); is_worth_asking(*member)) {
+        if (Member* const member = in(later); is_worth_probing(*member)) {
             return member;
         }
     }
     return first;
 }
 
-Member* Slots::target(TimePoint now, unsigned score) {
-    taken_ = next_.moment;
+Member* ProbeSchedule::target(TimePoint now, unsigned score) {
+    last_slot_ = next_.wall_time;
     if (!rank()) {
         return nullptr;
     }
@@ -187,7 +188,7 @@ Member* Slots::target(TimePoint now, unsigned score) {
         target = scheduled();
     }
     if (target != nullptr) {
-        target->probed = interval;
+        target->last_probed = interval;
     }
     return target;
 }

@@ -15,16 +15,17 @@ constexpr std::size_t max_named_pings = 64;
 }  // namespace
 
 Prober::Prober(const Config& config, MemberTable& table, Membership& membership, Sender& sender,
-               Awareness& awareness, Accuser& accuser, Random& random, Counters& counters)
+               Awareness& awareness, SuspectNotifier& notifier, Random& random,
+               SequenceNumbers& sequences)
     : config_(config),
       table_(table),
       membership_(membership),
       sender_(sender),
       awareness_(awareness),
-      accuser_(accuser),
+      notifier_(notifier),
       random_(random),
-      counters_(counters),
-      slots_(config, table) {}
+      sequences_(sequences),
+      schedule_(config, table) {}
 
 void Prober::start(TimePoint now) {
     if (config_.probe_interval > Duration::zero()) {
@@ -33,7 +34,7 @@ void Prober::start(TimePoint now) {
 }
 
 // At the end of the probe list, reaps members that have been dead or left for long, and reshuffles.
-void Prober::turn_list(TimePoint now) {
+void Prober::wrap_list(TimePoint now) {
     if (index_ < table_.size()) {
         return;
     }
@@ -48,8 +49,8 @@ void Prober::turn_list(TimePoint now) {
 // Returns the next live member in list order (section 8.2), or null if there is none.
 Member* Prober::next_target(TimePoint now) {
     const std::size_t n = table_.size();
-    for (std::size_t looked = 0; looked < n; ++looked) {
-        turn_list(now);
+    for (std::size_t visited = 0; visited < n; ++visited) {
+        wrap_list(now);
         Member& candidate = *table_.entries()[index_++];
         if (candidate.is_live() && candidate.name != config_.name) {
             return &candidate;
@@ -62,10 +63,10 @@ Member* Prober::next_target(TimePoint now) {
 // target's last round-trip time, but at least a tenth of the interval to tolerate short pauses. For
 // a target that has never acked, the slowest recent round trip is used. A target whose last ack was
 // late gets the full probe_timeout, or it would be late every time.
-Duration Prober::patience(const Member& target) const {
-    const Duration round_trip = target.heard.round_trip().value_or(slowest_);
+Duration Prober::direct_timeout(const Member& target) const {
+    const Duration round_trip = target.last_heard.round_trip().value_or(slowest_);
     if (!config_.measured_timeout || round_trip == Duration::zero() || awareness_.score() > 0 ||
-        target.overdue) {
+        target.missed_direct_ack) {
         return config_.probe_timeout;
     }
     return std::min(std::max(round_trip * 10, config_.probe_interval / 10), config_.probe_timeout);
@@ -77,14 +78,14 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     }
     ++counts_.begun;
     Probe& probe = probes_.emplace_back();
-    probe.sequence = counters_.next_sequence();
+    probe.sequence = sequences_.next_sequence();
     probe.name.swap(spare_name_);
     probe.name = target->name;
     probe.endpoint = target->endpoint;
     probe.incarnation = target->incarnation;
     probe.versions = target->versions;
     probe.sent = now;
-    const Duration direct = patience(*target);
+    const Duration direct = direct_timeout(*target);
     probe.relays_at = now + direct;
     // A shorter direct timeout leaves the time for the indirect pings unchanged.
     probe.expires =
@@ -104,12 +105,12 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
 }
 
 void Prober::encode_ping(std::uint32_t sequence, BytesView node) {
-    const Endpoint& self = membership_.here();
+    const Endpoint& self = membership_.local_endpoint();
     message_.clear();
     encode(Ping{sequence, node, {self.ip(), self.port(), config_.name}}, message_);
 }
 
-void Prober::ask_relays(Probe& probe, Output& out) {
+void Prober::send_indirect_pings(Probe& probe, Output& out) {
     probe.relayed = true;
     table_.choose(
         config_.indirect_checks, random_,
@@ -118,10 +119,10 @@ void Prober::ask_relays(Probe& probe, Output& out) {
                    member.name != probe.name;
         },
         chosen_);
-    const Endpoint& self = membership_.here();
+    const Endpoint& self = membership_.local_endpoint();
     for (const Member* relay : chosen_) {
         const bool nack = relay->versions.protocol_max >= version_with_nack;
-        probe.asked += nack ? 1U : 0U;
+        probe.expected_nacks += nack ? 1U : 0U;
         message_.clear();
         encode(IndirectPing{probe.sequence,
                             probe.endpoint.ip(),
@@ -141,7 +142,7 @@ void Prober::ask_relays(Probe& probe, Output& out) {
 void Prober::ping_stream(Probe& probe, Output& out) {
     encode_ping(probe.sequence, probe.name);
     StreamOpen open;
-    open.id = counters_.next_stream();
+    open.id = sequences_.next_stream();
     open.to = probe.endpoint;
     open.deadline = probe.expires;
     open.kind = MessageType::Ping;
@@ -168,7 +169,7 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
             out.bytes += probe->name;
             out.bytes += ack.payload;
         }
-        note_answer(now, *probe, /*streamed=*/false);
+        note_ack(now, *probe, /*streamed=*/false);
         succeed(now, probe, out);
         return true;
     }
@@ -185,7 +186,7 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
 
 void Prober::nack(const Nack& nack) {
     for (Probe& probe : probes_) {
-        if (nack.sequence == probe.sequence && probe.nacks < probe.asked) {
+        if (nack.sequence == probe.sequence && probe.nacks < probe.expected_nacks) {
             ++probe.nacks;
         }
     }
@@ -203,7 +204,7 @@ bool Prober::stream_ack(TimePoint now, StreamId id, std::uint32_t sequence, Outp
     }
     probe->stream.reset();
     if (sequence == probe->sequence) {
-        note_answer(now, *probe, /*streamed=*/true);
+        note_ack(now, *probe, /*streamed=*/true);
         succeed(now, probe, out);
     }
     return true;
@@ -218,23 +219,23 @@ bool Prober::stream_failed(StreamId id) {
     return true;
 }
 
-void Prober::note_answer(TimePoint now, const Probe& probe, bool streamed) {
+void Prober::note_ack(TimePoint now, const Probe& probe, bool streamed) {
     Member* const member = table_.find(probe.name);
-    LastHeard nobody;
-    LastHeard& heard = member != nullptr ? member->heard : nobody;
+    LastHeard discarded;
+    LastHeard& last_heard = member != nullptr ? member->last_heard : discarded;
     if (member != nullptr) {
-        member->doubted = false;
-        member->overdue = streamed || probe.relayed;
+        member->unverified = false;
+        member->missed_direct_ack = streamed || probe.relayed;
     }
     if (streamed) {
         ++counts_.streamed;
-        heard.streamed(now);
+        last_heard.streamed(now);
     } else if (probe.relayed) {
         ++counts_.relayed;
-        heard.relayed(now);
+        last_heard.relayed(now);
     } else {
         counts_.note_direct(now - probe.sent);
-        heard.direct(now, now - probe.sent);
+        last_heard.direct(now, now - probe.sent);
         slowest_ = std::max(now - probe.sent, slowest_ * 7 / 8);
     }
 }
@@ -245,31 +246,32 @@ void Prober::succeed(TimePoint now, Probes::iterator probe, Output& out) {
     has_verdict_ = true;
     unanswered_.clear();
     awareness_.apply(-1);
-    follow_up(now, out);
+    run_deferred_tick(now, out);
 }
 
 void Prober::fail(TimePoint now, Probes::iterator probe, Output& out) {
     const Probe failed = std::move(*probe);
     probes_.erase(probe);
     has_verdict_ = true;
-    if (now < forgiving_until_) {
+    if (now < grace_until_) {
         ++counts_.forgiven;
     } else {
         ++counts_.failed;
-        if (!hears_nobody() &&
+        if (!may_be_isolated() &&
             std::find(unanswered_.begin(), unanswered_.end(), failed.name) == unanswered_.end()) {
             unanswered_.push_back(failed.name);
         }
-        awareness_.apply(failed.asked > 0 ? static_cast<int>(failed.asked - failed.nacks) : 1);
+        awareness_.apply(
+            failed.expected_nacks > 0 ? static_cast<int>(failed.expected_nacks - failed.nacks) : 1);
         if (Member* member = table_.find(failed.name)) {
-            member->overdue = true;
-            accuse(now, *member, failed.incarnation, out);
+            member->missed_direct_ack = true;
+            suspect(now, *member, failed.incarnation, out);
         }
     }
-    follow_up(now, out);
+    run_deferred_tick(now, out);
 }
 
-void Prober::accuse(TimePoint now, Member& member, std::uint32_t incarnation, Output& out) {
+void Prober::suspect(TimePoint now, Member& member, std::uint32_t incarnation, Output& out) {
     const State before = member.state;
     membership_.suspect(now, {incarnation, member.name, config_.name}, {Origin::Kind::OwnProbe, {}},
                         out);
@@ -277,13 +279,13 @@ void Prober::accuse(TimePoint now, Member& member, std::uint32_t incarnation, Ou
         return;
     }
     // Notify the suspect first. If it is alive, its refutation overtakes the suspicion.
-    accuser_.accuse(now, member, out);
+    notifier_.start(now, member, out);
 }
 
 // Runs the tick that was deferred while a probe was in flight, if any.
-void Prober::follow_up(TimePoint now, Output& out) {
-    if (tick_kept_) {
-        tick_kept_ = false;
+void Prober::run_deferred_tick(TimePoint now, Output& out) {
+    if (tick_deferred_) {
+        tick_deferred_ = false;
         begin(now, next_target(now), out);
     }
 }
@@ -293,40 +295,40 @@ void Prober::ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoin
         out.pings.push_back({Bytes(name), endpoint, /*answered=*/false});
         return;
     }
-    const std::uint32_t sequence = counters_.next_sequence();
+    const std::uint32_t sequence = sequences_.next_sequence();
     named_.push_back({sequence, Bytes(name), endpoint, now + config_.interval()});
     encode_ping(sequence, name);
     const BytesView parts[] = {message_};
     sender_.send(endpoint, parts, Sender::Fill::Bare, /*crc=*/false, out);
 }
 
-void Prober::forgive(TimePoint until) {
+void Prober::abandon_probes(TimePoint until) {
     counts_.forgiven += probes_.size();
     probes_.clear();
-    tick_kept_ = false;
+    tick_deferred_ = false;
     has_verdict_ = false;
-    forgiving_until_ = until;
+    grace_until_ = until;
 }
 
-void Prober::review(TimePoint now) {
-    if (in_slots_ && slots_.stale()) {
-        next_tick_ = slots_.next(now, awareness_.score()).value_or(next_tick_);
+void Prober::refresh_schedule(TimePoint now) {
+    if (in_slots_ && schedule_.stale()) {
+        next_tick_ = schedule_.next(now, awareness_.score()).value_or(next_tick_);
     }
 }
 
-void Prober::take_turn(TimePoint now, Output& out) {
+void Prober::start_next_probe(TimePoint now, Output& out) {
     if (table_.size() <= 1) {
         awareness_.apply(-1);  // no peer is left whose ack could lower the score
     }
     if (in_slots_) {
         next_target(now);  // keep advancing the list, so that it is still reaped and shuffled
-        begin(now, slots_.target(now, awareness_.score()), out);
+        begin(now, schedule_.target(now, awareness_.score()), out);
     } else if (!probes_.empty()) {
-        tick_kept_ = true;
+        tick_deferred_ = true;
     } else {
         begin(now, next_target(now), out);
     }
-    const std::optional<TimePoint> slot = slots_.next(now, awareness_.score());
+    const std::optional<TimePoint> slot = schedule_.next(now, awareness_.score());
     in_slots_ = slot.has_value();
     if (in_slots_) {
         next_tick_ = *slot;
@@ -340,7 +342,7 @@ void Prober::take_turn(TimePoint now, Output& out) {
 void Prober::tick(TimePoint now, Output& out) {
     for (Probe& probe : probes_) {
         if (!probe.relayed && now >= probe.relays_at) {
-            ask_relays(probe, out);
+            send_indirect_pings(probe, out);
         }
     }
     const auto expired = [now](const Probe& probe) { return now >= probe.expires; };
@@ -349,7 +351,7 @@ void Prober::tick(TimePoint now, Output& out) {
         fail(now, probe, out);
     }
     if (now >= next_tick_) {
-        take_turn(now, out);
+        start_next_probe(now, out);
     }
     std::erase_if(named_, [&](NamedPing& ping) {
         if (now < ping.expires) {
@@ -362,7 +364,7 @@ void Prober::tick(TimePoint now, Output& out) {
 
 TimePoint Prober::next_deadline() const {
     // While a tick is deferred, further ticks would be dropped, so do not wake up for them.
-    TimePoint next = tick_kept_ ? never : next_tick_;
+    TimePoint next = tick_deferred_ ? never : next_tick_;
     for (const Probe& probe : probes_) {
         next = std::min(next,
                         probe.relayed ? probe.expires : std::min(probe.relays_at, probe.expires));

@@ -28,16 +28,17 @@ namespace muster::swim {
 class Prober {
 public:
     Prober(const Config& config, MemberTable& table, Membership& membership, Sender& sender,
-           Awareness& awareness, Accuser& accuser, Random& random, Counters& counters);
+           Awareness& awareness, SuspectNotifier& notifier, Random& random,
+           SequenceNumbers& sequences);
 
     void start(TimePoint now);
     // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule is not used
     // until this is called.
-    void set_wall(Duration ahead) { slots_.set_wall(ahead); }
+    void set_wall(Duration wall_offset) { schedule_.set_wall(wall_offset); }
 
     // Returns true if probes of at least two different members have failed since the last success.
     // The fault may then be local.
-    bool hears_nobody() const { return unanswered_.size() >= 2; }
+    bool may_be_isolated() const { return unanswered_.size() >= 2; }
 
     // Handles an ack or a nack. ack() returns true if it belongs to one of our pings.
     bool ack(TimePoint now, const Ack& ack, Output& out);
@@ -53,12 +54,12 @@ public:
 
     // Abandons the probes in flight after a local stall. No probe raises a suspicion before
     // `until`.
-    void forgive(TimePoint until);
+    void abandon_probes(TimePoint until);
     // Returns true if a probe has succeeded or timed out since the last abandon_probes().
     bool has_verdict() const { return has_verdict_; }
 
     // Recomputes the next slot if the set of suspects has changed. Call after every input.
-    void review(TimePoint now);
+    void refresh_schedule(TimePoint now);
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
 
@@ -75,7 +76,7 @@ private:
         TimePoint relays_at{};  // sent + direct_timeout()
         TimePoint expires{};    // end of the probe, scaled by awareness
         bool relayed = false;
-        unsigned asked = 0;  // relays that support nacks
+        unsigned expected_nacks = 0;  // relays that support nacks
         unsigned nacks = 0;
         std::optional<StreamId> stream;
     };
@@ -88,40 +89,40 @@ private:
 
     using Probes = std::vector<Probe>;
 
-    void take_turn(TimePoint now, Output& out);
-    void turn_list(TimePoint now);
+    void start_next_probe(TimePoint now, Output& out);
+    void wrap_list(TimePoint now);
     Member* next_target(TimePoint now);
-    Duration patience(const Member& target) const;
+    Duration direct_timeout(const Member& target) const;
     void begin(TimePoint now, Member* target, Output& out);
-    void ask_relays(Probe& probe, Output& out);
+    void send_indirect_pings(Probe& probe, Output& out);
     void ping_stream(Probe& probe, Output& out);
-    void note_answer(TimePoint now, const Probe& probe, bool streamed);
+    void note_ack(TimePoint now, const Probe& probe, bool streamed);
     Probes::iterator probe_of(StreamId id);
     void succeed(TimePoint now, Probes::iterator probe, Output& out);
     void fail(TimePoint now, Probes::iterator probe, Output& out);
-    void accuse(TimePoint now, Member& member, std::uint32_t incarnation, Output& out);
+    void suspect(TimePoint now, Member& member, std::uint32_t incarnation, Output& out);
     void encode_ping(std::uint32_t sequence, BytesView node);
-    void follow_up(TimePoint now, Output& out);
+    void run_deferred_tick(TimePoint now, Output& out);
 
     const Config& config_;
     MemberTable& table_;
     Membership& membership_;
     Sender& sender_;
     Awareness& awareness_;
-    Accuser& accuser_;
+    SuspectNotifier& notifier_;
     Random& random_;
-    Counters& counters_;
+    SequenceNumbers& sequences_;
 
     TimePoint next_tick_ = never;
-    bool tick_kept_ = false;
+    bool tick_deferred_ = false;
     std::size_t index_ = 0;  // in the probe order
-    Slots slots_;
+    ProbeSchedule schedule_;
     bool in_slots_ = false;  // next_tick_ comes from the probe schedule
     Duration slowest_{};     // slowest recent round trip; zero before the first
     Probes probes_;          // in flight; scheduled probes may overlap
     Bytes spare_name_;       // buffer of a finished probe, reused to avoid an allocation
     std::vector<NamedPing> named_;
-    TimePoint forgiving_until_{};
+    TimePoint grace_until_{};
     std::vector<Bytes> unanswered_;  // failed targets; see may_be_isolated()
     bool has_verdict_ = true;
     ProbeCounts counts_;

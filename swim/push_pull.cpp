@@ -12,96 +12,97 @@ namespace muster::swim {
 
 namespace {
 
-constexpr std::size_t part = 1'000;  // members per batch; about 10 ms including their events
-constexpr std::size_t waiting = 4;   // further states are merged at once
+constexpr std::size_t merge_batch_size =
+    1'000;  // members per batch; about 10 ms including their events
+constexpr std::size_t max_pending_merges = 4;  // further states are merged at once
 
 // Gossip misses only one member in several thousand per join, so a few joins need no catch-up.
 constexpr std::size_t many_arrivals = 10;
-constexpr Duration arrivals_apart = std::chrono::seconds(1);
+constexpr Duration max_arrival_gap = std::chrono::seconds(1);
 
 }  // namespace
 
-Exchanges::Exchanges(const Config& config, MemberTable& table, Membership& membership,
-                     const LocalState& local, Random& random, Counters& counters)
+PushPull::PushPull(const Config& config, MemberTable& table, Membership& membership,
+                   const Delegate& delegate, Random& random, SequenceNumbers& sequences)
     : config_(config),
       table_(table),
       membership_(membership),
-      local_(local),
+      delegate_(delegate),
       random_(random),
-      counters_(counters),
-      hurry_(config.push_pull_interval / 10),
-      apart_(config.gossip_interval) {}
+      sequences_(sequences),
+      expedite_window_(config.push_pull_interval / 10),
+      catch_up_spacing_(config.gossip_interval) {}
 
-void Exchanges::start(TimePoint now) {
+void PushPull::start(TimePoint now) {
     if (config_.push_pull_interval > Duration::zero()) {
         next_tick_ = now + random_.below(config_.push_pull_interval);
     }
 }
 
-void Exchanges::schedule(TimePoint now) {
+void PushPull::schedule(TimePoint now) {
     next_tick_ = now + push_pull_scale(config_.push_pull_interval, table_.size());
-    hurried_ = false;
-    hurry_ = std::min(hurry_ * 2, config_.push_pull_interval);
+    expedited_ = false;
+    expedite_window_ = std::min(expedite_window_ * 2, config_.push_pull_interval);
 }
 
-void Exchanges::hurry(TimePoint now) {
-    if (!hurried_ && next_tick_ != never) {
-        hurried_ = true;
-        next_tick_ = std::min(next_tick_, now + random_.below(hurry_));
+void PushPull::expedite(TimePoint now) {
+    if (!expedited_ && next_tick_ != never) {
+        expedited_ = true;
+        next_tick_ = std::min(next_tick_, now + random_.below(expedite_window_));
     }
 }
 
-void Exchanges::count_arrivals(TimePoint now) {
+void PushPull::count_arrivals(TimePoint now) {
     const std::size_t before = std::exchange(live_, table_.live());
     if (live_ <= before || config_.push_pull_interval <= Duration::zero()) {
         return;
     }
-    if (now - std::max(last_arrival_, reviewed_) > arrivals_apart) {
+    if (now - std::max(last_arrival_, last_catch_up_) > max_arrival_gap) {
         arrivals_ = 0;
     }
     if (now - last_arrival_ > config_.push_pull_interval) {
-        apart_ = config_.gossip_interval;
+        catch_up_spacing_ = config_.gossip_interval;
     }
     arrivals_ += live_ - before;
     last_arrival_ = now;
-    if (arrivals_ >= many_arrivals && review_ == never) {
-        schedule_review(now);
+    if (arrivals_ >= many_arrivals && catch_up_at_ == never) {
+        schedule_catch_up(now);
     }
 }
 
 // Waits until gossip has delivered most of the joins. The jitter keeps members from all catching up
 // at once.
-void Exchanges::schedule_review(TimePoint now) {
-    review_ = std::max(now + config_.gossip_interval, reviewed_ + apart_) +
-              random_.below(config_.gossip_interval);
+void PushPull::schedule_catch_up(TimePoint now) {
+    catch_up_at_ = std::max(now + config_.gossip_interval, last_catch_up_ + catch_up_spacing_) +
+                   random_.below(config_.gossip_interval);
 }
 
-StreamId Exchanges::open(TimePoint now, const Endpoint& peer, bool join, Output& out) {
+StreamId PushPull::open(TimePoint now, const Endpoint& peer, bool join, Output& out) {
     StreamOpen open;
-    open.id = counters_.next_stream();
+    open.id = sequences_.next_stream();
     open.to = peer;
     open.deadline = now + config_.tcp_timeout;
     encode_state(join, open.bytes);
-    running_.emplace(open.id, Exchange{peer, join, /*periodic=*/false});
+    running_.emplace(open.id, Session{peer, join, /*periodic=*/false});
     out.opens.push_back(std::move(open));
     return out.opens.back().id;
 }
 
-void Exchanges::encode_state(bool join, Bytes& out) const {
+void PushPull::encode_state(bool join, Bytes& out) const {
     Bytes user_state;
-    local_.append_user_state(join, user_state);
+    delegate_.append_user_state(join, user_state);
     Bytes plain;
     Bytes& message = config_.compression ? plain : out;
-    const auto told = [&](const auto& member) {
+    const auto included = [&](const auto& member) {
         return member.get() == &membership_.self()
                    ? !membership_.silent()
-                   : !member->doubted || member->state != State::Alive;
+                   : !member->unverified || member->state != State::Alive;
     };
     const auto& entries = table_.entries();
-    const auto count = std::count_if(entries.begin(), entries.end(), told);
+    const auto count = std::count_if(entries.begin(), entries.end(), included);
     encode_push_pull_header(join, static_cast<std::size_t>(count), user_state.size(), message);
     for (const auto& member : entries) {
-        if (!told(member)) {
+        if (!included(member)) {
             continue;
         }
         const auto vsn = member->versions.to_bytes();
@@ -116,59 +117,62 @@ void Exchanges::encode_state(bool join, Bytes& out) const {
     }
 }
 
-void Exchanges::request(TimePoint now, StreamId id, const Endpoint& from, const PushPull& remote,
-                        Output& out) {
+void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
+                              const PushPullMessage& remote, Output& out) {
     StreamReply reply;
     reply.id = id;
     encode_state(remote.join, reply.bytes);
     out.replies.push_back(std::move(reply));
-    const std::string error = merge(now, id, remote, from, /*ours=*/false, out);
+    const std::string error = merge(now, id, remote, from, /*our_join=*/false, out);
     if (!error.empty()) {
-        out.refusals.push_back({from, error});
+        out.rejected_states.push_back({from, error});
     }
 }
 
-bool Exchanges::answer(TimePoint now, StreamId id, const PushPull& remote, Output& out) {
+bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& remote,
+                            Output& out) {
     const auto found = running_.find(id);
     if (found == running_.end()) {
         return false;
     }
-    const Exchange exchange = found->second;
+    const Session session = found->second;
     running_.erase(found);
-    ExchangeResult result{id, exchange.peer, {}, 0};
-    const Endpoint here = membership_.self().endpoint;
-    bool namesake = false;
+    PushPullResult result{id, session.peer, {}, 0};
+    const Endpoint own_endpoint = membership_.self().endpoint;
+    bool name_taken = false;
     for (const NodeState& node : remote.nodes) {
         const bool own_name = node.name == config_.name;
         result.others += own_name ? 0U : 1U;
-        namesake = namesake || (own_name && (node.ip != here.ip() || node.port != here.port()));
+        name_taken =
+            name_taken ||
+            (own_name && (node.ip != own_endpoint.ip() || node.port != own_endpoint.port()));
     }
-    if (exchange.join && result.others == 0) {
+    if (session.join && result.others == 0) {
         result.error =
-            namesake ? "another host there has this agent's name, " + config_.name +
-                           ": one of the two needs another (--node)"
+            name_taken ? "another host there has this agent's name, " + config_.name +
+                             ": one of the two needs another (--node)"
             : remote.nodes.empty()
                 ? "an agent answers there that was just started at another address, and does not "
                   "tell of itself yet: try again in a few seconds"
                 : "only this agent itself answers there";
     } else {
-        const std::size_t before = unmerged_.size();
-        result.error = merge(now, id, remote, exchange.peer, /*ours=*/exchange.join, out);
-        result.rest_follows = unmerged_.size() > before;
+        const std::size_t before = pending_.size();
+        result.error = merge(now, id, remote, session.peer, /*our_join=*/session.join, out);
+        result.rest_follows = pending_.size() > before;
     }
-    out.exchanges.push_back(std::move(result));
-    if (exchange.periodic) {
+    out.push_pulls.push_back(std::move(result));
+    if (session.periodic) {
         schedule(now);
     }
     return true;
 }
 
-bool Exchanges::failed(TimePoint now, StreamId id, const std::string& error, Output& out) {
+bool PushPull::failed(TimePoint now, StreamId id, const std::string& error, Output& out) {
     const auto found = running_.find(id);
     if (found == running_.end()) {
         return false;
     }
-    out.exchanges.push_back({id, found->second.peer, error, 0});
+    out.push_pulls.push_back({id, found->second.peer, error, 0});
     if (found->second.periodic) {
         schedule(now);
     }
@@ -176,72 +180,72 @@ bool Exchanges::failed(TimePoint now, StreamId id, const std::string& error, Out
     return true;
 }
 
-std::string Exchanges::merge(TimePoint now, StreamId id, const PushPull& remote,
-                             const Endpoint& peer, bool ours, Output& out) {
-    if (auto refusal = membership_.incompatible(remote)) {
-        return *refusal;
+std::string PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& remote,
+                            const Endpoint& peer, bool our_join, Output& out) {
+    if (auto error = membership_.incompatible(remote)) {
+        return *error;
     }
-    const Member* const known = table_.resident(peer, config_.name);
+    const Member* const known = table_.find_by_address(peer, config_.name);
     const BytesView name = known != nullptr ? BytesView(known->name) : BytesView();
-    membership_.hear_about_self(remote, name);
+    membership_.read_own_entry(remote, name);
     // Merge the reply to our own join in full. Its user state lists the held-out members, and must
     // be delivered before they are reported as alive.
-    const bool whole = ours || unmerged_.size() == waiting;
+    const bool merge_all = our_join || pending_.size() == max_pending_merges;
     const std::span<const NodeState> nodes = remote.nodes;
-    const std::size_t first = whole ? nodes.size() : std::min(part, nodes.size());
-    merge_part(now, nodes.first(first), name, out);
-    if (ours) {
+    const std::size_t first = merge_all ? nodes.size() : std::min(merge_batch_size, nodes.size());
+    merge_batch(now, nodes.first(first), name, out);
+    if (our_join) {
         live_ = table_.live();  // existing members do not count as arrivals
     }
-    UserState last{Bytes(remote.user_state), remote.join, ours, id};
+    UserState user_state{Bytes(remote.user_state), remote.join, our_join, id};
     if (first < nodes.size()) {
-        next_part_ = unmerged_.empty() ? now : next_part_;
-        unmerged_.emplace_back(nodes.subspan(first), name, std::move(last));
+        next_batch_ = pending_.empty() ? now : next_batch_;
+        pending_.emplace_back(nodes.subspan(first), name, std::move(user_state));
     } else if (!remote.user_state.empty()) {
-        out.user_states.push_back(std::move(last));
+        out.user_states.push_back(std::move(user_state));
     }
     return {};
 }
 
-void Exchanges::merge_part(TimePoint now, std::span<const NodeState> nodes, BytesView peer,
+void PushPull::merge_batch(TimePoint now, std::span<const NodeState> nodes, BytesView peer,
                            Output& out) {
     const std::size_t before = out.events.size();
     membership_.merge(now, nodes, peer, out);
-    const auto told = std::span(out.events).subspan(before);
-    if (std::any_of(told.begin(), told.end(),
+    const auto events = std::span(out.events).subspan(before);
+    if (std::any_of(events.begin(), events.end(),
                     [](const WireEvent& event) { return event.kind == WireEvent::Kind::Join; })) {
-        hurry_ = config_.push_pull_interval / 10;
+        expedite_window_ = config_.push_pull_interval / 10;
     }
 }
 
-void Exchanges::merge_next(TimePoint now, Output& out) {
-    Unmerged& first = unmerged_.front();
-    merge_part(now, first.next(part), first.peer(), out);
+void PushPull::merge_next(TimePoint now, Output& out) {
+    PendingMerge& first = pending_.front();
+    merge_batch(now, first.next(merge_batch_size), first.peer(), out);
     if (first.done()) {
-        if (!first.last().payload.empty()) {
-            out.user_states.push_back(std::move(first.last()));
+        if (!first.user_state().payload.empty()) {
+            out.user_states.push_back(std::move(first.user_state()));
         }
-        unmerged_.pop_front();
+        pending_.pop_front();
     }
-    next_part_ = now;
+    next_batch_ = now;
 }
 
-void Exchanges::tick(TimePoint now, Output& out) {
-    if (!unmerged_.empty()) {
+void PushPull::tick(TimePoint now, Output& out) {
+    if (!pending_.empty()) {
         merge_next(now, out);
     }
-    if (now < next_tick_ && now < review_) {
+    if (now < next_tick_ && now < catch_up_at_) {
         return;
     }
     // Any push/pull also serves as the pending catch-up.
-    if (std::exchange(review_, never) != never) {
-        reviewed_ = now;
-        apart_ = std::min(2 * apart_, config_.push_pull_interval);
+    if (std::exchange(catch_up_at_, never) != never) {
+        last_catch_up_ = now;
+        catch_up_spacing_ = std::min(2 * catch_up_spacing_, config_.push_pull_interval);
         // Catch up again if this push/pull brings a new member, or if members are still arriving,
         // because the peer may not know them either.
         arrivals_ = many_arrivals - 1;
         if (now - last_arrival_ < config_.gossip_interval) {
-            schedule_review(now);
+            schedule_catch_up(now);
         }
     }
     table_.choose(

@@ -23,10 +23,10 @@
 
 namespace muster::swim {
 
-class Exchanges {
+class PushPull {
 public:
-    Exchanges(const Config& config, MemberTable& table, Membership& membership,
-              const LocalState& local, Random& random, Counters& counters);
+    PushPull(const Config& config, MemberTable& table, Membership& membership,
+             const Delegate& delegate, Random& random, SequenceNumbers& sequences);
 
     void start(TimePoint now);
 
@@ -34,17 +34,17 @@ public:
     // id.
     StreamId open(TimePoint now, const Endpoint& peer, bool join, Output& out);
     // Replies to a peer's push/pull with our current state, and then merges the peer's state.
-    void request(TimePoint now, StreamId id, const Endpoint& from, const PushPull& remote,
-                 Output& out);
+    void handle_request(TimePoint now, StreamId id, const Endpoint& from,
+                        const PushPullMessage& remote, Output& out);
     // Handles the reply to our push/pull, or the failure of its stream. Returns false if the stream
     // does not belong to a push/pull.
-    bool answer(TimePoint now, StreamId id, const PushPull& remote, Output& out);
+    bool handle_reply(TimePoint now, StreamId id, const PushPullMessage& remote, Output& out);
     bool failed(TimePoint now, StreamId id, const std::string& error, Output& out);
 
     // Brings the next periodic push/pull forward. Call when gossip is overloaded or has missed
     // updates. The delay doubles with each push/pull, and is reset when one brings a member that
     // was not known to be alive.
-    void hurry(TimePoint now);
+    void expedite(TimePoint now);
 
     // Counts members that have become live. After many arrive in quick succession, as in a mass
     // start or a healed partition, runs catch-up push/pulls to find those that gossip missed. They
@@ -54,12 +54,12 @@ public:
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const {
-        const TimePoint next = std::min(next_tick_, review_);
-        return unmerged_.empty() ? next : std::min(next, next_part_);
+        const TimePoint next = std::min(next_tick_, catch_up_at_);
+        return pending_.empty() ? next : std::min(next, next_batch_);
     }
 
 private:
-    struct Exchange {
+    struct Session {
         Endpoint peer;
         bool join = false;
         bool periodic = false;
@@ -68,32 +68,32 @@ private:
     void encode_state(bool join, Bytes& out) const;
     // Returns an empty string on success. If the versions are incompatible, merges nothing and
     // returns the error.
-    std::string merge(TimePoint now, StreamId id, const PushPull& remote, const Endpoint& peer,
-                      bool ours, Output& out);
-    void merge_part(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
+    std::string merge(TimePoint now, StreamId id, const PushPullMessage& remote,
+                      const Endpoint& peer, bool our_join, Output& out);
+    void merge_batch(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
     void merge_next(TimePoint now, Output& out);
     void schedule(TimePoint now);
-    void schedule_review(TimePoint now);
+    void schedule_catch_up(TimePoint now);
 
     const Config& config_;
     MemberTable& table_;
     Membership& membership_;
-    const LocalState& local_;
+    const Delegate& delegate_;
     Random& random_;
-    Counters& counters_;
+    SequenceNumbers& sequences_;
     TimePoint next_tick_ = never;
-    bool hurried_ = false;      // next_tick_ was already brought forward
-    Duration hurry_;            // an expedited push/pull starts within this time
+    bool expedited_ = false;    // next_tick_ was already brought forward
+    Duration expedite_window_;  // an expedited push/pull starts within this time
     std::size_t live_ = 1;      // live members at the last count, including this node
     std::size_t arrivals_ = 0;  // in the current burst
     TimePoint last_arrival_;
-    TimePoint review_ = never;  // the next catch-up push/pull
-    TimePoint reviewed_;
-    Duration apart_;  // minimum time between catch-ups
-    std::map<StreamId, Exchange> running_;
+    TimePoint catch_up_at_ = never;  // the next catch-up push/pull
+    TimePoint last_catch_up_;
+    Duration catch_up_spacing_;  // minimum time between catch-ups
+    std::map<StreamId, Session> running_;
     std::vector<Member*> chosen_;
-    std::deque<Unmerged> unmerged_;
-    TimePoint next_part_;  // when to merge the next batch
+    std::deque<PendingMerge> pending_;
+    TimePoint next_batch_;  // when to merge the next batch
 };
 
 }  // namespace muster::swim

@@ -12,7 +12,7 @@
 
 namespace muster::swim {
 
-class Relapses {
+class RefutationRate {
 public:
     // Records that refutations raised the member's incarnation by `rise`. At most one refutation
     // counts per probe interval, so that a burst of suspicions does not mark the member as
@@ -27,22 +27,23 @@ public:
         const Duration::rep times = rise > passed ? 1 : rise;
         // Refutations that are reported together may be hours apart. Assume that they started at
         // the previous report and have decayed since, but always count the last one.
-        const Duration remembered = std::max(forgotten_, noted_) + times * lasting * interval - now;
+        const Duration remaining =
+            std::max(decays_at_, noted_) + times * decay_intervals * interval - now;
         noted_ = now;
-        forgotten_ =
-            now + std::clamp<Duration>(remembered, lasting * interval, most * lasting * interval);
+        decays_at_ = now + std::clamp<Duration>(remaining, decay_intervals * interval,
+                                                max_count * decay_intervals * interval);
     }
     // Returns true if the count exceeds seven, which general packet loss does not explain.
-    bool half_broken(TimePoint now, Duration interval) const {
-        return forgotten_ - now > 7 * lasting * interval;
+    bool is_degraded(TimePoint now, Duration interval) const {
+        return decays_at_ - now > 7 * decay_intervals * interval;
     }
 
 private:
-    static constexpr int lasting = 8;
-    static constexpr int most = 10;
+    static constexpr int decay_intervals = 8;
+    static constexpr int max_count = 10;
 
     TimePoint noted_{};
-    TimePoint forgotten_{};  // when the count reaches zero
+    TimePoint decays_at_{};  // when the count reaches zero
 };
 
 }  // namespace muster::swim

@@ -112,7 +112,7 @@ bool Sender::gossip(const Endpoint& to, bool crc, BroadcastQueue::Round round,
 }
 
 BroadcastQueue::Recipient Sender::recipient(const Endpoint& to) const {
-    return {.id = recipient_id(to), .others = hearers_ > 0 ? hearers_ - 1 : 0};
+    return {.id = recipient_id(to), .others = recipient_count_ > 0 ? recipient_count_ - 1 : 0};
 }
 
 // Fills the packet with broadcasts. Membership updates go first, except in every fourth packet.
@@ -152,7 +152,7 @@ void Sender::emit(const Endpoint& to, bool crc, Output& out) {
     frame_packet(parts_, {.compress = config_.compression, .crc = crc}, out.bytes);
     out.datagrams.push_back({to, offset, out.bytes.size() - offset});
     for (const BytesView part : parts_) {
-        counts_.note(part);
+        counts_.record(part);
     }
     ++packets_;
     bytes_ += out.bytes.size() - offset;
@@ -173,12 +173,12 @@ bool Sender::idle() const {
     return empty;
 }
 
-bool Sender::has_news() const {
-    bool news = members_.has_news();
+bool Sender::has_new_items() const {
+    bool found = members_.has_new_items();
     for (const BroadcastQueue& queue : users_) {
-        news = news || queue.has_news();
+        found = found || queue.has_new_items();
     }
-    return news;
+    return found;
 }
 
 bool Sender::fits_one_packet() const {

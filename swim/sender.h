@@ -33,7 +33,7 @@ public:
     void set_member_population(std::size_t n);
     void set_user_population(std::size_t n);
     // Sets the number of possible gossip recipients, excluding this node.
-    void set_hearers(std::size_t n) { hearers_ = n; }
+    void set_recipient_count(std::size_t n) { recipient_count_ = n; }
 
     // Queues an update about `subject`, replacing any queued update about it. A message that is too
     // large for a gossip packet is never sent and finishes immediately.
@@ -63,7 +63,7 @@ public:
     // compound_part_overhead.
     std::size_t gossip_budget() const;
     bool idle() const;
-    bool has_news() const;
+    bool has_new_items() const;
     // Returns true if all queued broadcasts would fit into one packet.
     bool fits_one_packet() const;
     std::size_t queued(Tier tier) const { return users_[static_cast<std::size_t>(tier)].size(); }
@@ -92,7 +92,7 @@ private:
     std::array<BroadcastQueue, tier_count> users_;
     unsigned member_limit_ = 0;
     unsigned user_limit_ = 0;
-    std::size_t hearers_ = 0;
+    std::size_t recipient_count_ = 0;
     std::vector<BytesView> parts_;  // messages of the packet being built
     Bytes message_;                 // one user message with its type byte
     std::uint64_t packets_ = 0;

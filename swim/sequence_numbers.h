@@ -8,7 +8,7 @@
 namespace muster::swim {
 
 // Both counters start at 1. The ping sequence skips 0 when it wraps.
-struct Counters {
+struct SequenceNumbers {
     std::uint32_t sequence = 0;
     std::uint64_t stream = 0;
 

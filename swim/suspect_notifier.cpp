@@ -11,72 +11,74 @@ namespace {
 
 // The limit on notifications per probe_timeout for suspicions reported by others. Packet loss alone
 // rarely causes this many suspects. In a mass failure, many other members notify each suspect.
-constexpr std::size_t most_in_a_turn = 32;
+constexpr std::size_t max_notifications_per_window = 32;
 
 }  // namespace
 
-Accuser::Accuser(const Config& config, MemberTable& table, const Membership& membership,
-                 Sender& sender, Counters& counters)
+SuspectNotifier::SuspectNotifier(const Config& config, MemberTable& table,
+                                 const Membership& membership, Sender& sender,
+                                 SequenceNumbers& sequences)
     : config_(config),
       table_(table),
       membership_(membership),
       sender_(sender),
-      counters_(counters) {}
+      sequences_(sequences) {}
 
-void Accuser::accuse(TimePoint now, const Member& accused, Output& out) {
-    accused.suspicion->ours = true;
-    tell(now, accused, out);
+void SuspectNotifier::start(TimePoint now, const Member& member, Output& out) {
+    member.suspicion->is_local = true;
+    notify(now, member, out);
 }
 
-void Accuser::tell(TimePoint now, const Member& accused, Output& out) {
-    const Endpoint& self = membership_.here();
+void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
+    const Endpoint& self = membership_.local_endpoint();
     ping_.clear();
-    encode(Ping{counters_.next_sequence(), accused.name, {self.ip(), self.port(), config_.name}},
+    encode(Ping{sequences_.next_sequence(), member.name, {self.ip(), self.port(), config_.name}},
            ping_);
     suspect_.clear();
-    encode(Suspect{accused.incarnation, accused.name, config_.name}, suspect_);
+    encode(Suspect{member.incarnation, member.name, config_.name}, suspect_);
     const BytesView parts[] = {ping_, suspect_};
-    sender_.send(accused.endpoint, parts, Sender::Fill::Bare, accused.understands_crc(), out);
-    Suspicion& suspicion = *accused.suspicion;
-    const TimePoint again = suspicion.ours ? now + config_.probe_timeout : turn_ends_;
-    suspicion.tell_at = ++suspicion.told < max_suspect_notifications ? again : never;
-    table_.retimed(accused);
+    sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
+    Suspicion& suspicion = *member.suspicion;
+    const TimePoint again = suspicion.is_local ? now + config_.probe_timeout : window_end_;
+    suspicion.notify_at = ++suspicion.notifications < max_suspect_notifications ? again : never;
+    table_.update_deadlines(member);
 }
 
-void Accuser::tick(TimePoint now, Output& out) {
+void SuspectNotifier::tick(TimePoint now, Output& out) {
     if (now < next_deadline()) {
         return;
     }
     waiting_.clear();
-    for (const Member* const accused : table_.suspects()) {
-        if (now < accused->suspicion->tell_at) {
+    for (const Member* const member : table_.suspects()) {
+        if (now < member->suspicion->notify_at) {
             continue;
         }
-        if (accused->suspicion->ours) {
-            tell(now, *accused, out);
+        if (member->suspicion->is_local) {
+            notify(now, *member, out);
         } else {
-            waiting_.push_back(accused);
+            waiting_.push_back(member);
         }
     }
     if (waiting_.empty()) {
         return;
     }
-    if (now >= turn_ends_) {
-        turn_ends_ = now + config_.probe_timeout;
-        left_ = most_in_a_turn;
+    if (now >= window_end_) {
+        window_end_ = now + config_.probe_timeout;
+        window_budget_ = max_notifications_per_window;
     }
-    const std::size_t told = std::min(left_, waiting_.size());
-    const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(told);
+    const std::size_t count = std::min(window_budget_, waiting_.size());
+    const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(count);
     std::partial_sort(waiting_.begin(), end, waiting_.end(), [](const Member* a, const Member* b) {
-        return a->suspicion->tell_at < b->suspicion->tell_at;
+        return a->suspicion->notify_at < b->suspicion->notify_at;
     });
-    std::for_each(waiting_.begin(), end, [&](const Member* accused) { tell(now, *accused, out); });
-    left_ -= told;
+    std::for_each(waiting_.begin(), end, [&](const Member* member) { notify(now, *member, out); });
+    window_budget_ -= count;
 }
 
-TimePoint Accuser::next_deadline() const {
-    const MemberTable::Due& due = table_.due();
-    return std::min(due.ours, left_ == 0 ? std::max(due.hearsay, turn_ends_) : due.hearsay);
+TimePoint SuspectNotifier::next_deadline() const {
+    const MemberTable::Deadlines& due = table_.deadlines();
+    return std::min(due.notify_local, window_budget_ == 0 ? std::max(due.notify_remote, window_end_)
+                                                          : due.notify_remote);
 }
 
 }  // namespace muster::swim

@@ -23,29 +23,29 @@
 
 namespace muster::swim {
 
-class Accuser {
+class SuspectNotifier {
 public:
-    Accuser(const Config& config, MemberTable& table, const Membership& membership, Sender& sender,
-            Counters& counters);
+    SuspectNotifier(const Config& config, MemberTable& table, const Membership& membership,
+                    Sender& sender, SequenceNumbers& sequences);
 
     // Sends the first notification after our own probe failed, and schedules the rest.
     // REQUIRES: member.state == State::Suspect
-    void accuse(TimePoint now, const Member& accused, Output& out);
+    void start(TimePoint now, const Member& member, Output& out);
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
 
 private:
-    void tell(TimePoint now, const Member& accused, Output& out);
+    void notify(TimePoint now, const Member& member, Output& out);
 
     const Config& config_;
     MemberTable& table_;
     const Membership& membership_;
     Sender& sender_;
-    Counters& counters_;
+    SequenceNumbers& sequences_;
     // The notifications left in the current window for suspicions reported by others.
-    std::size_t left_ = 0;
-    TimePoint turn_ends_{};
+    std::size_t window_budget_ = 0;
+    TimePoint window_end_{};
     std::vector<const Member*> waiting_;
     Bytes ping_, suspect_;  // encoding buffers
 };

@@ -6,19 +6,19 @@
 
 namespace muster::swim {
 
-Suspicion::Suspicion(TimePoint start, Limits limits, BytesView accuser)
-    : start_(start), limits_(limits), accusers_{Bytes(accuser)}, expires_(expiry()) {}
+Suspicion::Suspicion(TimePoint start, Limits limits, BytesView reporter)
+    : start_(start), limits_(limits), reporters_{Bytes(reporter)}, expires_(expiry()) {}
 
-bool Suspicion::awaits(BytesView from) const {
-    return accusers_.size() <= limits_.confirmations &&
-           std::find(accusers_.begin(), accusers_.end(), from) == accusers_.end();
+bool Suspicion::would_confirm(BytesView from) const {
+    return reporters_.size() <= limits_.confirmations &&
+           std::find(reporters_.begin(), reporters_.end(), from) == reporters_.end();
 }
 
 bool Suspicion::confirm(BytesView from) {
-    if (!awaits(from)) {
+    if (!would_confirm(from)) {
         return false;
     }
-    accusers_.emplace_back(from);
+    reporters_.emplace_back(from);
     expires_ = expiry();
     return true;
 }
@@ -27,16 +27,16 @@ TimePoint Suspicion::expiry() const {
     const Duration lifetime =
         limits_.confirmations == 0
             ? limits_.min
-            : suspicion_lifetime(static_cast<unsigned>(accusers_.size() - 1), limits_.confirmations,
-                                 limits_.min, limits_.max);
+            : suspicion_lifetime(static_cast<unsigned>(reporters_.size() - 1),
+                                 limits_.confirmations, limits_.min, limits_.max);
     return start_ + lifetime;
 }
 
-void Suspicion::wait(TimePoint next) {
+void Suspicion::extend(TimePoint next) {
     not_before_ = next;
-    if (tell_at == never && told > 0) {
-        tell_at = next;
-        told = 0;
+    if (notify_at == never && notifications > 0) {
+        notify_at = next;
+        notifications = 0;
     }
 }
 

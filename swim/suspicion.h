@@ -23,42 +23,42 @@ public:
         Duration max{};
     };
 
-    Suspicion(TimePoint start, Limits limits, BytesView accuser);
+    Suspicion(TimePoint start, Limits limits, BytesView reporter);
 
     // Records a suspect message from `from`. Returns true if it is a new confirmation, which
     // shortens the timeout and must be rebroadcast.
     bool confirm(BytesView from);
     // Returns true if confirm(from) would return true.
-    bool awaits(BytesView from) const;
+    bool would_confirm(BytesView from) const;
 
     TimePoint deadline() const { return std::max(expires_, not_before_); }
     // Returns true if confirmations are expected but none has arrived.
-    bool unconfirmed() const { return limits_.confirmations > 0 && accusers_.size() == 1; }
+    bool unconfirmed() const { return limits_.confirmations > 0 && reporters_.size() == 1; }
     TimePoint start() const { return start_; }
     // Returns the timeout that applies while the suspicion is unconfirmed.
-    Duration longest() const { return limits_.max; }
+    Duration max_timeout() const { return limits_.max; }
     // Returns the first reporter, followed by the confirming members in order.
-    const std::vector<Bytes>& accusers() const { return accusers_; }
+    const std::vector<Bytes>& reporters() const { return reporters_; }
 
     // Postpones the deadline to at least `earliest` after a local stall, so that a refutation
     // waiting in our socket is read first. Only the first call has an effect.
     void postpone(TimePoint earliest);
     // Extends an expired suspicion until `next` to wait for a confirmation. Restarts the
     // notifications to the suspect if they have run out.
-    void wait(TimePoint next);
+    void extend(TimePoint next);
 
     // The state of SuspectNotifier: when to notify the suspect next, how many notifications were
     // sent, and whether our own probe raised the suspicion.
-    TimePoint tell_at = never;
-    unsigned told = 0;
-    bool ours = false;
+    TimePoint notify_at = never;
+    unsigned notifications = 0;
+    bool is_local = false;
 
 private:
     TimePoint expiry() const;
 
     TimePoint start_;
     Limits limits_;
-    std::vector<Bytes> accusers_;
+    std::vector<Bytes> reporters_;
     TimePoint expires_;  // cached, because it takes two logarithms
     TimePoint not_before_{};
     bool postponed_ = false;

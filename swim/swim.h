@@ -47,7 +47,7 @@ class Swim {
 public:
     // REQUIRES: config.name is not empty, config.advertise is specified, and `delegate` outlives
     // this object.
-    Swim(const Config& config, const LocalState& local, Random random);
+    Swim(const Config& config, const Delegate& delegate, Random random);
     Swim(const Swim&) = delete;
     Swim& operator=(const Swim&) = delete;
 
@@ -63,21 +63,21 @@ public:
     void stream_failed(TimePoint now, StreamId id, const std::string& error, Output& out);
     // Closes an inbound stream that failed to decode. Sends an error reply first in the cases where
     // memberlist does.
-    void stream_refused(StreamId id, const StreamFault& fault, Output& out);
-    void refused(Fault fault) { ++faults_[static_cast<std::size_t>(fault)]; }
+    void stream_rejected(StreamId id, const StreamError& error, Output& out);
+    void count_rejected(RejectReason reason) { ++rejected_[static_cast<std::size_t>(reason)]; }
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
 
     // Starts a push/pull with `peer`, optionally as a join. The outcome is reported as a
     // PushPullResult.
-    StreamId exchange(TimePoint now, const Endpoint& peer, bool join, Output& out);
+    StreamId push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out);
     void ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out);
     void leave(TimePoint now, std::uint64_t ticket, Output& out);
     // Sends the leave once more, directly to each member. Call after leave(), just before exiting.
-    void say_goodbye(Output& out) { membership_.say_goodbye(out); }
+    void send_final_leave(Output& out) { membership_.send_final_leave(out); }
     // Broadcasts a leave on behalf of another member. Used for this node's old name after a rename.
-    void say_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
+    void announce_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta
     void update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out);
     // Changes this node's address (swim/address_change.h).
@@ -88,20 +88,22 @@ public:
         sender_.send_user(to, payload, out);
     }
     // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule needs it.
-    void set_wall(TimePoint now, Duration ahead);
+    void set_wall(TimePoint now, Duration wall_offset);
     void set_user_population(std::size_t n) { sender_.set_user_population(n); }
 
     const MemberTable& table() const { return table_; }
     const Member& self() const { return membership_.self(); }
     // Returns the address at which this node is reachable. During an address change it differs from
     // the advertised one.
-    const Endpoint& here() const { return membership_.here(); }
+    const Endpoint& local_endpoint() const { return membership_.local_endpoint(); }
     unsigned health() const { return awareness_.score(); }
     const Sender& sender() const { return sender_; }
     const Prober& prober() const { return prober_; }
     std::uint64_t refutations() const { return membership_.refutations(); }
     std::uint64_t stalls() const { return stalls_; }
-    std::uint64_t faults(Fault fault) const { return faults_[static_cast<std::size_t>(fault)]; }
+    std::uint64_t rejected(RejectReason reason) const {
+        return rejected_[static_cast<std::size_t>(reason)];
+    }
     std::uint64_t packets_in() const { return packets_in_; }
     std::uint64_t bytes_in() const { return bytes_in_; }
     const MessageCounts& messages_in() const { return reader_.counts(); }
@@ -109,40 +111,40 @@ public:
 
 private:
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
-    void notice_stranger(TimePoint now, BytesView name);
-    void answer(const Endpoint& from, const Ping& ping, Output& out);
-    void answer_exchange(TimePoint now, StreamId id, const Endpoint& from, const PushPull& remote,
-                         Output& out);
-    void answer_stream(StreamId id, const Ping& ping, Output& out);
-    void notice_stall(TimePoint now);
-    void settle(TimePoint now, Output& out);
-    void relocate(TimePoint now, Output& out);
-    void hear_of_relocation(TimePoint now, Output& out);
+    void check_ping_sender(TimePoint now, BytesView name);
+    void handle_ping(const Endpoint& from, const Ping& ping, Output& out);
+    void handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,
+                          const PushPullMessage& remote, Output& out);
+    void handle_stream_ping(StreamId id, const Ping& ping, Output& out);
+    void detect_stall(TimePoint now);
+    void after_input(TimePoint now, Output& out);
+    void advance_address_change(TimePoint now, Output& out);
+    void observe_address_change(TimePoint now, Output& out);
 
     const Config config_;
-    const LocalState& local_;
+    const Delegate& delegate_;
     Random random_;
-    Counters counters_;
+    SequenceNumbers sequences_;
     Awareness awareness_;
     MemberTable table_;
     Sender sender_;
     Membership membership_;
-    Accuser accuser_;
+    SuspectNotifier notifier_;
     Prober prober_;
-    Relays relays_;
+    IndirectProbes indirect_probes_;
     Gossip gossip_;
-    Exchanges exchanges_;
-    Introductions introductions_;
+    PushPull push_pull_;
+    JoinForwarder join_forwarder_;
     PacketReader reader_;
 
-    Relocation relocation_;
-    Stragglers stragglers_;
-    bool heard_ourselves_ = false;   // our ping to the old address reached this process
-    std::optional<Duration> ahead_;  // Unix time minus our clock
-    TimePoint promised_ = never;     // when the next tick is due, as of the last input
-    TimePoint quiet_until_{};        // end of the grace period after the last stall
+    AddressChange address_change_;
+    AddressChangeRetries address_change_retries_;
+    bool pinged_self_ = false;             // our ping to the old address reached this process
+    std::optional<Duration> wall_offset_;  // Unix time minus our clock
+    TimePoint expected_tick_ = never;      // when the next tick is due, as of the last input
+    TimePoint grace_until_{};              // end of the grace period after the last stall
 
-    std::uint64_t faults_[fault_count] = {};
+    std::uint64_t rejected_[reject_reason_count] = {};
     std::uint64_t stalls_ = 0;
     std::uint64_t packets_in_ = 0;
     std::uint64_t bytes_in_ = 0;

@@ -7,27 +7,27 @@
 namespace muster::client {
 
 struct Agent::Parts {
-    explicit Parts(const Options& options) : patience(options.patience), line(options) {}
+    explicit Parts(const Options& options) : timeout(options.patience), connection(options) {}
 
-    template <class Answer>
-    Answer ask(api::Command command, Result<Answer> (*read)(const api::Value& body)) {
-        const api::Deadline deadline = deadline_in(patience);
-        while (api::Client* const agent = line.open(deadline)) {
+    template <class Reply>
+    Reply call(api::Command command, Result<Reply> (*read)(const api::Value& body)) {
+        const api::Deadline deadline = deadline_in(timeout);
+        while (api::Client* const agent = connection.open(deadline)) {
             const auto reply = agent->call_within(command, {}, deadline);
-            Result<Answer> answer = !reply                 ? Result<Answer>(reply.error())
-                                    : reply->error.empty() ? read(reply->body)
-                                                           : muster::Error{reply->error};
-            if (answer) {
-                line.works();
-                return *std::move(answer);
+            Result<Reply> result = !reply                 ? Result<Reply>(reply.error())
+                                   : reply->error.empty() ? read(reply->body)
+                                                          : muster::Error{reply->error};
+            if (result) {
+                connection.record_success();
+                return *std::move(result);
             }
-            line.broke(answer.error());
+            connection.record_failure(result.error());
         }
-        throw line.error();
+        throw connection.error();
     }
 
-    Duration patience;
-    Line line;
+    Duration timeout;
+    ReconnectingClient connection;
 };
 
 Agent::Agent(const Options& options) : parts_(std::make_unique<Parts>(options)) {}
@@ -36,10 +36,10 @@ Agent& Agent::operator=(Agent&&) noexcept = default;
 Agent::~Agent() = default;
 
 std::vector<Member> Agent::members() {
-    const auto told = parts_->ask<api::ReadMembers>(api::Command::Members, api::read_members);
+    const auto reply = parts_->call<api::ReadMembers>(api::Command::Members, api::read_members);
     std::vector<Member> members;
-    members.reserve(told.members.size());
-    for (const api::ReadMember& read : told.members) {
+    members.reserve(reply.members.size());
+    for (const api::ReadMember& read : reply.members) {
         Member& member = members.emplace_back();
         member.name = read.name;
         member.address = read.endpoint.ip_text();
@@ -52,13 +52,13 @@ std::vector<Member> Agent::members() {
 }
 
 Leader Agent::leader() {
-    const auto told = parts_->ask<api::ReadLeader>(api::Command::Leader, api::read_leader);
+    const auto reply = parts_->call<api::ReadLeader>(api::Command::Leader, api::read_leader);
     Leader leader;
-    leader.name = told.leader;
-    leader.self = told.self;
-    leader.fenced = told.fenced;
-    leader.term = told.term.value_or(0);
-    leader.reason = told.reason;
+    leader.name = reply.leader;
+    leader.self = reply.self;
+    leader.fenced = reply.fenced;
+    leader.term = reply.term.value_or(0);
+    leader.reason = reply.reason;
     return leader;
 }
 

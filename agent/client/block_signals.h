@@ -25,7 +25,7 @@ private:
     sigset_t before_{};
 };
 
-inline std::thread quiet_thread(std::function<void()> work) {
+inline std::thread start_thread_without_signals(std::function<void()> work) {
     const SignalsBlocked blocked;  // the new thread inherits the mask
     return std::thread(std::move(work));
 }

@@ -16,10 +16,10 @@ namespace muster::client {
 
 namespace {
 
-constexpr auto wait_between = std::chrono::milliseconds(100);
+constexpr auto retry_interval = std::chrono::milliseconds(100);
 // Minimum time to wait for the agent, so that wait() with a zero timeout can still check whether
 // this host leads now.
-constexpr auto least_patience = std::chrono::seconds(1);
+constexpr auto min_timeout = std::chrono::seconds(1);
 
 Duration from_ms(std::uint64_t ms) {
     return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
@@ -29,29 +29,29 @@ Duration from_ms(std::uint64_t ms) {
 
 struct Leadership::Parts {
     Parts(std::string held, const Options& options)
-        : name(std::move(held)), patience(options.patience), line(options) {}
+        : name(std::move(held)), timeout(options.patience), connection(options) {}
     ~Parts();
 
     // Tries once to acquire leadership. Throws on errors that retrying cannot fix.
-    bool acquire(api::Client& from, api::Deadline answers_by);
+    bool acquire(api::Client& from, api::Deadline response_deadline);
     void run();
     void renew();
-    struct Held {
+    struct HoldResult {
         std::string error;
         api::ReadLed reply;
-        TimePoint asked;
+        TimePoint sent_at;
     };
     // Sends one LeaderHold request. An error means that the connection is unusable.
-    Result<Held> hold(api::Client& from, bool wants, api::Deadline deadline);
+    Result<HoldResult> send_hold(api::Client& from, bool wants, api::Deadline deadline);
 
     const std::string name;
-    const Duration patience;
-    Line line;
+    const Duration timeout;
+    ReconnectingClient connection;
     api::Client* agent = nullptr;  // the connection that holds the lease; null once lost
-    std::optional<api::Countdown> countdown;
+    std::optional<api::LeaseCountdown> countdown;
     std::uint64_t term = 0;
     std::string cluster;
-    std::atomic<TimePoint> ends = TimePoint::min();
+    std::atomic<TimePoint> expires_at = TimePoint::min();
 
     std::mutex mutex;  // for waiting on `ended`
     std::condition_variable ended;
@@ -59,28 +59,28 @@ struct Leadership::Parts {
 };
 
 // The lease is counted from before the request, because the reply may have waited in the socket.
-Result<Leadership::Parts::Held> Leadership::Parts::hold(api::Client& from, bool wants,
-                                                        api::Deadline deadline) {
+Result<Leadership::Parts::HoldResult> Leadership::Parts::send_hold(api::Client& from, bool wants,
+                                                                   api::Deadline deadline) {
     std::string body;
     encode_body(api::HoldRequest{.name = name, .wants = wants}, body);
-    const TimePoint asked = net::Clock().now();
+    const TimePoint sent_at = os::Clock().now();
     const auto reply = from.call_within(api::Command::LeaderHold, body, deadline);
     if (!reply)
         return reply.error();
-    Result<api::ReadLed> led = api::read_led(reply->body);
-    if (!led)
-        return led.error();
-    return Held{reply->error, *std::move(led), asked};
+    Result<api::ReadLed> parsed = api::read_led(reply->body);
+    if (!parsed)
+        return parsed.error();
+    return HoldResult{reply->error, *std::move(parsed), sent_at};
 }
 
-bool Leadership::Parts::acquire(api::Client& from, api::Deadline answers_by) {
-    const Result<Held> held =
-        hold(from, /*wants=*/true, earlier(answers_by, deadline_in(patience)));
+bool Leadership::Parts::acquire(api::Client& from, api::Deadline response_deadline) {
+    const Result<HoldResult> held =
+        send_hold(from, /*wants=*/true, earlier(response_deadline, deadline_in(timeout)));
     if (!held) {
-        line.broke(held.error());
+        connection.record_failure(held.error());
         return false;
     }
-    line.works();
+    connection.record_success();
     const api::ReadLed& reply = held->reply;
     if (!held->error.empty() && !reply.not_leader && !reply.gives_up && !reply.held)
         throw client::Error(held->error);
@@ -91,35 +91,37 @@ bool Leadership::Parts::acquire(api::Client& from, api::Deadline answers_by) {
     cluster = reply.cluster;
     const Duration lease = from_ms(reply.full_ms);
     countdown.emplace(api::LeaseTerms{lease, Duration::zero(), api::lease_margin(lease)});
-    countdown->renewed(held->asked, net::Clock().now(), from_ms(reply.lease_ms));
-    ends = countdown->kill_at();
+    countdown->renewed(held->sent_at, os::Clock().now(), from_ms(reply.lease_ms));
+    expires_at = countdown->kill_at();
     return true;
 }
 
 void Leadership::Parts::renew() {
-    const TimePoint now = net::Clock().now();
-    const Result<Held> held =
-        hold(*agent, /*wants=*/false, deadline_in(countdown->kill_at() - now));
-    const TimePoint then = net::Clock().now();
+    const TimePoint now = os::Clock().now();
+    const Result<HoldResult> held =
+        send_hold(*agent, /*wants=*/false, deadline_in(countdown->kill_at() - now));
+    const TimePoint then = os::Clock().now();
     if (!held) {
-        line.broke(held.error());
+        connection.record_failure(held.error());
         agent = nullptr;  // a new connection would be a different holder, so let the lease expire
     } else if (!held->error.empty() || held->reply.term != term) {
-        countdown->end(then);
+        countdown->terminate_now(then);
     } else {
-        countdown->renewed(held->asked, then, from_ms(held->reply.lease_ms));
+        countdown->renewed(held->sent_at, then, from_ms(held->reply.lease_ms));
     }
-    ends = countdown->kill_at();
+    expires_at = countdown->kill_at();
 }
 
 void Leadership::Parts::run() {
-    while (!line.stopped()) {
-        const TimePoint now = net::Clock().now();
-        if (countdown->ending(now))
+    while (!connection.stopped()) {
+        const TimePoint now = os::Clock().now();
+        if (countdown->is_terminating(now))
             break;
-        const TimePoint next = agent != nullptr ? countdown->ask_at(now) : countdown->kill_at();
-        line.sleep(deadline_in(next - now));
-        if (agent != nullptr && !line.stopped() && !countdown->ending(net::Clock().now()))
+        const TimePoint next =
+            agent != nullptr ? countdown->next_poll_at(now) : countdown->kill_at();
+        connection.sleep(deadline_in(next - now));
+        if (agent != nullptr && !connection.stopped() &&
+            !countdown->is_terminating(os::Clock().now()))
             renew();
     }
     const std::lock_guard lock(mutex);
@@ -127,14 +129,14 @@ void Leadership::Parts::run() {
 }
 
 Leadership::Parts::~Parts() {
-    line.stop();
+    connection.stop();
     if (thread.joinable())
         thread.join();
     if (agent == nullptr)
         return;
     std::string body;
     encode_body(api::ReleaseRequest{.name = name, .resign = true}, body);
-    (void)agent->call_within(api::Command::LeaderRelease, body, deadline_in(patience));
+    (void)agent->call_within(api::Command::LeaderRelease, body, deadline_in(timeout));
 }
 
 Leadership::Leadership(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
@@ -145,21 +147,22 @@ Leadership::~Leadership() = default;
 std::optional<Leadership> Leadership::wait(const std::string& name, Duration patience,
                                            const Options& options) {
     auto parts = std::make_unique<Parts>(name, options);
-    const api::Deadline last = deadline_in(patience);
-    const api::Deadline answers_by = deadline_in(std::max<Duration>(patience, least_patience));
-    for (api::Deadline silence = deadline_in(options.patience);;) {
-        api::Client* const agent = parts->line.open(earlier(answers_by, silence));
-        if (agent == nullptr && silence && api::Clock::now() >= *silence)
-            throw parts->line.error();
-        if (agent != nullptr && parts->acquire(*agent, answers_by))
+    const api::Deadline deadline = deadline_in(patience);
+    const api::Deadline response_deadline = deadline_in(std::max<Duration>(patience, min_timeout));
+    for (api::Deadline connect_deadline = deadline_in(options.patience);;) {
+        api::Client* const agent =
+            parts->connection.open(earlier(response_deadline, connect_deadline));
+        if (agent == nullptr && connect_deadline && api::Clock::now() >= *connect_deadline)
+            throw parts->connection.error();
+        if (agent != nullptr && parts->acquire(*agent, response_deadline))
             break;
-        if (parts->line.trouble().empty())
-            silence = deadline_in(options.patience);
-        if (last && api::Clock::now() >= *last)
+        if (parts->connection.last_error().empty())
+            connect_deadline = deadline_in(options.patience);
+        if (deadline && api::Clock::now() >= *deadline)
             return std::nullopt;
-        parts->line.sleep(earlier(last, api::Clock::now() + wait_between));
+        parts->connection.sleep(earlier(deadline, api::Clock::now() + retry_interval));
     }
-    parts->thread = quiet_thread([held = parts.get()] { held->run(); });
+    parts->thread = start_thread_without_signals([held = parts.get()] { held->run(); });
     return Leadership(std::move(parts));
 }
 
@@ -172,19 +175,19 @@ const std::string& Leadership::cluster() const {
 }
 
 Duration Leadership::left() const noexcept {
-    return std::max(Duration::zero(), parts_->ends.load() - net::Clock().now());
+    return std::max(Duration::zero(), parts_->expires_at.load() - os::Clock().now());
 }
 
 bool Leadership::wait_lost(Duration patience) const {
     const api::Deadline deadline = deadline_in(patience);
     std::unique_lock lock(parts_->mutex);
     for (;;) {
-        const Duration most = left();
-        if (most == Duration::zero())
+        const Duration remaining = left();
+        if (remaining == Duration::zero())
             return true;
         if (deadline && api::Clock::now() >= *deadline)
             return false;
-        parts_->ended.wait_until(lock, *earlier(deadline, deadline_in(most)));
+        parts_->ended.wait_until(lock, *earlier(deadline, deadline_in(remaining)));
     }
 }
 

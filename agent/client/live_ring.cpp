@@ -15,24 +15,24 @@ namespace muster::client {
 namespace {
 
 // The agent reports every change, but only polling detects an agent that hangs.
-constexpr auto looks_apart = std::chrono::seconds(10);
+constexpr auto poll_interval = std::chrono::seconds(10);
 // Used when notifications cannot be relied on. An agent whose history is unreadable sends none. A
 // restarted agent has an empty ring until it joins, and reports no change if the ring then equals
 // the one from before the restart.
-constexpr auto looks_apart_untold = std::chrono::seconds(1);
+constexpr auto fast_poll_interval = std::chrono::seconds(1);
 
 // A restarted agent does not know the other members yet. Alone, it would own every key.
-constexpr auto first_meeting = std::chrono::seconds(3);
+constexpr auto restart_grace = std::chrono::seconds(3);
 // An agent waits at most 10 s for its initial join.
-constexpr auto first_join = std::chrono::seconds(11);
+constexpr auto join_grace = std::chrono::seconds(11);
 
 }  // namespace
 
 struct LiveRing::Parts {
     Parts(std::string ring, const Options& options)
-        : name(std::move(ring)), patience(options.patience), line(options) {}
+        : name(std::move(ring)), timeout(options.patience), connection(options) {}
     ~Parts() {
-        line.stop();
+        connection.stop();
         if (thread.joinable())
             thread.join();
     }
@@ -41,13 +41,13 @@ struct LiveRing::Parts {
     void run();
     void follow(api::Client& agent);
     // Fetches the ring. Returns false if that fails.
-    bool look(api::Client& agent);
-    void use(RingCopy now);
+    bool refresh(api::Client& agent);
+    void publish(RingCopy now);
 
     const std::string name;
-    const Duration patience;
-    Line line;
-    std::string refusal;  // set if the agent rejected the request or its ring was unusable
+    const Duration timeout;
+    ReconnectingClient connection;
+    std::string rejection;  // set if the agent rejected the request or its ring was unusable
     api::Clock::time_point trusted_from{};
     api::Clock::time_point joined_by{};  // an empty ring is ignored until then
     std::mutex mutex;                    // guards `copy`
@@ -57,52 +57,54 @@ struct LiveRing::Parts {
     std::thread thread;
 };
 
-void LiveRing::Parts::use(RingCopy now) {
+void LiveRing::Parts::publish(RingCopy now) {
     const std::lock_guard lock(mutex);
     copy = std::move(now);
     changed.notify_all();
 }
 
-bool LiveRing::Parts::look(api::Client& agent) {
+bool LiveRing::Parts::refresh(api::Client& agent) {
     std::string body;
     encode_body(api::RingExportRequest{.ring = name, .members_only = true}, body);
-    const auto reply = agent.call_within(api::Command::RingExport, body, deadline_in(patience));
+    const auto reply = agent.call_within(api::Command::RingExport, body, deadline_in(timeout));
     if (!reply) {
-        line.broke(reply.error());
+        connection.record_failure(reply.error());
         return false;
     }
-    Result<api::ReadRingExport> told =
+    Result<api::ReadRingExport> exported =
         reply->error.empty() ? api::read_ring_export(reply->body)
                              : Result<api::ReadRingExport>(muster::Error{reply->error});
-    Result<RingCopy> made = told ? copy_ring(*told, copy) : Result<RingCopy>(told.error());
-    if (!made) {
-        refusal = made.error().text;
-        line.broke(made.error());
+    Result<RingCopy> built =
+        exported ? copy_ring(*exported, copy) : Result<RingCopy>(exported.error());
+    if (!built) {
+        rejection = built.error().text;
+        connection.record_failure(built.error());
         return false;
     }
-    line.works();
-    const bool is_bare = copy && !copy->ring->set().members().empty() && told->members.empty();
-    if (api::Clock::now() < trusted_from || (is_bare && api::Clock::now() < joined_by))
+    connection.record_success();
+    const bool became_empty =
+        copy && !copy->ring->set().members().empty() && exported->members.empty();
+    if (api::Clock::now() < trusted_from || (became_empty && api::Clock::now() < joined_by))
         return true;
-    if (!copy || copy->fingerprint != (*made)->fingerprint || copy->replicas != (*made)->replicas)
-        use(*std::move(made));
+    if (!copy || copy->fingerprint != (*built)->fingerprint || copy->replicas != (*built)->replicas)
+        publish(*std::move(built));
     return true;
 }
 
 void LiveRing::Parts::begin() {
-    const api::Deadline deadline = deadline_in(patience);
+    const api::Deadline deadline = deadline_in(timeout);
     while (!copy) {
-        api::Client* const agent = line.open(deadline);
+        api::Client* const agent = connection.open(deadline);
         if (agent == nullptr)
-            throw line.error();
-        if (!look(*agent) && !refusal.empty())
-            throw client::Error(refusal);
+            throw connection.error();
+        if (!refresh(*agent) && !rejection.empty())
+            throw client::Error(rejection);
     }
-    thread = quiet_thread([this] { run(); });
+    thread = start_thread_without_signals([this] { run(); });
 }
 
 void LiveRing::Parts::run() {
-    while (api::Client* const agent = line.open(std::nullopt)) {
+    while (api::Client* const agent = connection.open(std::nullopt)) {
         follow(*agent);
         trusted_from = api::Clock::time_point::max();  // the agent may have restarted
     }
@@ -110,24 +112,24 @@ void LiveRing::Parts::run() {
 
 void LiveRing::Parts::follow(api::Client& agent) {
     const Result<api::ReadWatch> watch = agent.watch({.on = "ring-changed"});
-    if (!watch && !agent.refused_watch())
-        return line.broke(watch.error());
+    if (!watch && !agent.watch_rejected())
+        return connection.record_failure(watch.error());
     if (trusted_from == api::Clock::time_point::max()) {
-        trusted_from = api::Clock::now() + first_meeting;
-        joined_by = api::Clock::now() + first_join;
+        trusted_from = api::Clock::now() + restart_grace;
+        joined_by = api::Clock::now() + join_grace;
     }
     // refresh() picks up changes from before the watch started. The watch reports later ones.
-    while (look(agent)) {
-        const bool met = api::Clock::now() >= trusted_from;
-        const bool tells = watch && !copy->ring->set().members().empty();
-        const Duration apart = tells ? Duration(looks_apart) : Duration(looks_apart_untold);
-        line.wait(met ? deadline_in(apart) : api::Deadline(trusted_from));
-        while (!line.stopped() && agent.has_record()) {
-            const auto record = agent.next_record(api::Clock::now() + rest_patience);
+    while (refresh(agent)) {
+        const bool trusted = api::Clock::now() >= trusted_from;
+        const bool notifies = watch && !copy->ring->set().members().empty();
+        const Duration interval = notifies ? Duration(poll_interval) : Duration(fast_poll_interval);
+        connection.wait(trusted ? deadline_in(interval) : api::Deadline(trusted_from));
+        while (!connection.stopped() && agent.has_record()) {
+            const auto record = agent.next_record(api::Clock::now() + partial_record_timeout);
             if (!record)
-                return line.broke(record.error());
+                return connection.record_failure(record.error());
         }
-        if (line.stopped())
+        if (connection.stopped())
             return;
     }
 }
@@ -149,16 +151,16 @@ Ring LiveRing::now() const {
 std::optional<Ring> LiveRing::changed(const Ring& seen, Duration patience) const {
     const api::Deadline deadline = deadline_in(patience);
     std::unique_lock lock(parts_->mutex);
-    const auto is_other = [&] { return parts_->copy->fingerprint != seen.fingerprint(); };
+    const auto has_changed = [&] { return parts_->copy->fingerprint != seen.fingerprint(); };
     if (!deadline)
-        parts_->changed.wait(lock, is_other);
-    else if (!parts_->changed.wait_until(lock, *deadline, is_other))
+        parts_->changed.wait(lock, has_changed);
+    else if (!parts_->changed.wait_until(lock, *deadline, has_changed))
         return std::nullopt;
     return Ring(parts_->copy);
 }
 
 std::string LiveRing::trouble() const {
-    return parts_->line.trouble();
+    return parts_->connection.last_error();
 }
 
 }  // namespace muster::client

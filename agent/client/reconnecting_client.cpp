@@ -16,8 +16,8 @@ namespace {
 using api::Clock;
 using api::Deadline;
 
-constexpr auto first_pause = std::chrono::milliseconds(50);
-constexpr auto last_pause = std::chrono::seconds(2);
+constexpr auto min_backoff = std::chrono::milliseconds(50);
+constexpr auto max_backoff = std::chrono::seconds(2);
 
 std::vector<std::string> sockets(const Options& options) {
     if (!options.socket.empty())
@@ -31,134 +31,134 @@ std::vector<std::string> sockets(const Options& options) {
 
 }  // namespace
 
-Deadline deadline_in(Duration patience) {
+Deadline deadline_in(Duration timeout) {
     // Treat a century as infinite. Adding a much longer timeout would overflow.
-    if (patience >= std::chrono::hours(24 * 365 * 100))
+    if (timeout >= std::chrono::hours(24 * 365 * 100))
         return std::nullopt;
-    return Clock::now() + std::max(patience, Duration::zero());
+    return Clock::now() + std::max(timeout, Duration::zero());
 }
 
 Deadline earlier(Deadline a, Deadline b) {
     return a && b ? std::min(*a, *b) : (a ? a : b);
 }
 
-muster::Error silence() {
+muster::Error timeout_error() {
     return {"the agent does not answer (is it stopped, or very busy?)"};
 }
 
-Line::Line(const Options& options)
+ReconnectingClient::ReconnectingClient(const Options& options)
     : target_{.sockets = sockets(options), .rpc_addr = {}, .rpc_auth = {}},
-      patience_(options.patience),
+      timeout_(options.patience),
       wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
     if (!wake_)
         throw client::Error("cannot make an eventfd (are too many files open?)");
 }
 
 // Waits for input on `descriptor` (-1 for none), for the deadline, or for stop().
-Line::Woken Line::poll(int descriptor, Deadline deadline) const {
+ReconnectingClient::WakeReason ReconnectingClient::poll(int descriptor, Deadline deadline) const {
     for (;;) {
         const auto now = Clock::now();
         if (stopped_)
-            return Woken::Stopped;
+            return WakeReason::Stopped;
         const auto left =
             deadline ? std::chrono::ceil<std::chrono::milliseconds>(*deadline - now).count() : 1000;
         pollfd fds[] = {{wake_.get(), POLLIN, 0}, {descriptor, POLLIN, 0}};
         if (::poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(left, 0, 1000))) > 0 &&
             fds[1].revents != 0)
-            return Woken::Input;
+            return WakeReason::Input;
         if (deadline && now >= *deadline)
-            return Woken::Time;
+            return WakeReason::Timeout;
     }
 }
 
-api::Client* Line::open(Deadline deadline) {
-    while (!greeted_) {
-        if (!(client_ ? await_greeting(deadline) : connect(deadline)))
+api::Client* ReconnectingClient::open(Deadline deadline) {
+    while (!ready_) {
+        if (!(client_ ? await_handshake(deadline) : connect(deadline)))
             return nullptr;
     }
     return stopped_ ? nullptr : &*client_;
 }
 
-bool Line::connect(Deadline deadline) {
-    if (poll(-1, earlier(deadline, next_try_)) == Woken::Stopped || Clock::now() < next_try_)
+bool ReconnectingClient::connect(Deadline deadline) {
+    if (poll(-1, earlier(deadline, next_try_)) == WakeReason::Stopped || Clock::now() < next_try_)
         return false;
-    Result<api::Client> made = api::Client::greet(target_);
-    if (made) {
-        client_.emplace(*std::move(made));
-        greeting_by_ = answers_by();
+    Result<api::Client> connected = api::Client::start_handshake(target_);
+    if (connected) {
+        client_.emplace(*std::move(connected));
+        handshake_deadline_ = response_deadline();
         return true;
     }
-    if (!was_greeted_ && made.error().text.starts_with(api::no_permission))
-        throw client::Error(made.error().text);
-    broke(made.error());
+    if (!ever_connected_ && connected.error().text.starts_with(api::no_permission))
+        throw client::Error(connected.error().text);
+    record_failure(connected.error());
     return true;
 }
 
-bool Line::await_greeting(Deadline deadline) {
-    const Woken woken = poll(client_->descriptor(), earlier(deadline, greeting_by_));
-    if (woken == Woken::Stopped)
+bool ReconnectingClient::await_handshake(Deadline deadline) {
+    const WakeReason reason = poll(client_->descriptor(), earlier(deadline, handshake_deadline_));
+    if (reason == WakeReason::Stopped)
         return false;
-    if (woken == Woken::Time) {
-        if (!greeting_by_ || Clock::now() < *greeting_by_)
+    if (reason == WakeReason::Timeout) {
+        if (!handshake_deadline_ || Clock::now() < *handshake_deadline_)
             return false;
-        broke(silence());
-    } else if (const auto error = client_->greeted()) {
-        broke(*error);
+        record_failure(timeout_error());
+    } else if (const auto error = client_->finish_handshake()) {
+        record_failure(*error);
     } else if (!client_->extended()) {
-        broke({"what answers at " + client_->peer() +
-               " is an agent of Serf: it has no rings, leader and history"});
+        record_failure({"what answers at " + client_->peer() +
+                        " is an agent of Serf: it has no rings, leader and history"});
     } else {
-        greeted_ = was_greeted_ = true;
+        ready_ = ever_connected_ = true;
     }
     return true;
 }
 
-Deadline Line::answers_by() const {
-    return deadline_in(patience_);
+Deadline ReconnectingClient::response_deadline() const {
+    return deadline_in(timeout_);
 }
 
-void Line::broke(const muster::Error& error) {
+void ReconnectingClient::record_failure(const muster::Error& error) {
     client_.reset();
-    greeted_ = false;
-    pause_ = std::clamp<Clock::duration>(2 * pause_, first_pause, last_pause);
-    next_try_ = Clock::now() + pause_;
+    ready_ = false;
+    backoff_ = std::clamp<Clock::duration>(2 * backoff_, min_backoff, max_backoff);
+    next_try_ = Clock::now() + backoff_;
     const std::lock_guard lock(mutex_);
-    trouble_ = error.text;
+    last_error_ = error.text;
 }
 
-void Line::drop() {
+void ReconnectingClient::disconnect() {
     client_.reset();
-    greeted_ = false;
+    ready_ = false;
 }
 
-void Line::works() {
-    pause_ = {};
+void ReconnectingClient::record_success() {
+    backoff_ = {};
     const std::lock_guard lock(mutex_);
-    trouble_.clear();
+    last_error_.clear();
 }
 
-void Line::sleep(Deadline deadline) const {
+void ReconnectingClient::sleep(Deadline deadline) const {
     poll(client_ ? client_->descriptor() : -1, deadline);
 }
 
-bool Line::wait(Deadline deadline) {
-    return client_->has_record() || poll(client_->descriptor(), deadline) == Woken::Input;
+bool ReconnectingClient::wait(Deadline deadline) {
+    return client_->has_record() || poll(client_->descriptor(), deadline) == WakeReason::Input;
 }
 
-void Line::stop() noexcept {
+void ReconnectingClient::stop() noexcept {
     stopped_ = true;
     const std::uint64_t one = 1;
     (void)!::write(wake_.get(), &one, sizeof one);  // never read, so it stays readable
 }
 
-std::string Line::trouble() const {
+std::string ReconnectingClient::last_error() const {
     const std::lock_guard lock(mutex_);
-    return trouble_;
+    return last_error_;
 }
 
-client::Error Line::error() const {
-    const std::string known = trouble();
-    return client::Error(known.empty() ? silence().text : known);
+client::Error ReconnectingClient::error() const {
+    const std::string message = last_error();
+    return client::Error(message.empty() ? timeout_error().text : message);
 }
 
 }  // namespace muster::client

@@ -17,21 +17,21 @@
 
 namespace muster::client {
 
-class Line {
+class ReconnectingClient {
 public:
-    explicit Line(const Options& options);
+    explicit ReconnectingClient(const Options& options);
 
     // Returns the client, connecting first if necessary. Returns null if the deadline passes or
     // stop() was called. Throws if permission is denied and no earlier connection has succeeded.
     api::Client* open(api::Deadline deadline);
     // Returns the deadline for the response to a request that is sent now.
-    api::Deadline answers_by() const;
+    api::Deadline response_deadline() const;
     // Records an error and closes the connection. The next open() reconnects after a backoff.
-    void broke(const muster::Error& error);
+    void record_failure(const muster::Error& error);
     // Closes the connection to abandon a request. The next open() reconnects without a backoff.
-    void drop();
+    void disconnect();
     // Resets the backoff and clears the last error.
-    void works();
+    void record_success();
     // Sleeps until the deadline. Returns early on stop(), on input or if the agent disconnects.
     void sleep(api::Deadline deadline) const;
     // Waits for input from the agent. Returns false if the deadline passes or stop() was called.
@@ -41,40 +41,40 @@ public:
     // Interrupts any wait and makes every later open() return null.
     void stop() noexcept;
     bool stopped() const { return stopped_; }
-    std::string trouble() const;
+    std::string last_error() const;
     // Returns the exception to throw when open() has timed out.
     client::Error error() const;
 
 private:
-    enum class Woken : std::uint8_t { Input, Time, Stopped };
-    Woken poll(int descriptor, api::Deadline deadline) const;
+    enum class WakeReason : std::uint8_t { Input, Timeout, Stopped };
+    WakeReason poll(int descriptor, api::Deadline deadline) const;
 
     // Each performs one step of connecting. They return false on timeout or stop().
     bool connect(api::Deadline deadline);
-    bool await_greeting(api::Deadline deadline);
+    bool await_handshake(api::Deadline deadline);
 
     api::Target target_;
-    Duration patience_;
-    process::Descriptor wake_;
+    Duration timeout_;
+    os::Descriptor wake_;
     std::optional<api::Client> client_;
-    bool greeted_ = false;       // client_ has completed the handshake
-    bool was_greeted_ = false;   // some connection has completed it
-    api::Deadline greeting_by_;  // for client_'s handshake
-    api::Clock::duration pause_{};
+    bool ready_ = false;                // client_ has completed the handshake
+    bool ever_connected_ = false;       // some connection has completed it
+    api::Deadline handshake_deadline_;  // for client_'s handshake
+    api::Clock::duration backoff_{};
     api::Clock::time_point next_try_{};
     std::atomic<bool> stopped_{false};
     mutable std::mutex mutex_;  // guards last_error_
-    std::string trouble_;
+    std::string last_error_;
 };
 
 // How long to wait for the rest of a record once its first bytes have arrived.
-inline constexpr auto rest_patience = std::chrono::milliseconds(100);
+inline constexpr auto partial_record_timeout = std::chrono::milliseconds(100);
 
 // Returns the error for an agent that does not respond.
-muster::Error silence();
+muster::Error timeout_error();
 
 // Returns now + timeout, or nullopt (no deadline) if the timeout is effectively infinite.
-api::Deadline deadline_in(Duration patience);
+api::Deadline deadline_in(Duration timeout);
 // Returns the earlier of two deadlines.
 api::Deadline earlier(api::Deadline a, api::Deadline b);
 

@@ -7,13 +7,14 @@ namespace muster::client {
 
 namespace {
 
-ring::SharedMembers members_of(const api::ReadRingExport& told) {
-    const bool walks = told.algorithm == ring::to_string(ring::Algorithm::Vnodes);
-    const ring::Function function{walks ? ring::Algorithm::Vnodes : ring::Algorithm::Rendezvous,
-                                  static_cast<std::uint32_t>(told.vnodes)};
+ring::SharedMembers members_of(const api::ReadRingExport& exported) {
+    const bool uses_vnodes = exported.algorithm == ring::to_string(ring::Algorithm::Vnodes);
+    const ring::Placement function{
+        uses_vnodes ? ring::Algorithm::Vnodes : ring::Algorithm::Rendezvous,
+        static_cast<std::uint32_t>(exported.vnodes)};
     std::vector<ring::Member> members;
-    members.reserve(told.members.size());
-    for (const api::ReadRingExport::Member& member : told.members)
+    members.reserve(exported.members.size());
+    for (const api::ReadRingExport::Member& member : exported.members)
         members.push_back({.name = member.name,
                            .weight = static_cast<std::uint32_t>(member.weight),
                            .zone = member.zone});
@@ -22,23 +23,24 @@ ring::SharedMembers members_of(const api::ReadRingExport& told) {
 
 }  // namespace
 
-Result<RingCopy> copy_ring(const api::ReadRingExport& told, const RingCopy& before) {
-    ring::SharedMembers set = members_of(told);
-    if (ring::fingerprint_text(set->fingerprint()) != told.fingerprint)
-        return muster::Error{"the agent computes the ring " + told.ring +
+Result<RingCopy> copy_ring(const api::ReadRingExport& exported, const RingCopy& before) {
+    ring::SharedMembers set = members_of(exported);
+    if (ring::fingerprint_text(set->fingerprint()) != exported.fingerprint)
+        return muster::Error{"the agent computes the ring " + exported.ring +
                              " in a way that this library does not know (is it older than the "
                              "agent?)"};
     Result<ring::SharedRing> ring = before ? ring::Ring::build(std::move(set), *before->ring)
                                            : ring::Ring::build(std::move(set));
     if (!ring)
         return ring.error();
-    return std::make_shared<const Ring::Parts>(Ring::Parts{
-        *std::move(ring), told.fingerprint, told.self, static_cast<std::size_t>(told.replicas)});
+    return std::make_shared<const Ring::Parts>(
+        Ring::Parts{*std::move(ring), exported.fingerprint, exported.self,
+                    static_cast<std::size_t>(exported.replicas)});
 }
 
 std::string Ring::owner(std::string_view key) const {
     const std::uint32_t rank = parts_->ring->owner(key);
-    return rank == ring::nobody ? std::string() : parts_->ring->set().members()[rank].name;
+    return rank == ring::no_rank ? std::string() : parts_->ring->set().members()[rank].name;
 }
 
 std::vector<std::string> Ring::owners(std::string_view key, std::size_t count,

@@ -10,110 +10,111 @@ namespace {
 
 // A batch must fit in the socket buffer while the caller processes it, because the agent
 // disconnects a client that leaves its output unread.
-constexpr std::uint64_t records_at_once = 32;
+constexpr std::uint64_t batch_size = 32;
 
 }  // namespace
 
 struct Watch::Parts {
-    Parts(std::string events, Progress begin, const Options& options)
-        : on(std::move(events)), progress(std::move(begin)), line(options) {}
+    Parts(std::string events, WatchCursor begin, const Options& options)
+        : on(std::move(events)), position(std::move(begin)), connection(options) {}
 
     // Advances the watch by one step and returns the change or gap received, if any. Sets `give_up`
     // if the deadline has passed or the watch was stopped.
-    std::optional<News> step(api::Deadline deadline, bool& over);
-    std::optional<News> begin(api::Client& agent, api::Deadline deadline, bool& over);
-    void broke(const muster::Error& error);
+    std::optional<News> step(api::Deadline deadline, bool& give_up);
+    std::optional<News> begin(api::Client& agent, api::Deadline deadline, bool& give_up);
+    void record_failure(const muster::Error& error);
 
     std::string on;
-    Progress progress;
-    Line line;
+    WatchCursor position;
+    ReconnectingClient connection;
     // The state of the current connection. A request may outlive the next() call that sent it.
-    enum class State : std::uint8_t { Idle, Asked, Begun } state = State::Idle;
-    api::Deadline answered_by;    // for the pending request
-    bool was_begun = false;       // the agent has accepted this watch at least once
-    std::optional<News> waiting;  // a gap found by the constructor, for the first next()
-    std::string after;            // the cursor passed to the constructor
+    enum class State : std::uint8_t { Idle, Requested, Streaming } state = State::Idle;
+    api::Deadline response_deadline;  // for the pending request
+    bool ever_started = false;        // the agent has accepted this watch at least once
+    std::optional<News> initial_gap;  // a gap found by the constructor, for the first next()
+    std::string after;                // the cursor passed to the constructor
 };
 
-void Watch::Parts::broke(const muster::Error& error) {
+void Watch::Parts::record_failure(const muster::Error& error) {
     state = State::Idle;
-    line.broke(error);
+    connection.record_failure(error);
 }
 
-std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadline, bool& over) {
+std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadline, bool& give_up) {
     if (state == State::Idle) {
         if (const auto error =
-                agent.ask_watch({.from = progress.from(), .on = on, .limit = records_at_once})) {
-            broke(*error);
+                agent.start_watch({.from = position.from(), .on = on, .limit = batch_size})) {
+            record_failure(*error);
             return std::nullopt;
         }
-        state = State::Asked;
-        answered_by = line.answers_by();
+        state = State::Requested;
+        response_deadline = connection.response_deadline();
     }
-    if (!line.wait(earlier(deadline, answered_by))) {
-        over = line.stopped() || !answered_by || api::Clock::now() < *answered_by;
-        if (!over)
-            broke(silence());
+    if (!connection.wait(earlier(deadline, response_deadline))) {
+        give_up =
+            connection.stopped() || !response_deadline || api::Clock::now() < *response_deadline;
+        if (!give_up)
+            record_failure(timeout_error());
         return std::nullopt;
     }
-    const Result<api::ReadWatch> reply = agent.watch_asked();
+    const Result<api::ReadWatch> reply = agent.finish_watch();
     if (!reply) {
-        const bool refused = agent.refused_watch();
-        broke(reply.error());
-        if (refused && !was_begun)
+        const bool refused = agent.watch_rejected();
+        record_failure(reply.error());
+        if (refused && !ever_started)
             throw client::Error(reply.error().text);
         return std::nullopt;
     }
-    was_begun = true;
-    line.works();
-    const std::optional<Gap> gap = progress.began(*reply);
-    state = gap ? State::Idle : State::Begun;
+    ever_started = true;
+    connection.record_success();
+    const std::optional<Gap> gap = position.on_started(*reply);
+    state = gap ? State::Idle : State::Streaming;
     if (!gap)
         return std::nullopt;
-    line.drop();  // this watch started at a sequence number from the old journal
+    connection.disconnect();  // this watch started at a sequence number from the old journal
     return News(*gap);
 }
 
-std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& over) {
-    api::Client* const agent = line.open(deadline);
-    over = agent == nullptr;
-    if (over)
+std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& give_up) {
+    api::Client* const agent = connection.open(deadline);
+    give_up = agent == nullptr;
+    if (give_up)
         return std::nullopt;
-    if (state != State::Begun)
-        return begin(*agent, deadline, over);
-    over = !line.wait(deadline);
-    if (over)
+    if (state != State::Streaming)
+        return begin(*agent, deadline, give_up);
+    give_up = !connection.wait(deadline);
+    if (give_up)
         return std::nullopt;
-    const auto record = agent->next_record(api::Clock::now() + rest_patience);
+    const auto record = agent->next_record(api::Clock::now() + partial_record_timeout);
     if (record && !*record)
         return std::nullopt;
     const Result<api::ReadWatched> read =
         record ? api::read_watched(**record) : Result<api::ReadWatched>(record.error());
     if (!read) {
-        broke(read.error());
+        record_failure(read.error());
         return std::nullopt;
     }
     if (read->done)
         state = State::Idle;
-    return progress.take(*read);
+    return position.on_record(*read);
 }
 
 Watch::Watch(std::string on, const std::string& after, const Options& options) {
-    Result<Progress> progress = Progress::after(after);
-    if (!progress)
-        throw Error(progress.error().text);
-    parts_ = std::make_unique<Parts>(std::move(on), *std::move(progress), options);
+    Result<WatchCursor> position = WatchCursor::after(after);
+    if (!position)
+        throw Error(position.error().text);
+    parts_ = std::make_unique<Parts>(std::move(on), *std::move(position), options);
     parts_->after = after;
     // Start the watch here, so that "now" means the time of construction and a rejected request
     // throws from the constructor.
     const api::Deadline deadline = deadline_in(options.patience);
-    while (parts_->state != Parts::State::Begun && !parts_->waiting) {
-        api::Client* const agent = parts_->line.open(deadline);
-        bool over = agent == nullptr;
-        if (!over)
-            parts_->waiting = parts_->begin(*agent, deadline, over);
-        if (over)
-            throw parts_->line.error();
+    while (parts_->state != Parts::State::Streaming && !parts_->initial_gap) {
+        api::Client* const agent = parts_->connection.open(deadline);
+        bool give_up = agent == nullptr;
+        if (!give_up)
+            parts_->initial_gap = parts_->begin(*agent, deadline, give_up);
+        if (give_up)
+            throw parts_->connection.error();
     }
 }
 
@@ -122,11 +123,11 @@ Watch& Watch::operator=(Watch&&) noexcept = default;
 Watch::~Watch() = default;
 
 std::optional<News> Watch::next(Duration patience) {
-    if (parts_->waiting)
-        return std::exchange(parts_->waiting, std::nullopt);
+    if (parts_->initial_gap)
+        return std::exchange(parts_->initial_gap, std::nullopt);
     const api::Deadline deadline = deadline_in(patience);
-    for (bool over = false; !over;) {
-        if (std::optional<News> news = parts_->step(deadline, over))
+    for (bool give_up = false; !give_up;) {
+        if (std::optional<News> news = parts_->step(deadline, give_up))
             return news;
     }
     return std::nullopt;
@@ -134,15 +135,15 @@ std::optional<News> Watch::next(Duration patience) {
 
 std::string Watch::cursor() const {
     // Do not advance past a gap that next() has not returned yet.
-    return parts_->waiting ? parts_->after : parts_->progress.cursor();
+    return parts_->initial_gap ? parts_->after : parts_->position.cursor();
 }
 
 void Watch::stop() noexcept {
-    parts_->line.stop();
+    parts_->connection.stop();
 }
 
 std::string Watch::trouble() const {
-    return parts_->line.trouble();
+    return parts_->connection.last_error();
 }
 
 }  // namespace muster::client

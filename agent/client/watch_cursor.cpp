@@ -8,7 +8,7 @@ namespace muster::client {
 
 namespace {
 
-Change change_of(const api::ReadChange& read) {
+Change change_of(const history::ChangeRecord& read) {
     Change change;
     change.seq = read.seq;
     change.time = std::chrono::system_clock::time_point(
@@ -28,10 +28,10 @@ Change change_of(const api::ReadChange& read) {
 
 }  // namespace
 
-Result<Progress> Progress::after(std::string_view cursor) {
-    Progress progress;
+Result<WatchCursor> WatchCursor::after(std::string_view cursor) {
+    WatchCursor position;
     if (cursor.empty())
-        return progress;
+        return position;
     const std::size_t colon = cursor.rfind(':');
     const std::string_view digits = cursor.substr(colon == std::string_view::npos ? 0 : colon + 1);
     std::uint64_t seq = 0;
@@ -41,19 +41,19 @@ Result<Progress> Progress::after(std::string_view cursor) {
                              "' is no cursor: give one that cursor() said, the number of a change, "
                              "or nothing"};
     if (colon != std::string_view::npos)
-        progress.journal_ = cursor.substr(0, colon);
+        position.journal_ = cursor.substr(0, colon);
     // Requesting 0 instead of 1 starts at the oldest retained change without reporting a gap.
-    progress.next_ = seq == 0 && colon == std::string_view::npos ? 0 : seq + 1;
-    return progress;
+    position.next_ = seq == 0 && colon == std::string_view::npos ? 0 : seq + 1;
+    return position;
 }
 
-std::string Progress::cursor() const {
+std::string WatchCursor::cursor() const {
     if (!next_)
         return {};
     return (journal_.empty() ? "" : journal_ + ":") + std::to_string(*next_ - 1);
 }
 
-std::optional<Gap> Progress::began(const api::ReadWatch& reply) {
+std::optional<Gap> WatchCursor::on_started(const api::ReadWatch& reply) {
     if (!journal_.empty() && journal_ != reply.journal) {
         const Gap gap{next_.value_or(1), std::nullopt};
         journal_ = reply.journal;
@@ -67,7 +67,7 @@ std::optional<Gap> Progress::began(const api::ReadWatch& reply) {
     return std::nullopt;
 }
 
-std::optional<News> Progress::take(const api::ReadWatched& record) {
+std::optional<News> WatchCursor::on_record(const api::ReadWatched& record) {
     if (record.gap) {
         next_ = record.gap->to + 1;
         return Gap{record.gap->from, record.gap->to};

@@ -13,10 +13,10 @@
 
 namespace muster::client {
 
-class Progress {
+class WatchCursor {
 public:
     // Parses a cursor. "5f0c...:17" and "17" resume after change 17. An empty string starts now.
-    static Result<Progress> after(std::string_view cursor);
+    static Result<WatchCursor> after(std::string_view cursor);
 
     // Returns the first sequence number to request, or nullopt to start now.
     std::optional<std::uint64_t> from() const { return next_; }
@@ -24,10 +24,10 @@ public:
 
     // Handles the reply to a watch request. Returns a gap if the agent's journal has been replaced.
     // The caller must then restart the watch in the new journal.
-    std::optional<Gap> began(const api::ReadWatch& reply);
+    std::optional<Gap> on_started(const api::ReadWatch& reply);
     // Advances past a record and returns its change or gap. Returns nullopt for a duplicate or a
     // record that contains neither.
-    std::optional<News> take(const api::ReadWatched& record);
+    std::optional<News> on_record(const api::ReadWatched& record);
 
 private:
     std::string journal_;                // the journal's ID; empty accepts any journal

@@ -14,16 +14,16 @@ Duration retry_interval(RetryRange range, unsigned tries, std::size_t alive) {
     return interval > range.max / agents ? range.max : interval * agents;
 }
 
-std::uint16_t draw_early(Random& random) {
+std::uint16_t draw_half_jitter(Random& random) {
     return static_cast<std::uint16_t>(random.below(std::uint64_t{1} << 15U));
 }
 
-std::uint16_t draw_any(Random& random) {
+std::uint16_t draw_full_jitter(Random& random) {
     return static_cast<std::uint16_t>(random.below(std::uint64_t{1} << 16U));
 }
 
-Duration spread(Duration interval, std::uint16_t early) {
-    return interval - interval / 65536 * early;
+Duration apply_jitter(Duration interval, std::uint16_t jitter) {
+    return interval - interval / 65536 * jitter;
 }
 
 }  // namespace muster::cluster

@@ -22,12 +22,12 @@ struct RetryRange {
 Duration retry_interval(RetryRange range, unsigned tries, std::size_t alive);
 
 // Returns a random fraction in [0, 0.5), in units of 2^-16.
-std::uint16_t draw_early(Random& random);
+std::uint16_t draw_half_jitter(Random& random);
 // Returns a random fraction in [0, 1), in units of 2^-16. Use it when all agents start retrying at
 // the same time, so that their attempts cover the whole interval.
-std::uint16_t draw_any(Random& random);
+std::uint16_t draw_full_jitter(Random& random);
 
 // Returns interval * (1 - jitter / 2^16), which is in (0, interval].
-Duration spread(Duration interval, std::uint16_t early);
+Duration apply_jitter(Duration interval, std::uint16_t jitter);
 
 }  // namespace muster::cluster

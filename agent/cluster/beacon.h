@@ -27,10 +27,10 @@ public:
     void start(TimePoint now);
     // Records a beacon from the network. `source` will send the next one after `interval`.
     // Duplicates and older beacons are ignored.
-    void hear(TimePoint now, LamportTime ltime, BytesView source, Duration interval);
+    void receive(TimePoint now, LamportTime ltime, BytesView source, Duration interval);
     // Returns true if this agent should send a beacon now.
     [[nodiscard]] bool tick(TimePoint now);
-    TimePoint next_deadline() const { return ours_; }
+    TimePoint next_deadline() const { return next_send_; }
     Duration interval() const { return interval_; }
 
     // Returns when the next beacon is expected, or nullopt if none was ever received.
@@ -39,12 +39,12 @@ public:
 private:
     // Returns 2.25 to 2.75 intervals, depending on the local name. A single lost beacon therefore
     // does not cause a takeover.
-    Duration patience(Duration interval) const;
+    Duration takeover_timeout(Duration interval) const;
 
     Bytes name_;
     Duration interval_;
-    bool sends_ = false;  // this agent is the current sender
-    TimePoint ours_ = never;
+    bool is_sender_ = false;  // this agent is the current sender
+    TimePoint next_send_ = never;
     LamportTime newest_ = 0;
     std::optional<TimePoint> due_;
 };

@@ -22,22 +22,22 @@ constexpr std::size_t max_user_message = 64 * 1024;
 
 }  // namespace
 
-void Cluster::refuse(swim::Fault fault, std::string detail, Output& out) {
-    out.faults.push_back({fault, std::move(detail)});
+void Cluster::reject(swim::RejectReason reason, std::string detail, Output& out) {
+    out.rejected.push_back({reason, std::move(detail)});
 }
 
 Cluster::Cluster(const Config& config, Bytes name, bool has_seeds, Random random)
     : config_(config),
       name_(std::move(name)),
       has_seeds_(has_seeds),
-      rumours_(config.event_buffer, config.query_buffer),
+      buffers_(config.event_buffer, config.query_buffer),
       coalescer_(config.user_coalesce_period, config.user_quiescent_period),
       members_(config.max_members, config.first_index),
-      holds_(config.hold_time),
+      flap_damper_(config.hold_time),
       queries_(config, name_, random.split()),
       beacon_(name_, config.sends_beacons ? config.beacon_interval : Duration::zero()),
       intents_(config.max_intents_size),
-      book_(config, random.split()),
+      reconnect_list_(config, random.split()),
       seeds_(config, random.split()),
       leave_(config) {
     clock_.increment();
@@ -49,14 +49,14 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
                          Output& out) {
     using Kind = swim::WireEvent::Kind;
     note_own_address(event, record);
-    note_restlessness(now, event, record);
+    track_flapping(now, event, record);
     switch (event.kind) {
         case Kind::Join: {
             const std::size_t before = out.events.size();
-            const bool held = returns_held(now, event, record);
+            const bool held = hold_on_return(now, event, record);
             members_.joined(now, event, record, intents_.find(event.name), out.events, held);
             forget_erased(before, out);
-            book_.forget(event.name);
+            reconnect_list_.forget(event.name);
             pruned_.erase(event.name);
             break;
         }
@@ -72,17 +72,17 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
             break;
         case Kind::Cleared:
             members_.cleared(event, out.events);
-            hold_relapsing(now, event, record, out);
+            hold_if_degraded(now, event, record, out);
             break;
         case Kind::Refreshed:
             members_.refreshed(event);
-            hold_relapsing(now, event, record, out);
+            hold_if_degraded(now, event, record, out);
             break;
         case Kind::Conflict: {
             const Member* member = members_.find(event.name);
             out.conflicts.push_back(
                 {event.name, member != nullptr ? member->endpoint : Endpoint{}, event.other});
-            dispute(now, event, out);
+            resolve_name_conflict(now, event, out);
             break;
         }
     }
@@ -91,17 +91,17 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
 
 void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event, Output& out) {
     const Member* member = members_.find(event.name);
-    const bool was_here =
+    const bool was_present =
         member != nullptr && (member->status == Status::Alive || member->status == Status::Leaving);
     members_.left(now, event, out.events);
-    if (!was_here || event.name == name_) {
+    if (!was_present || event.name == name_) {
         return;
     }
     if (member->status == Status::Failed) {
-        book_.remember(now, event.name, member->endpoint);
-        holds_.failed(event.name, latest_intent(*member));
+        reconnect_list_.add(now, event.name, member->endpoint);
+        flap_damper_.failed(event.name, latest_intent(*member));
     } else {
-        holds_.forget(event.name);
+        flap_damper_.forget(event.name);
     }
 }
 
@@ -110,7 +110,7 @@ void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView messag
         return;
     }
     if (message.size() > max_user_message) {
-        return refuse(swim::Fault::Body,
+        return reject(swim::RejectReason::Body,
                       "user message: expected at most " + std::to_string(max_user_message) +
                           " bytes, found " + std::to_string(message.size()),
                       out);
@@ -119,111 +119,111 @@ void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView messag
         case MessageType::Leave: {
             const Result<Leave> leave = decode_leave(message);
             if (!leave) {
-                return refuse(swim::Fault::Body, leave.error().text, out);
+                return reject(swim::RejectReason::Body, leave.error().text, out);
             }
-            return hear_message(now, leave->node, {Intent::Kind::Leave, leave->ltime, leave->prune},
-                                message, out);
+            return receive_intent(now, leave->node,
+                                  {Intent::Kind::Leave, leave->ltime, leave->prune}, message, out);
         }
         case MessageType::Join: {
             const Result<Join> join = decode_join(message);
             if (!join) {
-                return refuse(swim::Fault::Body, join.error().text, out);
+                return reject(swim::RejectReason::Body, join.error().text, out);
             }
-            return hear_message(now, join->node, {Intent::Kind::Join, join->ltime, /*prune=*/false},
-                                message, out);
+            return receive_intent(now, join->node,
+                                  {Intent::Kind::Join, join->ltime, /*prune=*/false}, message, out);
         }
         case MessageType::UserEvent:
-            return hear_event(now, message, out);
+            return receive_event(now, message, out);
         case MessageType::Query:
-            return hear_query(now, from, message, out);
+            return receive_query(now, from, message, out);
         case MessageType::QueryResponse:
-            return hear_answer(now, message, out);
+            return receive_response(now, message, out);
         case MessageType::Relay:
-            return carry_relayed(message, out);
+            return forward_relayed(message, out);
         case MessageType::PushPull:
         case MessageType::ConflictResponse:
         case MessageType::KeyRequest:
         case MessageType::KeyResponse:
             break;
     }
-    refuse(swim::Fault::UnknownType,
+    reject(swim::RejectReason::UnknownType,
            "user message: expected a type that is gossiped, found " +
                std::to_string(octet(message.front())),
            out);
 }
 
-void Cluster::hear_message(TimePoint now, BytesView name, const Intent& intent, BytesView message,
-                           Output& out) {
+void Cluster::receive_intent(TimePoint now, BytesView name, const Intent& intent, BytesView message,
+                             Output& out) {
     if (name.empty() || !is_credible(clock_.time(), intent.ltime)) {
-        return refuse(swim::Fault::Body,
+        return reject(swim::RejectReason::Body,
                       name.empty() ? "intent message, field Node: expected a name, found none"
                                    : "intent message, field LTime: expected a time that another "
                                      "can follow, found one at or near the end",
                       out);
     }
-    if (hear(now, name, intent, out)) {
+    if (apply_intent(now, name, intent, out)) {
         out.broadcasts.push_back({Tier::Intent, no_broadcast, Bytes(message)});
     }
     count_members(now);
 }
 
-bool Cluster::hear(TimePoint now, BytesView name, Intent intent, Output& out) {
+bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output& out) {
     clock_.witness(intent.precedence());
     if (!intent.inferred) {
         latest_intent_ = std::max(latest_intent_, intent.ltime);
     }
     const bool leaves = intent.kind == Intent::Kind::Leave;
-    const bool ours = name == name_;
+    const bool is_self = name == name_;
     const Member* member = members_.find(name);
     if (member == nullptr) {
-        const bool news = intents_.add(now, name, intent);
-        if (news && leaves && book_.contains(name)) {
-            book_.forget(name);
+        const bool is_new = intents_.add(now, name, intent);
+        if (is_new && leaves && reconnect_list_.contains(name)) {
+            reconnect_list_.forget(name);
             members_.touch(name);
         }
-        return news;
+        return is_new;
     }
-    if (ours && leaves && running()) {
+    if (is_self && leaves && running()) {
         if (intent.precedence() > member->status_ltime) {
             announce_join(now, out);
         }
         return false;
     }
-    intent.prune = intent.prune && !ours;
+    intent.prune = intent.prune && !is_self;
     const Verdict verdict = members_.apply(
         now, name, intent, config_.broadcast_timeout + config_.leave_propagate_delay, out.events);
     if (verdict.applied && leaves) {
-        book_.forget(name);
+        reconnect_list_.forget(name);
     }
-    if (verdict.applied && !ours) {
+    if (verdict.applied && !is_self) {
         note_intent(now, name, intent, out);
     }
     return verdict.rebroadcast;
 }
 
-void Cluster::fetched(BytesView state) {
+void Cluster::skip_past_events(BytesView state) {
     swim::Scratch scratch;
-    const Result<PushPull> theirs = decode_push_pull(state, scratch);
-    if (theirs && is_credible(rumours_.event_time(), theirs->event_ltime)) {
-        rumours_.ignore_events_before(theirs->event_ltime);
+    const Result<PushPull> remote = decode_push_pull(state, scratch);
+    if (remote && is_credible(buffers_.event_time(), remote->event_ltime)) {
+        buffers_.ignore_events_before(remote->event_ltime);
     }
 }
 
-void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours, Output& out) {
+void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, Output& out) {
     if (bytes.empty()) {
         return;
     }
     swim::Scratch scratch;
     const Result<PushPull> state = decode_push_pull(bytes, scratch);
     if (!state) {
-        return refuse(swim::Fault::Body, state.error().text, out);
+        return reject(swim::RejectReason::Body, state.error().text, out);
     }
-    witness_unused(clock_, state->ltime, join_of_ours);
-    rumours_.witness(state->event_ltime, state->query_ltime, join_of_ours);
+    witness_unused(clock_, state->ltime, fresh_join);
+    buffers_.witness(state->event_ltime, state->query_ltime, fresh_join);
 
     const auto merge = [&](BytesView name, const Intent& intent) {
         if (!name.empty() && is_credible(clock_.time(), intent.precedence())) {
-            hear(now, name, intent, out);
+            apply_intent(now, name, intent, out);
         }
     };
     // The state does not always contain the time of a leave, but the leave is later than the
@@ -237,7 +237,7 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours
     for (BytesView name : state->left_members) {
         const Member* member = members_.find(name);
         if (name == name_ ||
-            (member != nullptr && (member->status == Status::Failed || member->recalled))) {
+            (member != nullptr && (member->status == Status::Failed || member->restored))) {
             merge(name, {Intent::Kind::Leave, status_ltime(*state, name), /*prune=*/false,
                          /*inferred=*/true});
         }
@@ -248,14 +248,14 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours
     std::vector<BytesView> left = state->left_members;
     std::sort(left.begin(), left.end());
     for (const PushPull::StatusTime& time : state->status_ltimes) {
-        const bool leave = time.name == name_ && !join_of_ours;
+        const bool leave = time.name == name_ && !fresh_join;
         if (!std::binary_search(left.begin(), left.end(), time.name)) {
             merge(time.name, {leave ? Intent::Kind::Leave : Intent::Kind::Join, time.ltime,
                               /*prune=*/false});
         }
     }
-    if (join_of_ours) {
-        rumours_.ignore_events_before(state->event_ltime);
+    if (fresh_join) {
+        buffers_.ignore_events_before(state->event_ltime);
     }
     merge_events(now, *state, out);
     count_members(now);
@@ -264,18 +264,18 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours
 void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
     PushPull state;
     state.ltime = clock_.time();
-    rumours_.fill(state);
+    buffers_.fill(state);
     state.status_ltimes.reserve(members_.table().size());
     for (const auto& [name, member] : members_.table()) {
         state.status_ltimes.push_back({name, member.status_ltime});
         // Do not propagate a leave that was restored from the snapshot. The member may have
         // rejoined while this node was down.
-        if (member.status == Status::Left && !member.recalled) {
+        if (member.status == Status::Left && !member.restored) {
             state.left_members.push_back(name);
         }
     }
     if (now) {
-        state.held = holds_.told(*now);
+        state.held = flap_damper_.export_holds(*now);
     }
     encode(state, out);
 }
@@ -283,22 +283,22 @@ void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
 void Cluster::transmitted(TimePoint now, BroadcastId id, Output& out) {
     const Phase before = leave_.phase();
     leave_.transmitted(now, id);
-    tell_phase(before, out);
+    report_phase(before, out);
     forced_.transmitted(id, out.done);
 }
 
-bool Cluster::try_acked(TimePoint /*now*/, BytesView name) {
-    return book_.acked(name) && running();
+bool Cluster::reconnect_acked(TimePoint /*now*/, BytesView name) {
+    return reconnect_list_.acked(name) && running();
 }
 
-void Cluster::try_timed_out(TimePoint /*now*/, BytesView name) {
-    book_.timed_out(name);
+void Cluster::reconnect_timed_out(TimePoint /*now*/, BytesView name) {
+    reconnect_list_.timed_out(name);
 }
 
 void Cluster::wire_left(TimePoint now, Output& out) {
     const Phase before = leave_.phase();
     leave_.wire_left(now);
-    tell_phase(before, out);
+    report_phase(before, out);
 }
 
 // ---- time ----
@@ -327,9 +327,9 @@ void Cluster::tick(TimePoint now, Output& out) {
             {Notice::Level::Warning,
              "leaving: the others may not all have heard of it in time; going on"});
     }
-    tell_phase(before, out);
+    report_phase(before, out);
     if (running()) {
-        if (auto attempt = book_.next(now)) {
+        if (auto attempt = reconnect_list_.next(now)) {
             out.attempt = std::move(attempt);
         }
         out.resolve_seeds = seeds_.tick(now) || out.resolve_seeds;
@@ -338,10 +338,10 @@ void Cluster::tick(TimePoint now, Output& out) {
 }
 
 TimePoint Cluster::next_deadline() const {
-    const TimePoint deadline =
-        std::min({reap_due_, members_.next_prune(), forced_.next_deadline(), leave_.next_deadline(),
-                  coalescer_.next_deadline(), queries_.next_deadline(), holds_.next_deadline()});
-    return running() ? std::min({deadline, book_.next_deadline(), seeds_.next_deadline(),
+    const TimePoint deadline = std::min({reap_due_, members_.next_prune(), forced_.next_deadline(),
+                                         leave_.next_deadline(), coalescer_.next_deadline(),
+                                         queries_.next_deadline(), flap_damper_.next_deadline()});
+    return running() ? std::min({deadline, reconnect_list_.next_deadline(), seeds_.next_deadline(),
                                  beacon_.next_deadline()})
                      : deadline;
 }
@@ -351,11 +351,11 @@ void Cluster::prune(TimePoint now, Output& out) {
     members_.prune(now, out.events);
     for (std::size_t i = before; i < out.events.size(); ++i) {
         const MemberEvent& event = out.events[i];
-        book_.forget(event.name);
+        reconnect_list_.forget(event.name);
         // A held member is still present, although it is reported as failed.
-        const bool is_there = event.from == Status::Leaving || holds_.held(event.name);
-        holds_.forget(event.name);
-        if (is_there) {
+        const bool still_present = event.from == Status::Leaving || flap_damper_.held(event.name);
+        flap_damper_.forget(event.name);
+        if (still_present) {
             pruned_[event.name] = now + config_.leaving_timeout;
         }
     }
@@ -370,9 +370,9 @@ void Cluster::reap(TimePoint now, Output& out) {
     const std::size_t before = out.events.size();
     members_.reap(now, config_.reconnect_timeout, config_.tombstone_timeout, out.events);
     forget_erased(before, out);
-    holds_.sweep(now);
+    flap_damper_.sweep(now);
     if (running()) {
-        members_.unleave(now, config_.leaving_timeout);
+        members_.expire_leaving(now, config_.leaving_timeout);
         count_members(now);
     }
     intents_.expire(now, config_.recent_intent_timeout);
@@ -389,19 +389,19 @@ void Cluster::reap(TimePoint now, Output& out) {
 
 void Cluster::count_members(TimePoint now) {
     const std::size_t alive = members_.count(Status::Alive);
-    book_.count(alive);
-    seeds_.count(now, alive, book_.size());
+    reconnect_list_.set_alive_count(alive);
+    seeds_.set_counts(now, alive, reconnect_list_.size());
 }
 
 // ---- user events and queries ----
 namespace {
 
-const std::string no_name =
+const std::string name_too_long =
     "expected a name of at most " + std::to_string(swim::max_name) + " bytes";
 
 // Returns true if Serf panics on receiving this query (docs/protocol/serf.md section 1.4).
 // Rebroadcasting it would crash every Serf agent in the cluster.
-bool ends_a_serf(const Query& query) {
+bool crashes_serf(const Query& query) {
     const std::optional<KeyAction> action = key_action(query.name);
     const bool reads_a_key = action && *action != KeyAction::List;
     return (reads_a_key && query.payload.value_or(BytesView()).empty()) ||
@@ -413,18 +413,18 @@ bool ends_a_serf(const Query& query) {
 
 std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, BytesView name,
                                          BytesView payload, bool coalesce, Output& out) {
-    UserEvent event{coalesce, rumours_.event_time(), name, std::nullopt};
+    UserEvent event{coalesce, buffers_.event_time(), name, std::nullopt};
     if (!payload.empty()) {
         event.payload = payload;
     }
-    if (event.ltime == lamport_end) {
+    if (event.ltime == max_lamport_time) {
         return Error{"no user event can be sent: the cluster's event clock is at its end"};
     }
-    Result<Bytes> message = compose(event, config_.user_event_size_limit);
+    Result<Bytes> message = encode_user_event(event, config_.user_event_size_limit);
     if (!message) {
         return message.error();
     }
-    rumours_.hear(event);
+    buffers_.receive(event);
     coalescer_.add(now, {event.ltime, Bytes(name), Bytes(payload), coalesce}, out.user_events);
     out.broadcasts.push_back({Tier::Event, no_broadcast, *std::move(message)});
     RequestDone done;
@@ -434,13 +434,13 @@ std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, Bytes
     return std::nullopt;
 }
 
-void Cluster::hear_event(TimePoint now, BytesView message, Output& out) {
+void Cluster::receive_event(TimePoint now, BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<UserEvent> event = decode_user_event(message, scratch);
     if (!event) {
-        return refuse(swim::Fault::Body, event.error().text, out);
+        return reject(swim::RejectReason::Body, event.error().text, out);
     }
-    if (!rumours_.hear(*event)) {
+    if (!buffers_.receive(*event)) {
         return;
     }
     coalescer_.add(now,
@@ -451,55 +451,57 @@ void Cluster::hear_event(TimePoint now, BytesView message, Output& out) {
 }
 
 void Cluster::merge_events(TimePoint now, const PushPull& state, Output& out) {
-    std::vector<HeardEvent> news;
-    rumours_.merge(state, news);
-    for (HeardEvent& event : news) {
+    std::vector<IncomingEvent> new_events;
+    buffers_.merge(state, new_events);
+    for (IncomingEvent& event : new_events) {
         coalescer_.add(now, std::move(event), out.user_events);
     }
 }
 
-void Cluster::hear_query(TimePoint now, const Endpoint& from, BytesView message, Output& out) {
+void Cluster::receive_query(TimePoint now, const Endpoint& from, BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<Query> query = decode_query(message, scratch);
     if (!query) {
-        return refuse(swim::Fault::Body, query.error().text, out);
+        return reject(swim::RejectReason::Body, query.error().text, out);
     }
     if (query->source.size() > swim::max_name) {
-        return refuse(swim::Fault::Body, "query message, field SourceNode: " + no_name, out);
+        return reject(swim::RejectReason::Body, "query message, field SourceNode: " + name_too_long,
+                      out);
     }
-    if (query->name == beacon_query && is_credible(rumours_.query_time(), query->ltime)) {
-        beacon_.hear(now, query->ltime, query->source, query->timeout);
+    if (query->name == beacon_query && is_credible(buffers_.query_time(), query->ltime)) {
+        beacon_.receive(now, query->ltime, query->source, query->timeout);
     }
-    if (!rumours_.hear(*query)) {
+    if (!buffers_.receive(*query)) {
         return;
     }
-    if ((query->flags & query_is_not_rebroadcast) == 0 && !ends_a_serf(*query)) {
+    if ((query->flags & query_is_not_rebroadcast) == 0 && !crashes_serf(*query)) {
         out.broadcasts.push_back({Tier::Query, no_broadcast, Bytes(message)});
     }
-    queries_.hear(now, from, *query, members_, out);
+    queries_.receive(now, from, *query, members_, out);
 }
 
-void Cluster::hear_answer(TimePoint now, BytesView message, Output& out) {
+void Cluster::receive_response(TimePoint now, BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<QueryResponse> response = decode_query_response(message, scratch);
     if (!response) {
-        return refuse(swim::Fault::Body, response.error().text, out);
+        return reject(swim::RejectReason::Body, response.error().text, out);
     }
     if (response->from.size() > swim::max_name) {
-        return refuse(swim::Fault::Body, "query response, field From: " + no_name, out);
+        return reject(swim::RejectReason::Body, "query response, field From: " + name_too_long,
+                      out);
     }
-    queries_.take(now, *response, out);
+    queries_.receive_response(now, *response, out);
 }
 
-void Cluster::carry_relayed(BytesView message, Output& out) {
+void Cluster::forward_relayed(BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<Relay> relay = decode_relay(message, scratch);
     if (!relay) {
-        return refuse(swim::Fault::Body, relay.error().text, out);
+        return reject(swim::RejectReason::Body, relay.error().text, out);
     }
-    std::optional<Direct> direct = carry(*relay);
+    std::optional<Direct> direct = unwrap_relay(*relay);
     if (!direct) {
-        return refuse(swim::Fault::Body,
+        return reject(swim::RejectReason::Body,
                       "relay message: expected an address with a port, and a message that fits "
                       "into a packet",
                       out);
@@ -509,9 +511,9 @@ void Cluster::carry_relayed(BytesView message, Output& out) {
 
 // ---- query requests ----
 
-std::optional<Error> Cluster::query(TimePoint now, RequestId request, const QueryRequest& wanted,
+std::optional<Error> Cluster::query(TimePoint now, RequestId request, const QueryRequest& spec,
                                     Output& out) {
-    return queries_.ask(now, request, wanted, members_, rumours_, out);
+    return queries_.start(now, request, spec, members_, buffers_, out);
 }
 
 std::optional<Error> Cluster::respond(TimePoint now, QueryHandle handle, BytesView payload,
@@ -521,18 +523,19 @@ std::optional<Error> Cluster::respond(TimePoint now, QueryHandle handle, BytesVi
 
 std::optional<Error> Cluster::keys(TimePoint now, RequestId request, KeyAction action,
                                    BytesView key, Output& out) {
-    return queries_.change_keys(now, request, action, key, members_, rumours_, out);
+    return queries_.change_keys(now, request, action, key, members_, buffers_, out);
 }
 
-void Cluster::key_answer(TimePoint now, QueryHandle handle, const KeyAnswer& answer, Output& out) {
-    queries_.key_answer(now, handle, answer, members_, out);
+void Cluster::respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
+                                   Output& out) {
+    queries_.respond_to_key_query(now, handle, result, members_, out);
 }
 
 // ---- beacons ----
 
 void Cluster::send_beacon(TimePoint now, Output& out) {
     if (beacon_.tick(now) && anyone_else_alive()) {
-        queries_.send_beacon(now, beacon_.interval(), members_, rumours_, out);
+        queries_.send_beacon(now, beacon_.interval(), members_, buffers_, out);
     }
 }
 
@@ -548,53 +551,56 @@ std::optional<TimePoint> Cluster::beacon_due() const {
 // Records the local node's previous addresses. Peers that have not learned of an address change
 // still gossip the old address, and that is not a name conflict.
 void Cluster::note_own_address(const swim::WireEvent& event, const WireRecord& record) {
-    constexpr std::size_t most = 16;
+    constexpr std::size_t max_addresses = 16;
     const Member* self = event.name == name_ ? members_.find(name_) : nullptr;
     if (event.kind != swim::WireEvent::Kind::Update || self == nullptr ||
         self->endpoint == record.endpoint) {
         return;
     }
-    if (former_.size() == most) {
-        former_.erase(former_.begin());
+    if (previous_addresses_.size() == max_addresses) {
+        previous_addresses_.erase(previous_addresses_.begin());
     }
-    former_.push_back(self->endpoint);
+    previous_addresses_.push_back(self->endpoint);
 }
 
-void Cluster::dispute(TimePoint now, const swim::WireEvent& claim, Output& out) {
-    const bool former = std::find(former_.begin(), former_.end(), claim.other) != former_.end();
-    if (claim.name == name_ && config_.name_conflict_resolution && running() && !former) {
-        queries_.dispute(now, claim.other, members_, rumours_, out);
+void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& conflict, Output& out) {
+    const bool was_ours = std::find(previous_addresses_.begin(), previous_addresses_.end(),
+                                    conflict.other) != previous_addresses_.end();
+    if (conflict.name == name_ && config_.name_conflict_resolution && running() && !was_ours) {
+        queries_.start_conflict_vote(now, conflict.other, members_, buffers_, out);
     }
 }
 
 // ---- flap damping (docs/detection.md, "Held out") ----
 
-bool Cluster::returns_held(TimePoint now, const swim::WireEvent& event, const WireRecord& record) {
+bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
+                             const WireRecord& record) {
     if (event.name == name_ || !config_.hold_out) {
         return false;
     }
     const Member* before = members_.find(event.name);
     const Intent* buffered = intents_.find(event.name);
-    Holds::Return how;
-    how.members = members_.expected();
+    FlapDamper::Return info;
+    info.members = members_.expected();
     if (before != nullptr) {
-        how.status_ltime = before->status_ltime;
-        how.moved = before->endpoint.plain() != record.endpoint.plain();
-        how.rose = event.incarnation > before->incarnation && before->meta == record.meta;
+        info.status_ltime = before->status_ltime;
+        info.moved = before->endpoint.plain() != record.endpoint.plain();
+        info.incarnation_rose =
+            event.incarnation > before->incarnation && before->meta == record.meta;
     } else if (buffered != nullptr) {
-        how.status_ltime = buffered->ltime;
+        info.status_ltime = buffered->ltime;
     }
-    const bool held = holds_.returned(now, event.name, how);
-    if (holds_.take_heal()) {
-        book_.hasten(now);
+    const bool held = flap_damper_.returned(now, event.name, info);
+    if (flap_damper_.take_heal()) {
+        reconnect_list_.expedite(now);
     }
     return held;
 }
 
 // Reports suspicions and incarnation changes of a live member to the flap damper. Cleared always
 // restarts the hold timer, even if the incarnation did not rise, because the suspicion is over.
-void Cluster::note_restlessness(TimePoint now, const swim::WireEvent& event,
-                                const WireRecord& record) {
+void Cluster::track_flapping(TimePoint now, const swim::WireEvent& event,
+                             const WireRecord& record) {
     using Kind = swim::WireEvent::Kind;
     const Member* member = event.name == name_ ? nullptr : members_.find(event.name);
     if (member == nullptr) {
@@ -602,15 +608,16 @@ void Cluster::note_restlessness(TimePoint now, const swim::WireEvent& event,
     }
     switch (event.kind) {
         case Kind::Suspect:
-            return holds_.suspected(event.name);
+            return flap_damper_.suspected(event.name);
         case Kind::Cleared:
-            return holds_.rose(now, event.name, record.meta != member->meta, members_.expected());
+            return flap_damper_.incarnation_rose(now, event.name, record.meta != member->meta,
+                                                 members_.expected());
         case Kind::Update:
         case Kind::Refreshed:
             if (event.incarnation > member->incarnation) {
-                holds_.rose(now, event.name,
-                            event.kind == Kind::Update && record.meta != member->meta,
-                            members_.expected());
+                flap_damper_.incarnation_rose(
+                    now, event.name, event.kind == Kind::Update && record.meta != member->meta,
+                    members_.expected());
             }
             return;
         case Kind::Join:
@@ -622,14 +629,14 @@ void Cluster::note_restlessness(TimePoint now, const swim::WireEvent& event,
 
 // Holds out a degraded member. It refutes every suspicion, so SWIM never declares it dead, but it
 // loses much of its traffic.
-void Cluster::hold_relapsing(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
-                             Output& out) {
-    if (!record.relapsing || !config_.hold_out || event.name == name_) {
+void Cluster::hold_if_degraded(TimePoint now, const swim::WireEvent& event,
+                               const WireRecord& record, Output& out) {
+    if (!record.degraded || !config_.hold_out || event.name == name_) {
         return;
     }
     const Member* const member = members_.find(event.name);
-    if (member != nullptr && is_here(member->status) &&
-        holds_.relapsed(now, event.name, latest_intent(*member), members_.expected())) {
+    if (member != nullptr && is_present(member->status) &&
+        flap_damper_.hold_degraded(now, event.name, latest_intent(*member), members_.expected())) {
         members_.hold(now, event.name, {swim::CauseKind::Relapsing, {}, {}}, out.events);
     }
 }
@@ -645,9 +652,9 @@ LamportTime Cluster::latest_intent(const Member& member) const {
 void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, Output& out) {
     const Member* member = members_.find(name);
     if (member == nullptr || member->status == Status::Left) {
-        return holds_.forget(name);
+        return flap_damper_.forget(name);
     }
-    if (intent.kind == Intent::Kind::Join && holds_.joined(now, name, intent.ltime)) {
+    if (intent.kind == Intent::Kind::Join && flap_damper_.joined(now, name, intent.ltime)) {
         members_.release(now, name, out.events);
     }
 }
@@ -655,14 +662,14 @@ void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, O
 void Cluster::forget_erased(std::size_t events_before, const Output& out) {
     for (std::size_t i = events_before; i < out.events.size(); ++i) {
         if (out.events[i].kind == MemberEvent::Kind::Reap) {
-            holds_.forget(out.events[i].name);
+            flap_damper_.forget(out.events[i].name);
         }
     }
 }
 
 void Cluster::release_held(TimePoint now, Output& out) {
     std::vector<Bytes> released;
-    holds_.tick(now, released);
+    flap_damper_.tick(now, released);
     failures_refuted_ += released.size();
     for (const Bytes& name : released) {
         members_.release(now, name, out.events);
@@ -670,7 +677,7 @@ void Cluster::release_held(TimePoint now, Output& out) {
 }
 
 // A decoding error is ignored here because merge_user_state() reports it.
-void Cluster::expect_held(TimePoint now, BytesView bytes) {
+void Cluster::import_holds(TimePoint now, BytesView bytes) {
     if (bytes.empty()) {
         return;
     }
@@ -681,55 +688,56 @@ void Cluster::expect_held(TimePoint now, BytesView bytes) {
     }
     for (const HeldTime& held : state->held) {
         const Member* member = members_.find(held.name);
-        const bool is_here = member != nullptr &&
+        const bool present = member != nullptr &&
                              (member->status == Status::Alive || member->status == Status::Leaving);
-        if (held.name.empty() || held.name == name_ || is_here) {
+        if (held.name.empty() || held.name == name_ || present) {
             continue;
         }
         // Use the member's status time, not the peer's clock. When many members return at once, the
         // clock is ahead of join intents that are still in flight (schedule S18 in
         // docs/detection.md).
-        holds_.expect(now, held.name, held.left, status_ltime(*state, held.name));
+        flap_damper_.import_hold(now, held.name, held.remaining, status_ltime(*state, held.name));
     }
 }
 
 // ---- snapshot and changes of identity ----
 
-void Cluster::recall(TimePoint now, const Clocks& clocks, const std::vector<HeardEvent>& told,
-                     const std::vector<Remembered>& members, bool tried) {
+void Cluster::restore(TimePoint now, const Clocks& clocks,
+                      const std::vector<IncomingEvent>& delivered,
+                      const std::vector<SavedMember>& members, bool reconnect) {
     clock_.witness(clocks.member);
-    rumours_.restore(clocks.event, clocks.query, told);
-    for (const Remembered& member : members) {
+    buffers_.restore(clocks.event, clocks.query, delivered);
+    for (const SavedMember& member : members) {
         const bool left = member.status == Status::Left;
         // A failed member that is too old to be reported still goes on the reconnect list.
         if (left || now - member.since <= config_.reconnect_timeout) {
-            members_.recall(member);
+            members_.restore(member);
         }
-        if (tried && !left) {
-            book_.recall(now, member.name, member.endpoint, member.since);
+        if (reconnect && !left) {
+            reconnect_list_.restore(now, member.name, member.endpoint, member.since);
         }
     }
     count_members(now);
 }
 
 // A peer may have stamped the leave with the clock's current time, so skip that time.
-void Cluster::arrived(TimePoint now, Output& out) {
+void Cluster::address_changed(TimePoint now, Output& out) {
     if (running()) {
         clock_.increment();
         announce_join(now, out);
     }
 }
 
-void Cluster::say_left(TimePoint now, BytesView name, Output& out) {
+void Cluster::announce_left(TimePoint now, BytesView name, Output& out) {
     const Leave intent{clock_.time(), name, /*prune=*/false};
-    hear(now, name, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
+    apply_intent(now, name, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
     broadcast_leave(intent, out);
     count_members(now);
 }
 
 std::vector<Bytes> Cluster::take_touched() {
     std::vector<Bytes> names = members_.take_touched();
-    for (Bytes& name : book_.take_given_up()) {
+    for (Bytes& name : reconnect_list_.take_evicted()) {
         names.push_back(std::move(name));
     }
     return names;
@@ -737,17 +745,18 @@ std::vector<Bytes> Cluster::take_touched() {
 
 std::vector<Bytes> Cluster::gone() const {
     std::vector<Bytes> names;
-    book_.each([&](const Bytes& name, const Endpoint& /*endpoint*/, TimePoint /*failed*/) {
-        if (members_.find(name) == nullptr) {
-            names.push_back(name);
-        }
-    });
+    reconnect_list_.for_each(
+        [&](const Bytes& name, const Endpoint& /*endpoint*/, TimePoint /*failed*/) {
+            if (members_.find(name) == nullptr) {
+                names.push_back(name);
+            }
+        });
     return names;
 }
 
 Clocks Cluster::clocks() const {
-    return {before(clock_.time()), before(std::min(rumours_.event_time(), coalescer_.earliest())),
-            before(rumours_.lasting_query_time())};
+    return {before(clock_.time()), before(std::min(buffers_.event_time(), coalescer_.earliest())),
+            before(buffers_.persistent_query_time())};
 }
 
 // ---- join, leave and force-leave ----
@@ -755,7 +764,7 @@ Clocks Cluster::clocks() const {
 // Each request stamps its intent with the clock's current time. Applying the intent locally then
 // advances the clock.
 
-std::string Cluster::join_refusal() const {
+std::string Cluster::join_error() const {
     return running() ? "" : "Serf can't Join after Leave or Shutdown";
 }
 
@@ -770,7 +779,7 @@ void Cluster::joined(TimePoint now, bool announce, Output& out) {
 // intent, so the join is newer.
 void Cluster::announce_join(TimePoint now, Output& out) {
     const Join join{clock_.time(), name_};
-    hear(now, name_, {Intent::Kind::Join, join.ltime, /*prune=*/false}, out);
+    apply_intent(now, name_, {Intent::Kind::Join, join.ltime, /*prune=*/false}, out);
     Broadcast broadcast;
     encode(join, broadcast.message);
     out.broadcasts.push_back(std::move(broadcast));
@@ -798,16 +807,16 @@ void Cluster::leave(TimePoint now, RequestId request, Output& out) {
     }
     leave_request_ = request;
     const Leave intent{clock_.time(), name_, /*prune=*/false};
-    std::optional<BroadcastId> told;
+    std::optional<BroadcastId> intent_broadcast;
     if (anyone_else_alive()) {
-        told = broadcast_leave(intent, out);
+        intent_broadcast = broadcast_leave(intent, out);
     }
-    leave_.start(now, told);
-    hear(now, name_, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
-    tell_phase(Phase::Running, out);
+    leave_.start(now, intent_broadcast);
+    apply_intent(now, name_, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
+    report_phase(Phase::Running, out);
 }
 
-void Cluster::tell_phase(Phase before, Output& out) {
+void Cluster::report_phase(Phase before, Output& out) {
     if (leave_.phase() == before) {
         return;
     }
@@ -835,14 +844,14 @@ void Cluster::force_leave(TimePoint now, RequestId request, BytesView name, bool
     // In Serf, every push/pull may advance a left member's status time beyond what this agent has
     // seen. A prune that is not newer is ignored and never resent, so advance the clock by a
     // margin.
-    constexpr LamportTime exchanges_unheard = 64;
-    if (prune && clock_.time() < lamport_end - 2 * exchanges_unheard)
-        clock_.witness(clock_.time() + exchanges_unheard);
+    constexpr LamportTime prune_margin = 64;
+    if (prune && clock_.time() < max_lamport_time - 2 * prune_margin)
+        clock_.witness(clock_.time() + prune_margin);
     const Leave intent{clock_.time(), name, prune};
-    const bool told = anyone_else_alive();
-    hear(now, name, {Intent::Kind::Leave, intent.ltime, prune}, out);
+    const bool has_peers = anyone_else_alive();
+    apply_intent(now, name, {Intent::Kind::Leave, intent.ltime, prune}, out);
     count_members(now);
-    if (!told) {
+    if (!has_peers) {
         finish(request, "", out.done);
         return;
     }

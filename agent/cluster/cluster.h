@@ -53,13 +53,13 @@ public:
     void user_message(TimePoint now, const Endpoint& from, BytesView message, Output& out);
     // Ignores user events that are older than the event clock in `state`. Call this when the first
     // contact with the cluster is a push/pull that was not a local join.
-    void fetched(BytesView state);
+    void skip_past_events(BytesView state);
     // Merges a peer's push/pull state. `fresh_join` is true for a join that this node initiated
     // without event replay. The peer's clocks are then trusted and its past events are ignored.
-    void merge_user_state(TimePoint now, BytesView bytes, bool join_of_ours, Output& out);
+    void merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, Output& out);
     // Adopts the holds listed in the push/pull state of a local join. Call this before passing any
     // wire_event() that results from the same push/pull.
-    void expect_held(TimePoint now, BytesView bytes);
+    void import_holds(TimePoint now, BytesView bytes);
     // Appends the local push/pull state. Pass `now` when replying to a joining member, to include
     // the members that are held out.
     void user_state(Bytes& out, std::optional<TimePoint> now = std::nullopt) const;
@@ -68,8 +68,8 @@ public:
     void transmitted(TimePoint now, BroadcastId id, Output& out);
     // These report the outcome of Output::attempt. If reconnect_acked() returns true, the caller
     // should start a push/pull with the member.
-    [[nodiscard]] bool try_acked(TimePoint now, BytesView name);
-    void try_timed_out(TimePoint now, BytesView name);
+    [[nodiscard]] bool reconnect_acked(TimePoint now, BytesView name);
+    void reconnect_timed_out(TimePoint now, BytesView name);
     // Reports that the SWIM leave requested by Output::leave_wire has completed.
     void wire_left(TimePoint now, Output& out);
 
@@ -78,8 +78,8 @@ public:
     // Restores the state saved by the previous run. `delivered` lists the events newer than
     // `clocks` that were already delivered. If `reconnect` is true, schedules reconnects to the
     // saved members that had not left. Call before start().
-    void recall(TimePoint now, const Clocks& clocks, const std::vector<HeardEvent>& told,
-                const std::vector<Remembered>& members, bool tried);
+    void restore(TimePoint now, const Clocks& clocks, const std::vector<IncomingEvent>& delivered,
+                 const std::vector<SavedMember>& members, bool reconnect);
     // Starts the timers. Call once, before any input other than restore().
     void start(TimePoint now, Output& out);
     void tick(TimePoint now, Output& out);
@@ -88,13 +88,13 @@ public:
     // ---- requests ----
 
     // Returns Serf's error text if joining is not allowed now, or an empty string if it is.
-    std::string join_refusal() const;
+    std::string join_error() const;
     // Reports that a join reached another member. If `announce` is true, broadcasts a join intent,
     // which marks a new run. Set it for the join at startup and for an operator's join, but not for
     // the automatic rejoin of a running agent.
     void joined(TimePoint now, bool announce, Output& out);
     // Reports that all configured seeds were tried, and whether any of them could not be joined.
-    void seeds_tried(TimePoint now, bool silent) { seeds_.tried(now, silent); }
+    void seeds_tried(TimePoint now, bool any_unreachable) { seeds_.tried(now, any_unreachable); }
     // Starts a graceful leave. Output::left is set within 2 * broadcast_timeout +
     // leave_propagate_delay.
     void leave(TimePoint now, RequestId request, Output& out);
@@ -103,12 +103,13 @@ public:
     std::optional<Error> user_event(TimePoint now, RequestId request, BytesView name,
                                     BytesView payload, bool coalesce, Output& out);
     // These start queries and key operations, and respond to incoming ones. See queries/queries.h.
-    std::optional<Error> query(TimePoint now, RequestId request, const QueryRequest& wanted,
+    std::optional<Error> query(TimePoint now, RequestId request, const QueryRequest& spec,
                                Output& out);
     std::optional<Error> respond(TimePoint now, QueryHandle handle, BytesView payload, Output& out);
     std::optional<Error> keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
                               Output& out);
-    void key_answer(TimePoint now, QueryHandle handle, const KeyAnswer& answer, Output& out);
+    void respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
+                              Output& out);
     // Broadcasts a leave intent for another member. With `prune`, all agents also erase the member.
     void force_leave(TimePoint now, RequestId request, BytesView name, bool prune, Output& out);
 
@@ -116,67 +117,67 @@ public:
 
     // Returns true if the member was pruned while SWIM still had it alive, and so may be reported
     // again.
-    bool awaits(BytesView pruned) const { return pruned_.find(pruned) != pruned_.end(); }
+    bool is_pruned(BytesView pruned) const { return pruned_.find(pruned) != pruned_.end(); }
 
     const Members& members() const { return members_; }
     // Returns the names of the members that changed since the last call. This includes members that
     // were evicted from the reconnect list.
     std::vector<Bytes> take_touched();
-    const Holds& holds() const { return holds_; }
+    const FlapDamper& flap_damper() const { return flap_damper_; }
     // Returns the number of holds that expired, that is, how often a failed member came back
     // without restarting and then stayed alive.
     std::uint64_t failures_refuted() const { return failures_refuted_; }
-    const AddressBook& address_book() const { return book_; }
+    const ReconnectList& reconnect_list() const { return reconnect_list_; }
     // Returns the failed members that are no longer in the member table but are still on the
     // reconnect list.
     std::vector<Bytes> gone() const;
     const RecentIntents& recent_intents() const { return intents_; }
     GracefulLeave::Phase phase() const { return leave_.phase(); }
     LamportTime member_time() const { return clock_.time(); }
-    LamportTime event_time() const { return rumours_.event_time(); }
-    std::uint64_t missed_events() const { return rumours_.missed_events(); }
-    LamportTime query_time() const { return rumours_.query_time(); }
+    LamportTime event_time() const { return buffers_.event_time(); }
+    std::uint64_t missed_events() const { return buffers_.missed_events(); }
+    LamportTime query_time() const { return buffers_.query_time(); }
     // Returns when the next beacon is expected, or nullopt if no beacon was ever received or there
     // are no other members.
     std::optional<TimePoint> beacon_due() const;
     // Broadcasts a join intent after the local address has changed. SWIM has announced a leave for
     // the old address, and the intent overrides peers that propagate it as a leave of this node.
-    void arrived(TimePoint now, Output& out);
+    void address_changed(TimePoint now, Output& out);
     // Broadcasts a leave intent for the name that this node had before it was renamed.
-    void say_left(TimePoint now, BytesView name, Output& out);
+    void announce_left(TimePoint now, BytesView name, Output& out);
     // Returns the last used time of each clock, for the snapshot.
     Clocks clocks() const;
     // User events older than this predate the local join and are ignored.
-    LamportTime min_event_time() const { return rumours_.min_event_time(); }
+    LamportTime min_event_time() const { return buffers_.min_event_time(); }
 
 private:
     // Applies an intent, or buffers it if the member is unknown. Returns true if it should be
     // rebroadcast.
-    bool hear(TimePoint now, BytesView name, Intent intent, Output& out);
-    void hear_event(TimePoint now, BytesView message, Output& out);
-    void hear_query(TimePoint now, const Endpoint& from, BytesView message, Output& out);
+    bool apply_intent(TimePoint now, BytesView name, Intent intent, Output& out);
+    void receive_event(TimePoint now, BytesView message, Output& out);
+    void receive_query(TimePoint now, const Endpoint& from, BytesView message, Output& out);
     void send_beacon(TimePoint now, Output& out);
-    void hear_answer(TimePoint now, BytesView message, Output& out);
-    void carry_relayed(BytesView message, Output& out);
-    void dispute(TimePoint now, const swim::WireEvent& claim, Output& out);
+    void receive_response(TimePoint now, BytesView message, Output& out);
+    void forward_relayed(BytesView message, Output& out);
+    void resolve_name_conflict(TimePoint now, const swim::WireEvent& conflict, Output& out);
     void note_own_address(const swim::WireEvent& event, const WireRecord& record);
     void merge_events(TimePoint now, const PushPull& state, Output& out);
-    void hear_message(TimePoint now, BytesView name, const Intent& intent, BytesView message,
-                      Output& out);
+    void receive_intent(TimePoint now, BytesView name, const Intent& intent, BytesView message,
+                        Output& out);
     void announce_join(TimePoint now, Output& out);
     BroadcastId broadcast_leave(const Leave& leave, Output& out);
-    void tell_phase(GracefulLeave::Phase before, Output& out);
+    void report_phase(GracefulLeave::Phase before, Output& out);
     bool anyone_else_alive() const;
     void member_left_wire(TimePoint now, const swim::WireEvent& event, Output& out);
     // Flap damping.
-    bool returns_held(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
-    void note_restlessness(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
-    void hold_relapsing(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
-                        Output& out);
+    bool hold_on_return(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
+    void track_flapping(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
+    void hold_if_degraded(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
+                          Output& out);
     void note_intent(TimePoint now, BytesView name, const Intent& intent, Output& out);
     void forget_erased(std::size_t events_before, const Output& out);
     void release_held(TimePoint now, Output& out);
-    static void refuse(swim::Fault fault, std::string detail, Output& out);
+    static void reject(swim::RejectReason reason, std::string detail, Output& out);
     void prune(TimePoint now, Output& out);
     void reap(TimePoint now, Output& out);
     void count_members(TimePoint now);
@@ -188,16 +189,16 @@ private:
     bool has_seeds_;
     LamportClock clock_;
     LamportTime latest_intent_ = 0;  // the highest time of any intent, about any member
-    Rumours rumours_;
+    EventBuffers buffers_;
     EventCoalescer coalescer_;
     Members members_;
-    Holds holds_;
+    FlapDamper flap_damper_;
     std::uint64_t failures_refuted_ = 0;
     Queries queries_;
     Beacon beacon_;
-    std::vector<Endpoint> former_;  // the local node's, oldest first
+    std::vector<Endpoint> previous_addresses_;  // the local node's, oldest first
     RecentIntents intents_;
-    AddressBook book_;
+    ReconnectList reconnect_list_;
     SeedSchedule seeds_;
     GracefulLeave leave_;
     std::optional<RequestId> leave_request_;

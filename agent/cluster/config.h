@@ -14,7 +14,7 @@ namespace muster::cluster {
 inline constexpr std::size_t user_event_size_ceiling = 9216;
 
 // Upper bound for the duration of a hold (flap_damper.h).
-inline constexpr Duration longest_hold = std::chrono::minutes(10);
+inline constexpr Duration max_hold_time = std::chrono::minutes(10);
 
 struct Config {
     Duration broadcast_timeout = std::chrono::seconds(5);  // at least 1 s

@@ -9,70 +9,71 @@
 namespace muster::cluster {
 
 void witness_unused(LamportClock& clock, LamportTime time, bool joining) {
-    if (time > 0 && time != lamport_end && (joining || is_credible(clock.time(), time))) {
+    if (time > 0 && time != max_lamport_time && (joining || is_credible(clock.time(), time))) {
         clock.witness(time - 1);
     }
 }
 
 // The weight limit allows one event of maximum size in every slot.
-Rumours::Rumours(std::size_t event_buffer, std::size_t query_buffer)
-    : events_(event_buffer, event_buffer * (sizeof(Happened) + user_event_size_ceiling)),
+EventBuffers::EventBuffers(std::size_t event_buffer, std::size_t query_buffer)
+    : events_(event_buffer, event_buffer * (sizeof(EventKey) + user_event_size_ceiling)),
       queries_(query_buffer) {
     event_clock_.increment();
     query_clock_.increment();
 }
 
-Rumours::Events::Verdict Rumours::remember(LamportTime ltime, BytesView name, BytesView payload) {
+EventBuffers::Events::Verdict EventBuffers::record_event(LamportTime ltime, BytesView name,
+                                                         BytesView payload) {
     const bool fits = name.size() + payload.size() <= user_event_size_ceiling;
     if (!fits || !is_credible(event_clock_.time(), ltime)) {
-        return Events::Verdict::Known;
+        return Events::Verdict::Duplicate;
     }
     event_clock_.witness(ltime);
-    return events_.hear(event_clock_.time(), ltime, {Bytes(name), Bytes(payload)});
+    return events_.insert(event_clock_.time(), ltime, {Bytes(name), Bytes(payload)});
 }
 
-bool Rumours::mark(LamportTime ltime) {
+bool EventBuffers::mark_seen(LamportTime ltime) {
     const auto lap = static_cast<std::uint8_t>(1 + ltime / laps_.size() % 255);
     return std::exchange(laps_[ltime % laps_.size()], lap) != lap;
 }
 
-bool Rumours::hear(const UserEvent& event) {
-    const bool is_first = mark(event.ltime);
+bool EventBuffers::receive(const UserEvent& event) {
+    const bool is_first = mark_seen(event.ltime);
     const Events::Verdict verdict =
-        remember(event.ltime, event.name, event.payload.value_or(BytesView()));
+        record_event(event.ltime, event.name, event.payload.value_or(BytesView()));
     // An event that predates the local join does not count as missed.
     if (is_first && verdict == Events::Verdict::TooOld && event.ltime >= events_.minimum()) {
         ++missed_events_;
     }
-    return verdict == Events::Verdict::News;
+    return verdict == Events::Verdict::New;
 }
 
-bool Rumours::hear(const Query& query) {
+bool EventBuffers::receive(const Query& query) {
     if (!is_credible(query_clock_.time(), query.ltime)) {
         return false;
     }
     query_clock_.witness(query.ltime);
     if (query.name != beacon_query) {
-        lasting_query_time_ = std::max(lasting_query_time_, after(query.ltime));
+        persistent_query_time_ = std::max(persistent_query_time_, after(query.ltime));
     }
-    return queries_.hear(query_clock_.time(), query.ltime, query.id) == Queries::Verdict::News;
+    return queries_.insert(query_clock_.time(), query.ltime, query.id) == Queries::Verdict::New;
 }
 
-void Rumours::witness(LamportTime events, LamportTime queries, bool joining) {
+void EventBuffers::witness(LamportTime events, LamportTime queries, bool joining) {
     witness_unused(event_clock_, events, joining);
     const LamportTime before = query_clock_.time();
     witness_unused(query_clock_, queries, joining);
     if (query_clock_.time() != before) {
-        lasting_query_time_ = query_clock_.time();
+        persistent_query_time_ = query_clock_.time();
     }
 }
 
-void Rumours::merge(const PushPull& state, std::vector<HeardEvent>& news) {
+void EventBuffers::merge(const PushPull& state, std::vector<IncomingEvent>& new_events) {
     for (const PushPull::Slot& slot : state.events) {
         for (const PushPull::Event& event : slot.events) {
-            mark(slot.ltime);
-            if (remember(slot.ltime, event.name, event.payload) == Events::Verdict::News) {
-                news.push_back(
+            mark_seen(slot.ltime);
+            if (record_event(slot.ltime, event.name, event.payload) == Events::Verdict::New) {
+                new_events.push_back(
                     {slot.ltime, Bytes(event.name), Bytes(event.payload), /*coalesce=*/false});
             }
         }
@@ -80,25 +81,25 @@ void Rumours::merge(const PushPull& state, std::vector<HeardEvent>& news) {
 }
 
 // See docs/protocol/serf.md section 12.
-void Rumours::restore(LamportTime events, LamportTime queries,
-                      const std::vector<HeardEvent>& told) {
+void EventBuffers::restore(LamportTime events, LamportTime queries,
+                           const std::vector<IncomingEvent>& delivered) {
     event_clock_.witness(events);
     query_clock_.witness(queries);
-    lasting_query_time_ = query_clock_.time();
+    persistent_query_time_ = query_clock_.time();
     events_.ignore_before(after(events));
     queries_.ignore_before(after(queries));
-    for (const HeardEvent& event : told) {
-        remember(event.ltime, event.name, event.payload);
+    for (const IncomingEvent& event : delivered) {
+        record_event(event.ltime, event.name, event.payload);
     }
 }
 
-void Rumours::ignore_events_before(LamportTime ltime) {
-    if (ltime != lamport_end) {
+void EventBuffers::ignore_events_before(LamportTime ltime) {
+    if (ltime != max_lamport_time) {
         events_.ignore_before(ltime);
     }
 }
 
-void Rumours::fill(PushPull& state) const {
+void EventBuffers::fill(PushPull& state) const {
     state.event_ltime = event_clock_.time();
     state.query_ltime = query_clock_.time();
     const auto& slots = events_.slots();
@@ -110,7 +111,7 @@ void Rumours::fill(PushPull& state) const {
         PushPull::Slot slot;
         slot.position = i;
         slot.ltime = slots[i].ltime;
-        for (const Happened& event : slots[i].items) {
+        for (const EventKey& event : slots[i].items) {
             slot.events.push_back({event.name, event.payload});
         }
         state.events.push_back(std::move(slot));

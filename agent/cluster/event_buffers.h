@@ -18,30 +18,31 @@
 namespace muster::cluster {
 
 // Two events with the same Lamport time and an equal key are duplicates.
-struct Happened {
+struct EventKey {
     Bytes name;
     Bytes payload;
-    bool operator==(const Happened&) const = default;
+    bool operator==(const EventKey&) const = default;
 };
 
-class Rumours {
+class EventBuffers {
 public:
     // The arguments are the number of Lamport times that each buffer covers.
     // REQUIRES: both >= 1
-    Rumours(std::size_t event_buffer, std::size_t query_buffer);
+    EventBuffers(std::size_t event_buffer, std::size_t query_buffer);
 
     // These witness the message's time and return true if the message is new.
-    bool hear(const UserEvent& event);
-    bool hear(const Query& query);
+    bool receive(const UserEvent& event);
+    bool receive(const Query& query);
 
     // Witnesses the event and query clocks of a push/pull. See witness_unused().
     void witness(LamportTime events, LamportTime queries, bool joining);
     // Records the events of a push/pull and appends the new ones to `new_events`. They must not be
     // rebroadcast.
-    void merge(const PushPull& state, std::vector<HeardEvent>& news);
+    void merge(const PushPull& state, std::vector<IncomingEvent>& new_events);
     // Restores the last used times of the previous run. Messages up to those times are ignored from
     // now on, as are the later events in `delivered`.
-    void restore(LamportTime events, LamportTime queries, const std::vector<HeardEvent>& told);
+    void restore(LamportTime events, LamportTime queries,
+                 const std::vector<IncomingEvent>& delivered);
     // Ignores events before `ltime`, because they predate the local join.
     void ignore_events_before(LamportTime ltime);
     // Copies the clocks and the buffered events into `state`. The views are valid until the next
@@ -52,7 +53,7 @@ public:
     LamportTime query_time() const { return query_clock_.time(); }
     // Returns the query time to save in the snapshot. Beacons do not advance it, because each would
     // then cause a disk write on every host.
-    LamportTime lasting_query_time() const { return lasting_query_time_; }
+    LamportTime persistent_query_time() const { return persistent_query_time_; }
     LamportTime min_event_time() const { return events_.minimum(); }
     // Returns the number of events that were never delivered because they arrived too late for the
     // buffer.
@@ -60,20 +61,20 @@ public:
 
 private:
     struct Size {
-        std::size_t operator()(const Happened& event) const {
+        std::size_t operator()(const EventKey& event) const {
             return sizeof event + event.name.size() + event.payload.size();
         }
     };
-    using Events = RecentRing<Happened, Size>;
-    using Queries = RecentRing<std::uint32_t>;
+    using Events = LamportBuffer<EventKey, Size>;
+    using Queries = LamportBuffer<std::uint32_t>;
 
     // Records that an event with this time was received. Returns true if it is the first.
-    bool mark(LamportTime ltime);
-    Events::Verdict remember(LamportTime ltime, BytesView name, BytesView payload);
+    bool mark_seen(LamportTime ltime);
+    Events::Verdict record_event(LamportTime ltime, BytesView name, BytesView payload);
 
     LamportClock event_clock_;
     LamportClock query_clock_;
-    LamportTime lasting_query_time_ = 1;  // the clock's initial value
+    LamportTime persistent_query_time_ = 1;  // the clock's initial value
     std::uint64_t missed_events_ = 0;
     // Records which event times were seen, over a longer range than `events_`. Each entry holds the
     // lap (time / size) in which it was last set. This keeps late duplicates from counting as

@@ -9,15 +9,15 @@ namespace muster::cluster {
 namespace {
 
 // A batch of this size is flushed early. Only a flood reaches it.
-constexpr std::size_t max_gathered = 1024;
+constexpr std::size_t max_batch_size = 1024;
 
 }  // namespace
 
-void EventCoalescer::add(TimePoint now, HeardEvent event, std::vector<HeardEvent>& told) {
-    tick(now, told);
+void EventCoalescer::add(TimePoint now, IncomingEvent event, std::vector<IncomingEvent>& ready) {
+    tick(now, ready);
     const bool off = period_ <= Duration::zero() || quiescent_ <= Duration::zero();
     if (off || !event.coalesce) {
-        told.push_back(std::move(event));
+        ready.push_back(std::move(event));
         return;
     }
     if (latest_.empty()) {
@@ -25,23 +25,23 @@ void EventCoalescer::add(TimePoint now, HeardEvent event, std::vector<HeardEvent
     }
     quiet_at_ = now + quiescent_;
     earliest_ = std::min(earliest_, event.ltime);
-    std::vector<HeardEvent>& latest = latest_[event.name];
+    std::vector<IncomingEvent>& latest = latest_[event.name];
     if (!latest.empty() && event.ltime < latest.front().ltime) {
         return;
     }
     if (!latest.empty() && event.ltime > latest.front().ltime) {
-        held_ -= latest.size();
+        pending_ -= latest.size();
         latest.clear();
     }
     latest.push_back(std::move(event));
-    if (++held_ >= max_gathered) {
-        flush(told);
+    if (++pending_ >= max_batch_size) {
+        flush(ready);
     }
 }
 
-void EventCoalescer::tick(TimePoint now, std::vector<HeardEvent>& told) {
+void EventCoalescer::tick(TimePoint now, std::vector<IncomingEvent>& ready) {
     if (now >= next_deadline()) {
-        flush(told);
+        flush(ready);
     }
 }
 
@@ -49,16 +49,17 @@ TimePoint EventCoalescer::next_deadline() const {
     return std::min(full_at_, quiet_at_);
 }
 
-void EventCoalescer::flush(std::vector<HeardEvent>& told) {
-    const auto first = static_cast<std::ptrdiff_t>(told.size());
+void EventCoalescer::flush(std::vector<IncomingEvent>& ready) {
+    const auto first = static_cast<std::ptrdiff_t>(ready.size());
     for (auto& [name, events] : latest_) {
-        std::move(events.begin(), events.end(), std::back_inserter(told));
+        std::move(events.begin(), events.end(), std::back_inserter(ready));
     }
-    std::stable_sort(told.begin() + first, told.end(),
-                     [](const HeardEvent& a, const HeardEvent& b) { return a.ltime < b.ltime; });
+    std::stable_sort(
+        ready.begin() + first, ready.end(),
+        [](const IncomingEvent& a, const IncomingEvent& b) { return a.ltime < b.ltime; });
     latest_.clear();
-    held_ = 0;
-    earliest_ = lamport_end;
+    pending_ = 0;
+    earliest_ = max_lamport_time;
     full_at_ = never;
     quiet_at_ = never;
 }

@@ -23,22 +23,22 @@ public:
 
     // These append the events that are due for delivery to `ready`. An event that does not allow
     // coalescing is appended immediately.
-    void add(TimePoint now, HeardEvent event, std::vector<HeardEvent>& told);
-    void tick(TimePoint now, std::vector<HeardEvent>& told);
+    void add(TimePoint now, IncomingEvent event, std::vector<IncomingEvent>& ready);
+    void tick(TimePoint now, std::vector<IncomingEvent>& ready);
     TimePoint next_deadline() const;
     // Returns a lower bound for the times of the pending events, or max_lamport_time if there are
     // none.
     LamportTime earliest() const { return earliest_; }
 
 private:
-    void flush(std::vector<HeardEvent>& told);
+    void flush(std::vector<IncomingEvent>& ready);
 
     Duration period_;
     Duration quiescent_;
     // The pending events by name. All events under one name have the same time.
-    std::map<Bytes, std::vector<HeardEvent>, std::less<>> latest_;
-    std::size_t held_ = 0;  // number of events in latest_
-    LamportTime earliest_ = lamport_end;
+    std::map<Bytes, std::vector<IncomingEvent>, std::less<>> latest_;
+    std::size_t pending_ = 0;  // number of events in latest_
+    LamportTime earliest_ = max_lamport_time;
     TimePoint full_at_ = never;   // end of the batch's period
     TimePoint quiet_at_ = never;  // end of the quiescent period
 };

@@ -9,11 +9,11 @@ namespace muster::cluster {
 namespace {
 
 // More rises than this do not lengthen a hold.
-constexpr std::size_t rises_that_count = 7;
+constexpr std::size_t max_counted_rises = 7;
 
 // Appends `now` to `times`, keeping only the latest `max_size` entries.
-void note(std::vector<TimePoint>& times, TimePoint now, std::size_t most) {
-    if (times.size() == most) {
+void note(std::vector<TimePoint>& times, TimePoint now, std::size_t max_size) {
+    if (times.size() == max_size) {
         times.erase(times.begin());
     }
     times.push_back(now);
@@ -21,17 +21,17 @@ void note(std::vector<TimePoint>& times, TimePoint now, std::size_t most) {
 
 std::size_t recent(const std::vector<TimePoint>& times, TimePoint now) {
     return static_cast<std::size_t>(std::count_if(
-        times.begin(), times.end(), [now](TimePoint time) { return now - time < restless_for; }));
+        times.begin(), times.end(), [now](TimePoint time) { return now - time < flap_window; }));
 }
 
 }  // namespace
 
-Duration hold_time(Duration first, std::size_t rises) {
-    Duration time = first;
-    for (std::size_t i = 1; i < rises && time < longest_hold; ++i) {
+Duration hold_time(Duration base_hold, std::size_t rises) {
+    Duration time = base_hold;
+    for (std::size_t i = 1; i < rises && time < max_hold_time; ++i) {
         time *= 2;
     }
-    return std::min(time, longest_hold);
+    return std::min(time, max_hold_time);
 }
 
 std::size_t heal_size(std::size_t members) {
@@ -58,7 +58,7 @@ void RecentReturns::expire(TimePoint now) {
     }
 }
 
-void Holds::note_return(TimePoint now, BytesView name, std::size_t members) {
+void FlapDamper::note_return(TimePoint now, BytesView name, std::size_t members) {
     returns_.expire(now);
     const bool known = returns_.size() >= heal_size_;
     returns_.note(now, name);
@@ -85,49 +85,50 @@ void Holds::note_return(TimePoint now, BytesView name, std::size_t members) {
     }
 }
 
-Duration Holds::length(TimePoint now, const Record& record) const {
-    return record.healed ? heal_hold : hold_time(first_, recent(record.rises, now));
+Duration FlapDamper::hold_duration(TimePoint now, const Record& record) const {
+    return record.healed ? heal_hold : hold_time(base_hold_, recent(record.rises, now));
 }
 
 // ---- member changes ----
 
-void Holds::failed(BytesView name, LamportTime heard) {
+void FlapDamper::failed(BytesView name, LamportTime latest_intent) {
     const auto position = records_.try_emplace(Bytes(name)).first;
     end(*position);
     position->second.failed = true;
-    position->second.life = heard;
+    position->second.run_ltime = latest_intent;
 }
 
-bool Holds::returned(TimePoint now, BytesView name, const Return& how) {
+bool FlapDamper::returned(TimePoint now, BytesView name, const Return& info) {
     const auto position = records_.find(name);
     if (position == records_.end()) {
         return false;
     }
     Record& record = position->second;
-    if (how.rose) {
-        note(record.rises, now, rises_that_count);
+    if (info.incarnation_rose) {
+        note(record.rises, now, max_counted_rises);
     }
-    const bool in_time = now - record.expected_at <= longest_hold;
-    const Duration expected = in_time ? record.expected : Duration::zero();
+    const bool in_time = now - record.imported_at <= max_hold_time;
+    const Duration imported = in_time ? record.imported : Duration::zero();
     const bool failed_here = std::exchange(record.failed, false);
-    record.expected = Duration::zero();
-    if (!failed_here && expected == Duration::zero()) {
+    record.imported = Duration::zero();
+    if (!failed_here && imported == Duration::zero()) {
         return false;
     }
     if (failed_here) {
-        note_return(now, name, how.members);
+        note_return(now, name, info.members);
     }
-    if (believe(now, record, how.status_ltime, how.moved)) {
+    if (accept_restart(now, record, info.status_ltime, info.moved)) {
         record.healed = false;
         return false;
     }
     record.held = true;
     record.held_since = now;
-    start(now, *position, failed_here ? length(now, record) : expected);
+    start(now, *position, failed_here ? hold_duration(now, record) : imported);
     return true;
 }
 
-void Holds::rose(TimePoint now, BytesView name, bool tags_changed, std::size_t members) {
+void FlapDamper::incarnation_rose(TimePoint now, BytesView name, bool tags_changed,
+                                  std::size_t members) {
     const auto position =
         tags_changed ? records_.find(name) : records_.try_emplace(Bytes(name)).first;
     if (position == records_.end()) {
@@ -135,19 +136,19 @@ void Holds::rose(TimePoint now, BytesView name, bool tags_changed, std::size_t m
     }
     Record& record = position->second;
     if (!tags_changed) {
-        note(record.rises, now, rises_that_count);
-        unrest_.note(now, record.unrest);
+        note(record.rises, now, max_counted_rises);
+        loss_detector_.record_refutation(now, record.loss_entry);
     }
     if (!record.held) {
         return;
     }
-    start(now, *position, length(now, record));
-    if (unrest_.is_general(now, members)) {
-        set_release(*position, std::clamp(record.held_since + first_, now, record.release));
+    start(now, *position, hold_duration(now, record));
+    if (loss_detector_.is_lossy(now, members)) {
+        set_release(*position, std::clamp(record.held_since + base_hold_, now, record.release));
     }
 }
 
-void Holds::suspected(BytesView name) {
+void FlapDamper::suspected(BytesView name) {
     const auto position = records_.find(name);
     if (position != records_.end()) {
         position->second.clean_since = never;
@@ -155,26 +156,27 @@ void Holds::suspected(BytesView name) {
     }
 }
 
-bool Holds::relapsed(TimePoint now, BytesView name, LamportTime heard, std::size_t members) {
+bool FlapDamper::hold_degraded(TimePoint now, BytesView name, LamportTime latest_intent,
+                               std::size_t members) {
     const auto others = std::count_if(records_.begin(), records_.end(),
-                                      [](const Entry& entry) { return entry.second.relapsed; });
+                                      [](const Entry& entry) { return entry.second.degraded; });
     const auto position = records_.try_emplace(Bytes(name)).first;
     if (position->second.held || static_cast<std::size_t>(others) + 1 >= heal_size(members) ||
-        unrest_.is_general(now, members)) {
+        loss_detector_.is_lossy(now, members)) {
         return false;
     }
     position->second.held = true;
     position->second.held_since = now;
-    position->second.relapsed = true;
-    position->second.life = heard;
-    start(now, *position, length(now, position->second));
+    position->second.degraded = true;
+    position->second.run_ltime = latest_intent;
+    start(now, *position, hold_duration(now, position->second));
     return true;
 }
 
-bool Holds::joined(TimePoint now, BytesView name, LamportTime status_ltime) {
+bool FlapDamper::joined(TimePoint now, BytesView name, LamportTime status_ltime) {
     const auto position = records_.find(name);
     if (position == records_.end() || !position->second.held ||
-        !believe(now, position->second, status_ltime)) {
+        !accept_restart(now, position->second, status_ltime)) {
         return false;
     }
     end(*position);
@@ -187,16 +189,17 @@ bool Holds::joined(TimePoint now, BytesView name, LamportTime status_ltime) {
 // A new address counts as a restart even without a newer join intent. The member restarted or its
 // network changed, and its intent may have arrived before it was declared failed at the old
 // address.
-bool Holds::believe(TimePoint now, Record& record, LamportTime status_ltime, bool moved) {
-    if (status_ltime <= record.life && !moved) {
+bool FlapDamper::accept_restart(TimePoint now, Record& record, LamportTime status_ltime,
+                                bool moved) {
+    if (status_ltime <= record.run_ltime && !moved) {
         return false;
     }
-    record.life = std::max(record.life, status_ltime);
-    note(record.lives, now, lives_believed + 1);
-    return recent(record.lives, now) <= lives_believed;
+    record.run_ltime = std::max(record.run_ltime, status_ltime);
+    note(record.restarts, now, max_trusted_restarts + 1);
+    return recent(record.restarts, now) <= max_trusted_restarts;
 }
 
-void Holds::forget(BytesView name) {
+void FlapDamper::forget(BytesView name) {
     const auto position = records_.find(name);
     if (position != records_.end()) {
         end(*position);
@@ -204,21 +207,22 @@ void Holds::forget(BytesView name) {
     }
 }
 
-void Holds::expect(TimePoint now, BytesView name, Duration left, LamportTime life) {
+void FlapDamper::import_hold(TimePoint now, BytesView name, Duration remaining,
+                             LamportTime run_ltime) {
     Record& record = records_.try_emplace(Bytes(name)).first->second;
-    record.expected = std::clamp(left, Duration::zero(), longest_hold);
-    record.expected_at = now;
-    record.life = std::max(record.life, life);
+    record.imported = std::clamp(remaining, Duration::zero(), max_hold_time);
+    record.imported_at = now;
+    record.run_ltime = std::max(record.run_ltime, run_ltime);
 }
 
 // ---- time ----
 
-void Holds::start(TimePoint now, Entry& entry, Duration length) {
+void FlapDamper::start(TimePoint now, Entry& entry, Duration duration) {
     entry.second.clean_since = now;
-    set_release(entry, now + length);
+    set_release(entry, now + duration);
 }
 
-void Holds::set_release(Entry& entry, TimePoint release) {
+void FlapDamper::set_release(Entry& entry, TimePoint release) {
     auto& [name, record] = entry;
     if (record.release != never) {
         releases_.erase({record.release, name});
@@ -229,15 +233,15 @@ void Holds::set_release(Entry& entry, TimePoint release) {
     }
 }
 
-void Holds::end(Entry& entry) {
+void FlapDamper::end(Entry& entry) {
     entry.second.held = false;
-    entry.second.relapsed = false;
+    entry.second.degraded = false;
     entry.second.healed = false;
     entry.second.clean_since = never;
     set_release(entry, never);
 }
 
-void Holds::tick(TimePoint now, std::vector<Bytes>& released) {
+void FlapDamper::tick(TimePoint now, std::vector<Bytes>& released) {
     while (next_deadline() <= now) {
         const auto position = records_.find(releases_.begin()->second);
         released.push_back(position->first);
@@ -245,53 +249,53 @@ void Holds::tick(TimePoint now, std::vector<Bytes>& released) {
     }
 }
 
-void Holds::sweep(TimePoint now) {
+void FlapDamper::sweep(TimePoint now) {
     returns_.expire(now);
     std::erase_if(records_, [now](const Entry& entry) {
         const Record& record = entry.second;
-        const bool expected =
-            record.expected > Duration::zero() && now - record.expected_at <= longest_hold;
-        return !record.failed && !record.held && !expected && recent(record.rises, now) == 0 &&
-               recent(record.lives, now) == 0;
+        const bool imported =
+            record.imported > Duration::zero() && now - record.imported_at <= max_hold_time;
+        return !record.failed && !record.held && !imported && recent(record.rises, now) == 0 &&
+               recent(record.restarts, now) == 0;
     });
 }
 
 // ---- accessors ----
 
-bool Holds::held(BytesView name) const {
+bool FlapDamper::held(BytesView name) const {
     const auto position = records_.find(name);
     return position != records_.end() && position->second.held;
 }
 
-std::optional<Duration> Holds::left(TimePoint now, BytesView name) const {
+std::optional<Duration> FlapDamper::remaining(TimePoint now, BytesView name) const {
     const auto position = records_.find(name);
     if (position == records_.end() || !position->second.held) {
         return std::nullopt;
     }
     const Record& record = position->second;
-    return record.release == never ? length(now, record)
+    return record.release == never ? hold_duration(now, record)
                                    : std::max(Duration::zero(), record.release - now);
 }
 
-std::vector<Holds::Hold> Holds::list(TimePoint now) const {
+std::vector<FlapDamper::Hold> FlapDamper::list(TimePoint now) const {
     std::vector<Hold> holds;
     for (const auto& [name, record] : records_) {
         if (record.held) {
-            holds.push_back({name, *left(now, name)});
+            holds.push_back({name, *remaining(now, name)});
         }
     }
     return holds;
 }
 
-std::vector<HeldTime> Holds::told(TimePoint now) const {
-    std::vector<HeldTime> told;
+std::vector<HeldTime> FlapDamper::export_holds(TimePoint now) const {
+    std::vector<HeldTime> times;
     for (const Hold& hold : list(now)) {
-        told.push_back({hold.name, hold.left});
+        times.push_back({hold.name, hold.remaining});
     }
-    return told;
+    return times;
 }
 
-std::optional<TimePoint> Holds::release_of(BytesView name) const {
+std::optional<TimePoint> FlapDamper::release_time(BytesView name) const {
     const auto position = records_.find(name);
     if (position == records_.end() || !position->second.held) {
         return std::nullopt;
@@ -299,19 +303,19 @@ std::optional<TimePoint> Holds::release_of(BytesView name) const {
     return position->second.release;
 }
 
-void Holds::check() const {
+void FlapDamper::check() const {
     std::size_t released = 0;
     for (const auto& [name, record] : records_) {
         MUSTER_ASSERT(record.held || record.clean_since == never);
         MUSTER_ASSERT((record.clean_since == never) == (record.release == never));
         MUSTER_ASSERT(!record.held || !record.failed);
-        MUSTER_ASSERT(record.held || (!record.relapsed && !record.healed));
-        MUSTER_ASSERT(record.rises.size() <= rises_that_count);
-        MUSTER_ASSERT(record.lives.size() <= lives_believed + 1);
+        MUSTER_ASSERT(record.held || (!record.degraded && !record.healed));
+        MUSTER_ASSERT(record.rises.size() <= max_counted_rises);
+        MUSTER_ASSERT(record.restarts.size() <= max_trusted_restarts + 1);
         if (record.release != never) {
             ++released;
             MUSTER_ASSERT(releases_.count({record.release, name}) == 1);
-            MUSTER_ASSERT(record.release - record.clean_since <= longest_hold);
+            MUSTER_ASSERT(record.release - record.clean_since <= max_hold_time);
         }
     }
     MUSTER_ASSERT(released == releases_.size());

@@ -33,15 +33,16 @@
 namespace muster::cluster {
 
 // Only incarnation rises and restarts within this window count.
-inline constexpr Duration restless_for = std::chrono::minutes(10);
-inline constexpr std::size_t lives_believed = 3;  // per flap_window; further restarts are held
+inline constexpr Duration flap_window = std::chrono::minutes(10);
+inline constexpr std::size_t max_trusted_restarts =
+    3;  // per flap_window; further restarts are held
 // A heal is the return of many members at once, as at the end of a partition. Those members are
 // held only for heal_hold.
 inline constexpr Duration heal_window = std::chrono::seconds(5);
 inline constexpr Duration heal_hold = std::chrono::seconds(2);
 
 // Returns min(max_hold_time, base_hold * 2^(rises - 1)). Zero rises count as one.
-Duration hold_time(Duration first, std::size_t rises);
+Duration hold_time(Duration base_hold, std::size_t rises);
 
 // Returns how many members must return within heal_window to count as a heal: 20% of `members`, and
 // at least 3.
@@ -61,26 +62,26 @@ private:
     std::set<std::pair<TimePoint, BytesView>> order_;  // views into the keys
 };
 
-class Holds {
+class FlapDamper {
 public:
     // `base_hold` is the hold time after a single failure. It must be at most max_hold_time.
-    explicit Holds(Duration first) : first_(first) {}
+    explicit FlapDamper(Duration base_hold) : base_hold_(base_hold) {}
 
     // ---- member changes ----
 
     // Records that SWIM declared the member dead, which ends any hold. `latest_intent` is the
     // highest time of any intent received so far. The member's own last intent is not enough: if
     // this node missed one and learned it later by push/pull, it would look like a restart.
-    void failed(BytesView name, LamportTime heard);
+    void failed(BytesView name, LamportTime latest_intent);
 
     struct Return {
-        LamportTime status_ltime = 0;  // the member's current status time
-        bool rose = false;             // higher incarnation with unchanged tags
-        std::size_t members = 0;       // known members that have not left
-        bool moved = false;            // its address differs from the one where it failed
+        LamportTime status_ltime = 0;   // the member's current status time
+        bool incarnation_rose = false;  // higher incarnation with unchanged tags
+        std::size_t members = 0;        // known members that have not left
+        bool moved = false;             // its address differs from the one where it failed
     };
     // Records that SWIM reports the member alive again. Returns true if it is now held.
-    bool returned(TimePoint now, BytesView name, const Return& how);
+    bool returned(TimePoint now, BytesView name, const Return& info);
 
     // Returns true if a heal was detected since the last call.
     bool take_heal() { return std::exchange(healed_, false); }
@@ -88,12 +89,13 @@ public:
     // Records that a live member's incarnation rose, which restarts its hold timer. `members` is as
     // in Return. While the whole network is lossy, a rise does not extend a hold beyond
     // `base_hold`.
-    void rose(TimePoint now, BytesView name, bool tags_changed, std::size_t members);
+    void incarnation_rose(TimePoint now, BytesView name, bool tags_changed, std::size_t members);
     void suspected(BytesView name);
     // Starts a hold for a live member that refutes too often, and returns true. Returns false if it
     // is already held, or if so many members are affected that the network is the likely cause.
     // `latest_intent` is as in failed().
-    bool relapsed(TimePoint now, BytesView name, LamportTime heard, std::size_t members);
+    bool hold_degraded(TimePoint now, BytesView name, LamportTime latest_intent,
+                       std::size_t members);
     // Records that a join intent set the member's status time to `status_ltime`. Returns true if
     // that counts as a trusted restart and ends a hold.
     bool joined(TimePoint now, BytesView name, LamportTime status_ltime);
@@ -104,7 +106,7 @@ public:
     // Records that the peer in a local join holds the member for another `remaining`. The member is
     // held if it appears within max_hold_time. `run_ltime` is the member's status time at the peer.
     // A restart has a greater one. REQUIRES: the member is not known to be alive locally.
-    void expect(TimePoint now, BytesView name, Duration left, LamportTime life);
+    void import_hold(TimePoint now, BytesView name, Duration remaining, LamportTime run_ltime);
 
     // ---- time ----
 
@@ -119,53 +121,54 @@ public:
     bool held(BytesView name) const;
     struct Hold {
         BytesView name;
-        Duration left{};  // assuming that the timer is not restarted
+        Duration remaining{};  // assuming that the timer is not restarted
     };
     // Returns all holds, sorted by name. The views are valid until the next non-const call.
     std::vector<Hold> list(TimePoint now) const;
     // Returns all holds in the form that is sent to a joining member.
-    std::vector<HeldTime> told(TimePoint now) const;
+    std::vector<HeldTime> export_holds(TimePoint now) const;
     // Returns when the member's hold expires, `never` while the member is suspected, or nullopt if
     // it is not held.
-    std::optional<TimePoint> release_of(BytesView name) const;
+    std::optional<TimePoint> release_time(BytesView name) const;
     // Returns the remaining hold time if the timer is not restarted, or nullopt if the member is
     // not held.
-    std::optional<Duration> left(TimePoint now, BytesView name) const;
-    std::size_t remembered() const { return records_.size(); }
+    std::optional<Duration> remaining(TimePoint now, BytesView name) const;
+    std::size_t record_count() const { return records_.size(); }
     // Asserts the invariants. For tests.
     void check() const;
 
 private:
     struct Record {
-        bool failed = false;           // failed and has not returned yet
-        LamportTime life = 0;          // a greater status time indicates a restart
-        std::vector<TimePoint> rises;  // recent incarnation rises, oldest first
-        std::vector<TimePoint> lives;  // recent restarts after a failure, oldest first
+        bool failed = false;              // failed and has not returned yet
+        LamportTime run_ltime = 0;        // a greater status time indicates a restart
+        std::vector<TimePoint> rises;     // recent incarnation rises, oldest first
+        std::vector<TimePoint> restarts;  // recent restarts after a failure, oldest first
         bool held = false;
-        bool relapsed = false;  // held for refuting too often, not for failing
+        bool degraded = false;  // held for refuting too often, not for failing
         bool healed = false;    // returned in a heal, so the hold time stays heal_hold
         TimePoint held_since;
-        Unrest::Share unrest;
+        LossDetector::Entry loss_entry;
         TimePoint clean_since = never;  // start of the timer; `never` while suspected
         TimePoint release = never;
-        Duration expected{};  // remaining time of a hold imported from a peer, or zero
-        TimePoint expected_at;
+        Duration imported{};  // remaining time of a hold imported from a peer, or zero
+        TimePoint imported_at;
     };
     using Records = std::map<Bytes, Record, std::less<>>;
     using Entry = Records::value_type;
 
-    bool believe(TimePoint now, Record& record, LamportTime status_ltime, bool moved = false);
+    bool accept_restart(TimePoint now, Record& record, LamportTime status_ltime,
+                        bool moved = false);
     void note_return(TimePoint now, BytesView name, std::size_t members);
-    Duration length(TimePoint now, const Record& record) const;
-    void start(TimePoint now, Entry& entry, Duration length);
+    Duration hold_duration(TimePoint now, const Record& record) const;
+    void start(TimePoint now, Entry& entry, Duration duration);
     void set_release(Entry& entry, TimePoint release);
     void end(Entry& entry);
 
-    Duration first_;
+    Duration base_hold_;
     Records records_;
     std::set<std::pair<TimePoint, BytesView>> releases_;  // views into the records' keys
     RecentReturns returns_;
-    Unrest unrest_;
+    LossDetector loss_detector_;
     bool healed_ = false;
     std::size_t heal_size_ = std::numeric_limits<std::size_t>::max();  // as of the last return
 };

@@ -12,7 +12,7 @@ std::size_t cost(BytesView name) {
     return name.size() + entry_overhead;
 }
 
-Verdict judge_leave(Status status, bool prune) {
+Verdict evaluate_leave(Status status, bool prune) {
     switch (status) {
         case Status::Alive:
         case Status::Leaving:
@@ -28,12 +28,12 @@ Verdict judge_leave(Status status, bool prune) {
 
 }  // namespace
 
-Verdict judge(Status status, LamportTime status_ltime, const Intent& intent) {
+Verdict evaluate_intent(Status status, LamportTime status_ltime, const Intent& intent) {
     if (intent.precedence() <= status_ltime) {
         return {false, status, false, false};
     }
     if (intent.kind == Intent::Kind::Leave) {
-        return judge_leave(status, intent.prune);
+        return evaluate_leave(status, intent.prune);
     }
     return {true, status == Status::Leaving ? Status::Alive : status, true, false};
 }
@@ -61,7 +61,7 @@ const Intent* RecentIntents::find(BytesView name) const {
 
 void RecentIntents::expire(TimePoint now, Duration timeout) {
     for (auto entry = entries_.begin(); entry != entries_.end();) {
-        if (now - entry->second.heard > timeout) {
+        if (now - entry->second.received_at > timeout) {
             size_ -= cost(entry->first);
             entry = entries_.erase(entry);
         } else {

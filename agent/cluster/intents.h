@@ -42,7 +42,7 @@ struct Verdict {
 // Returns the effect of `intent` on a member. The intent applies only if it is newer than
 // `status_ltime`. A leave turns Failed into Left. A join never revives a left or failed member,
 // because only SWIM can do that.
-Verdict judge(Status status, LamportTime status_ltime, const Intent& intent);
+Verdict evaluate_intent(Status status, LamportTime status_ltime, const Intent& intent);
 
 // Buffers the newest intent about each name that is not a known member.
 //
@@ -52,7 +52,7 @@ class RecentIntents {
 public:
     struct Entry {
         Intent intent;
-        TimePoint heard;
+        TimePoint received_at;
     };
 
     explicit RecentIntents(std::size_t max_size) : max_size_(max_size) {}

@@ -21,17 +21,17 @@ inline constexpr BytesView trace_query = "muster:trace";
 inline constexpr BytesView beacon_query = "muster:beacon";
 
 // These return an entry for QueryRequest::filter_tags.
-inline std::pair<Bytes, Bytes> for_musterds() {
-    return {Bytes(mark_tag), "."};
+inline std::pair<Bytes, Bytes> all_musterds_filter() {
+    return {Bytes(muster_tag_name), "."};
 }
-inline std::pair<Bytes, Bytes> for_who_knows_it() {
-    return {Bytes(mark_tag), "^-$"};
+inline std::pair<Bytes, Bytes> known_query_filter() {
+    return {Bytes(muster_tag_name), "^-$"};
 }
 
 // Returns the tags against which a musterd with tags `own` evaluates the filters of `query`.
-inline Tags tags_for(BytesView query, Tags own) {
+inline Tags tags_for_filtering(BytesView query, Tags own) {
     if (query == trace_query || query == beacon_query) {
-        own[Bytes(mark_tag)] = "-";
+        own[Bytes(muster_tag_name)] = "-";
     }
     return own;
 }

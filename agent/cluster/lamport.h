@@ -14,20 +14,20 @@ using LamportTime = std::uint64_t;
 
 // No clock reaches this value in normal operation. A timestamp with this value could never be
 // superseded, so it is always rejected.
-inline constexpr LamportTime lamport_end = std::numeric_limits<LamportTime>::max();
+inline constexpr LamportTime max_lamport_time = std::numeric_limits<LamportTime>::max();
 
 // Returns true if a clock at `clock` should accept the received timestamp `seen`. In normal
 // operation a clock stays in the lower half of its range for over a thousand years. A timestamp in
 // the upper half is accepted only if it is not far ahead of the clock. Otherwise one message could
 // exhaust every clock in the cluster and block all further events, queries and intents.
 constexpr bool is_credible(LamportTime clock, LamportTime seen) {
-    constexpr LamportTime far = lamport_end / 2;
+    constexpr LamportTime far = max_lamport_time / 2;
     constexpr LamportTime near = LamportTime{1} << 32U;
-    return seen <= far || (seen != lamport_end && (seen <= clock || seen - clock <= near));
+    return seen <= far || (seen != max_lamport_time && (seen <= clock || seen - clock <= near));
 }
 
 constexpr LamportTime after(LamportTime time) {
-    return time == lamport_end ? time : time + 1;
+    return time == max_lamport_time ? time : time + 1;
 }
 
 // Returns the last used time of a clock whose next unused time is `time`.

@@ -19,7 +19,7 @@ struct Weightless {
 
 // Item must be equality-comparable. Weight returns the size of an item in bytes.
 template <class Item, class Weight = Weightless>
-class RecentRing {
+class LamportBuffer {
 public:
     struct Slot {
         LamportTime ltime = 0;
@@ -27,33 +27,33 @@ public:
     };
 
     // REQUIRES: size >= 1
-    explicit RecentRing(std::size_t size, std::size_t max_weight = 0)
+    explicit LamportBuffer(std::size_t size, std::size_t max_weight = 0)
         : slots_(size), max_weight_(max_weight) {}
 
-    enum class Verdict : std::uint8_t { News, Known, TooOld };
+    enum class Verdict : std::uint8_t { New, Duplicate, TooOld };
 
     // Classifies `item`, and stores it if it is new. `now` is the clock's time after witnessing
     // `ltime`. An item that would exceed max_items_per_slot or `max_weight` is treated as a
     // duplicate. Only a flood reaches these limits.
-    Verdict hear(LamportTime now, LamportTime ltime, Item item) {
+    Verdict insert(LamportTime now, LamportTime ltime, Item item) {
         if (ltime < minimum_ || (now > slots_.size() && ltime < now - slots_.size())) {
             return Verdict::TooOld;
         }
         Slot& slot = slots_[static_cast<std::size_t>(ltime % slots_.size())];
         if (slot.items.empty() || slot.ltime != ltime) {
             slot.ltime = ltime;
-            empty(slot);
-        } else if (slot.items.size() >= most ||
+            clear_slot(slot);
+        } else if (slot.items.size() >= max_items_per_slot ||
                    std::find(slot.items.begin(), slot.items.end(), item) != slot.items.end()) {
-            return Verdict::Known;
+            return Verdict::Duplicate;
         }
         const std::size_t weight = Weight()(item);
         if (weight > 0 && weight_ + weight > max_weight_) {
-            return Verdict::Known;
+            return Verdict::Duplicate;
         }
         weight_ += weight;
         slot.items.push_back(std::move(item));
-        return Verdict::News;
+        return Verdict::New;
     }
 
     // Treats items before `ltime` as too old from now on. The minimum never decreases.
@@ -64,9 +64,9 @@ public:
     const std::vector<Slot>& slots() const { return slots_; }
 
 private:
-    static constexpr std::size_t most = 1024;
+    static constexpr std::size_t max_items_per_slot = 1024;
 
-    void empty(Slot& slot) {
+    void clear_slot(Slot& slot) {
         for (const Item& item : slot.items) {
             weight_ -= Weight()(item);
         }

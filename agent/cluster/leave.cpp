@@ -12,14 +12,14 @@ void GracefulLeave::enter(Phase phase, TimePoint deadline) {
     deadline_ = deadline;
 }
 
-void GracefulLeave::start(TimePoint now, std::optional<BroadcastId> told) {
+void GracefulLeave::start(TimePoint now, std::optional<BroadcastId> broadcast) {
     MUSTER_ASSERT(phase_ == Phase::Running);
-    told_ = told;
-    enter(told ? Phase::Telling : Phase::LeavingWire, now + config_.broadcast_timeout);
+    broadcast_ = broadcast;
+    enter(broadcast ? Phase::Broadcasting : Phase::LeavingWire, now + config_.broadcast_timeout);
 }
 
 void GracefulLeave::transmitted(TimePoint now, BroadcastId id) {
-    if (phase_ == Phase::Telling && id == told_) {
+    if (phase_ == Phase::Broadcasting && id == broadcast_) {
         enter(Phase::LeavingWire, now + config_.broadcast_timeout);
     }
 }
@@ -31,7 +31,7 @@ void GracefulLeave::wire_left(TimePoint now) {
 }
 
 void GracefulLeave::linger(TimePoint now) {
-    if (told_) {
+    if (broadcast_) {
         enter(Phase::Lingering, now + config_.leave_propagate_delay);
     } else {
         enter(Phase::Left, never);
@@ -43,7 +43,7 @@ void GracefulLeave::tick(TimePoint now) {
         return;
     }
     switch (phase_) {
-        case Phase::Telling:
+        case Phase::Broadcasting:
             return enter(Phase::LeavingWire, now + config_.broadcast_timeout);
         case Phase::LeavingWire:
             return linger(now);

@@ -26,9 +26,9 @@ class GracefulLeave {
 public:
     enum class Phase : std::uint8_t {
         Running,
-        Telling,      // the leave intent is being broadcast
-        LeavingWire,  // the SWIM layer is leaving
-        Lingering,    // still answers probes while the leave spreads; skipped when alone
+        Broadcasting,  // the leave intent is being broadcast
+        LeavingWire,   // the SWIM layer is leaving
+        Lingering,     // still answers probes while the leave spreads; skipped when alone
         Left,
     };
 
@@ -40,7 +40,7 @@ public:
     // Starts the leave. `broadcast` identifies the leave intent, or is nullopt if no other member
     // is alive.
     // REQUIRES: phase() == Running
-    void start(TimePoint now, std::optional<BroadcastId> told);
+    void start(TimePoint now, std::optional<BroadcastId> broadcast);
     // Reports that a broadcast has completed.
     void transmitted(TimePoint now, BroadcastId id);
     // Reports that the SWIM layer has left.
@@ -54,7 +54,7 @@ private:
     Config config_;
     Phase phase_ = Phase::Running;
     TimePoint deadline_ = never;
-    std::optional<BroadcastId> told_;
+    std::optional<BroadcastId> broadcast_;
 };
 
 // Appends the completion of `request` to `done`. An empty `error` means success.

@@ -15,42 +15,43 @@
 
 namespace muster::cluster {
 
-class Unrest {
+class LossDetector {
 public:
     // Per-member state, which the caller stores.
-    struct Share {
+    struct Entry {
         std::int64_t minute = -1;
         bool counted = false;
     };
 
     // Records a refutation by the member that `entry` belongs to.
-    void note(TimePoint now, Share& share) {
-        turn(now);
-        if (share.minute != minute_) {
-            share = {minute_, false};
-        } else if (!std::exchange(share.counted, true)) {
-            ++restless_;
+    void record_refutation(TimePoint now, Entry& entry) {
+        advance(now);
+        if (entry.minute != minute_) {
+            entry = {minute_, false};
+        } else if (!std::exchange(entry.counted, true)) {
+            ++current_count_;
         }
     }
-    bool is_general(TimePoint now, std::size_t members) {
-        constexpr std::size_t least = 3;  // fewer prove nothing, even in a small cluster
-        turn(now);
-        return std::max(restless_, before_) >= std::max(least, (members + 1) / 2);
+    bool is_lossy(TimePoint now, std::size_t members) {
+        constexpr std::size_t min_members = 3;  // fewer prove nothing, even in a small cluster
+        advance(now);
+        return std::max(current_count_, previous_count_) >=
+               std::max(min_members, (members + 1) / 2);
     }
 
 private:
-    void turn(TimePoint now) {
+    void advance(TimePoint now) {
         const std::int64_t minute = now.time_since_epoch() / std::chrono::minutes(1);
         if (minute != minute_) {
-            before_ = minute == minute_ + 1 ? restless_ : 0;
-            restless_ = 0;
+            previous_count_ = minute == minute_ + 1 ? current_count_ : 0;
+            current_count_ = 0;
             minute_ = minute;
         }
     }
 
     std::int64_t minute_ = -1;
-    std::size_t restless_ = 0;  // members counted in the current minute
-    std::size_t before_ = 0;    // members counted in the previous minute
+    std::size_t current_count_ = 0;   // members counted in the current minute
+    std::size_t previous_count_ = 0;  // members counted in the previous minute
 };
 
 }  // namespace muster::cluster

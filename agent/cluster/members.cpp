@@ -9,14 +9,14 @@ namespace {
 
 // Sets `at` to `when` and updates the entry for `name` in `schedule`. A time of `never` means that
 // there is no entry.
-void mark(std::set<std::pair<TimePoint, BytesView>>& agenda, BytesView name, TimePoint& at,
-          TimePoint then) {
+void reschedule(std::set<std::pair<TimePoint, BytesView>>& schedule, BytesView name, TimePoint& at,
+                TimePoint when) {
     if (at != never) {
-        agenda.erase({at, name});
+        schedule.erase({at, name});
     }
-    at = then;
+    at = when;
     if (at != never) {
-        agenda.emplace(at, name);
+        schedule.emplace(at, name);
     }
 }
 
@@ -55,7 +55,7 @@ void Members::joined(TimePoint now, const swim::WireEvent& event, const WireReco
     copy(record, member);
     member.incarnation = event.incarnation;
     member.suspect = false;
-    member.recalled = false;
+    member.restored = false;
     if (held && from == Status::Left) {
         set_status(now, *position, Status::Failed);
         report(MemberEvent::Kind::Failed, *position, from, event.cause, events);
@@ -112,7 +112,7 @@ void Members::left(TimePoint now, const swim::WireEvent& event, Events& events) 
     Member& member = position->second;
     member.incarnation = event.incarnation;
     member.suspect = false;
-    const Status from = reported(member);
+    const Status from = reported_status(member);
     const Status was = member.status;
     const bool present = was == Status::Alive || was == Status::Leaving;
     const bool held = member.held;
@@ -183,12 +183,12 @@ Verdict Members::apply(TimePoint now, BytesView name, const Intent& intent, Dura
     const auto position = locate(name);
     MUSTER_ASSERT(position != table_.end());
     Member& member = position->second;
-    const Verdict verdict = judge(member.status, member.status_ltime, intent);
+    const Verdict verdict = evaluate_intent(member.status, member.status_ltime, intent);
     if (!verdict.applied) {
         return verdict;
     }
     member.status_ltime = intent.ltime;
-    member.recalled = false;
+    member.restored = false;
     const Status from = member.status;
     if (verdict.status == Status::Left && from == Status::Failed) {
         depart(now, *position, Status::Left);
@@ -201,7 +201,7 @@ Verdict Members::apply(TimePoint now, BytesView name, const Intent& intent, Dura
     }
     if (verdict.erase) {
         if (verdict.status == Status::Leaving) {
-            mark(prunes_, position->first, member.prune_at, now + prune_delay);
+            reschedule(prunes_, position->first, member.prune_at, now + prune_delay);
         } else {
             erase(position, events);
         }
@@ -209,21 +209,21 @@ Verdict Members::apply(TimePoint now, BytesView name, const Intent& intent, Dura
     return verdict;
 }
 
-void Members::recall(const Remembered& remembered) {
-    if (table_.size() >= max_members_ || locate(remembered.name) != table_.end()) {
+void Members::restore(const SavedMember& saved) {
+    if (table_.size() >= max_members_ || locate(saved.name) != table_.end()) {
         return;
     }
     Events none;
-    const auto position = insert(remembered.name, none);
+    const auto position = insert(saved.name, none);
     Member& member = position->second;
-    member.endpoint = remembered.endpoint;
-    member.meta = remembered.meta;
-    member.versions = remembered.versions;
-    member.status_ltime = remembered.status_ltime;
-    member.incarnation = remembered.incarnation;
-    member.recalled = true;
-    const Status status = remembered.status == Status::Left ? Status::Left : Status::Failed;
-    depart(remembered.since, *position, status);
+    member.endpoint = saved.endpoint;
+    member.meta = saved.meta;
+    member.versions = saved.versions;
+    member.status_ltime = saved.status_ltime;
+    member.incarnation = saved.incarnation;
+    member.restored = true;
+    const Status status = saved.status == Status::Left ? Status::Left : Status::Failed;
+    depart(saved.since, *position, status);
     touch(*position);
     ++index_;
 }
@@ -249,12 +249,12 @@ void Members::reap(TimePoint now, Duration failed_for, Duration left_for, Events
     }
 }
 
-void Members::unleave(TimePoint now, Duration patience) {
+void Members::expire_leaving(TimePoint now, Duration timeout) {
     if (count(Status::Leaving) == 0) {
         return;
     }
     for (Entry& entry : table_) {
-        if (entry.second.status == Status::Leaving && now - entry.second.since > patience) {
+        if (entry.second.status == Status::Leaving && now - entry.second.since > timeout) {
             set_status(now, entry, Status::Alive);
             touch(entry);
             ++index_;
@@ -272,9 +272,9 @@ std::size_t Members::count_reported(Status status) const {
     if (count(Status::Leaving) == 0) {  // every held member is Alive
         return status == Status::Alive ? count(status) - held_ : 0;
     }
-    return static_cast<std::size_t>(
-        std::count_if(table_.begin(), table_.end(),
-                      [status](const Entry& entry) { return reported(entry.second) == status; }));
+    return static_cast<std::size_t>(std::count_if(
+        table_.begin(), table_.end(),
+        [status](const Entry& entry) { return reported_status(entry.second) == status; }));
 }
 
 // ---- the table ----
@@ -303,10 +303,10 @@ Members::Table::iterator Members::insert(BytesView name, Events& events) {
 void Members::set_status(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
     if (!has_departed(status)) {
-        mark(departures_, name, member.departed, never);
+        reschedule(departures_, name, member.departed, never);
     }
     if (status == Status::Alive) {
-        mark(prunes_, name, member.prune_at, never);
+        reschedule(prunes_, name, member.prune_at, never);
     }
     if (status != member.status) {
         --counts_[static_cast<std::size_t>(member.status)];
@@ -320,16 +320,16 @@ void Members::set_status(TimePoint now, Entry& entry, Status status) {
 void Members::depart(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
     if (member.departed == never) {
-        mark(departures_, name, member.departed, now);
+        reschedule(departures_, name, member.departed, now);
     }
     set_status(now, entry, status);
 }
 
 void Members::erase(Table::iterator position, Events& events) {
     auto& [name, member] = *position;
-    const Status from = reported(member);
-    mark(departures_, name, member.departed, never);
-    mark(prunes_, name, member.prune_at, never);
+    const Status from = reported_status(member);
+    reschedule(departures_, name, member.departed, never);
+    reschedule(prunes_, name, member.prune_at, never);
     --counts_[static_cast<std::size_t>(member.status)];
     member.status = Status::None;
     if (member.held) {

@@ -43,11 +43,11 @@ struct Member {
     TimePoint departed = never;     // when it failed or left; kept if Failed becomes Left
     TimePoint prune_at = never;     // when a pending prune erases it
     std::uint32_t incarnation = 0;  // from the last SWIM event
-    bool recalled = false;          // loaded from the snapshot and not confirmed since
+    bool restored = false;          // loaded from the snapshot and not confirmed since
 };
 
 // Returns the status that users see.
-inline Status reported(const Member& member) {
+inline Status reported_status(const Member& member) {
     return member.held ? Status::Failed : member.status;
 }
 
@@ -56,7 +56,7 @@ struct WireRecord {
     Endpoint endpoint;
     BytesView meta;
     swim::Versions versions;
-    bool relapsing = false;  // refutes too often (swim/refutation_rate.h)
+    bool degraded = false;  // refutes too often (swim/refutation_rate.h)
 };
 
 class Members {
@@ -91,7 +91,7 @@ public:
 
     // Adds a member from the snapshot without emitting an event. Unless it had left, it is Failed
     // until SWIM reports it. Does nothing if the member is known or the table is full.
-    void recall(const Remembered& remembered);
+    void restore(const SavedMember& saved);
 
     // Reports a present member as failed until release(). Does nothing if it is already held.
     void hold(TimePoint now, BytesView name, const swim::Cause& cause, Events& events);
@@ -117,7 +117,7 @@ public:
     // Marks members as Alive if they have been Leaving for longer than `timeout`. Serf has no such
     // timeout. There, a member never refutes a leave intent that it missed or discarded as old, and
     // its later failure is reported as a leave.
-    void unleave(TimePoint now, Duration patience);
+    void expire_leaving(TimePoint now, Duration timeout);
 
     // ---- accessors ----
 
@@ -139,7 +139,7 @@ public:
 
 private:
     using Entry = Table::value_type;
-    using Agenda = std::set<std::pair<TimePoint, BytesView>>;  // views into the table's keys
+    using Schedule = std::set<std::pair<TimePoint, BytesView>>;  // views into the table's keys
 
     Table::iterator locate(BytesView name);  // returns table_.end() if not found
     Table::iterator insert(BytesView name, Events& events);
@@ -155,8 +155,8 @@ private:
 
     Table table_;
     swim::NameIndex<Table::iterator> by_name_;
-    Agenda departures_;  // failed and left members, by departure time
-    Agenda prunes_;      // pending prunes, by due time
+    Schedule departures_;  // failed and left members, by departure time
+    Schedule prunes_;      // pending prunes, by due time
     std::array<std::size_t, 5> counts_{};
     std::uint64_t index_;
     std::size_t max_members_;

@@ -20,7 +20,7 @@ namespace muster::cluster {
 // ---- user events ----
 
 // A user event to deliver locally, after deduplication. This includes the local node's own events.
-struct HeardEvent {
+struct IncomingEvent {
     LamportTime ltime = 0;
     Bytes name;
     Bytes payload;
@@ -44,7 +44,7 @@ struct QueryRequest {
 using QueryHandle = std::uint64_t;
 
 // A query whose filters match this agent. Serf's internal queries ("_serf_*") are not included.
-struct HeardQuery {
+struct IncomingQuery {
     QueryHandle handle = 0;
     LamportTime ltime = 0;
     Bytes name;
@@ -56,7 +56,7 @@ struct HeardQuery {
 
 // Progress of an outgoing query. There is at most one Ack and one Response per member. A single
 // Done follows at the deadline.
-struct QueryAnswer {
+struct QueryReply {
     std::uint64_t request = 0;
     enum class Kind : std::uint8_t { Ack, Response, Done };
     Kind kind = Kind::Done;
@@ -75,8 +75,8 @@ struct KeyRequest {
     KeyAction action = KeyAction::List;
     Bytes key;  // raw bytes; empty for List
 };
-struct KeyAnswer {
-    bool done = false;
+struct KeyResult {
+    bool ok = false;
     std::string message;            // error or informational text
     std::vector<std::string> keys;  // List: base64, primary key first
 };

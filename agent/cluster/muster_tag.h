@@ -13,19 +13,19 @@
 
 namespace muster::cluster {
 
-inline constexpr BytesView mark_tag = "muster";
+inline constexpr BytesView muster_tag_name = "muster";
 // The value for an agent that is not an election candidate.
-inline constexpr BytesView plain_mark = "1";
+inline constexpr BytesView plain_muster_tag = "1";
 
 // Returns the tag's value. `base_value` is plain_muster_tag or the result of election::encode().
-Bytes mark_text(BytesView mark, bool drained);
+Bytes muster_tag_value(BytesView base_value, bool drained);
 
 // Returns the local node's metadata: `tags` plus the muster tag. Returns the error of encode_tags()
 // if the metadata would be too large when drained, so that draining can never fail.
-Result<Bytes> encode_own(const Tags& tags, BytesView mark, bool drained);
+Result<Bytes> encode_local_meta(const Tags& tags, BytesView base_value, bool drained);
 
 // Returns true if a member with these tags is a musterd, even of an unknown version.
-bool is_marked(const Tags& tags);
+bool has_muster_tag(const Tags& tags);
 // Returns true if a member with these tags is drained (`muster drain`). A Serf agent never is.
 bool is_drained(const Tags& tags);
 

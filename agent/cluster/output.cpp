@@ -5,7 +5,7 @@ namespace muster::cluster {
 namespace {
 
 // A join or a healed partition can produce many events. A larger buffer than this is freed.
-constexpr std::size_t usual = 64;
+constexpr std::size_t max_retained_events = 64;
 
 }  // namespace
 
@@ -13,17 +13,17 @@ void Output::clear() {
     broadcasts.clear();
     directs.clear();
     events.clear();
-    if (events.capacity() > usual)
+    if (events.capacity() > max_retained_events)
         events.shrink_to_fit();
     conflicts.clear();
     user_events.clear();
     queries.clear();
-    answers.clear();
+    replies.clear();
     key_requests.clear();
     key_reports.clear();
     done.clear();
     notices.clear();
-    faults.clear();
+    rejected.clear();
     pruned.clear();
     attempt.reset();
     resolve_seeds = false;

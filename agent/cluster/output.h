@@ -39,17 +39,17 @@ struct Output {
     std::vector<Direct> directs;
     std::vector<MemberEvent> events;
     std::vector<NameConflict> conflicts;
-    std::vector<HeardEvent> user_events;
-    std::vector<HeardQuery> queries;
-    std::vector<QueryAnswer> answers;
+    std::vector<IncomingEvent> user_events;
+    std::vector<IncomingQuery> queries;
+    std::vector<QueryReply> replies;
     std::vector<KeyRequest> key_requests;
     std::vector<KeyReport> key_reports;
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    std::vector<swim::PacketFault> faults;  // rejected messages, to count and log
+    std::vector<swim::PacketError> rejected;  // rejected messages, to count and log
     std::vector<Bytes> pruned;  // pruned while alive; replay the Join of any that still is
     // Ping this member by name, then call Cluster::reconnect_acked() or reconnect_timed_out().
-    std::optional<Try> attempt;
+    std::optional<ReconnectAttempt> attempt;
     bool resolve_seeds = false;  // resolve the seeds and join them
     bool leave_wire = false;     // leave at the SWIM layer, then call Cluster::wire_left()
     bool left = false;           // the graceful leave is complete

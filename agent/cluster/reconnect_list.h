@@ -27,33 +27,33 @@
 namespace muster::cluster {
 
 // A member to ping by name.
-struct Try {
+struct ReconnectAttempt {
     Bytes name;
     Endpoint endpoint;
 };
 
-class AddressBook {
+class ReconnectList {
 public:
-    AddressBook(const Config& config, Random random);
-    AddressBook(AddressBook&&) = default;
-    AddressBook& operator=(AddressBook&&) = default;
+    ReconnectList(const Config& config, Random random);
+    ReconnectList(ReconnectList&&) = default;
+    ReconnectList& operator=(ReconnectList&&) = default;
 
     // Adds a member that has just failed. If it is already listed, resets its address and backoff.
-    void remember(TimePoint now, BytesView name, const Endpoint& endpoint);
+    void add(TimePoint now, BytesView name, const Endpoint& endpoint);
     // Adds a member from the snapshot that failed, or was last seen, at time `failed`.
-    void recall(TimePoint now, BytesView name, const Endpoint& endpoint, TimePoint failed);
+    void restore(TimePoint now, BytesView name, const Endpoint& endpoint, TimePoint failed);
     // Schedules an attempt for every listed member within one to two seconds. Call when many
     // members return at once, as after a partition, because gossip may lose some of their alive
     // messages.
-    void hasten(TimePoint now);
+    void expedite(TimePoint now);
     // Removes a member that is alive again, has left or was pruned.
     void forget(BytesView name);
     // Sets the number of live members, including the local node. Retry intervals scale with it.
-    void count(std::size_t alive);
+    void set_alive_count(std::size_t alive);
 
     // Returns the attempt that is due, or nullopt if none is due or one is in flight. The caller
     // must report the outcome with acked() or timed_out().
-    std::optional<Try> next(TimePoint now);
+    std::optional<ReconnectAttempt> next(TimePoint now);
     // Returns when to call next().
     TimePoint next_deadline() const;
 
@@ -64,17 +64,17 @@ public:
 
     // Returns the members evicted since the last call, because forget_after passed or the list was
     // full.
-    std::vector<Bytes> take_given_up() { return std::exchange(given_up_, {}); }
+    std::vector<Bytes> take_evicted() { return std::exchange(evicted_, {}); }
 
     std::size_t size() const { return entries_.size(); }
     bool contains(BytesView name) const { return entries_.find(name) != entries_.end(); }
     // Returns the largest number of listed members that failed within any 24 hours. This
     // distinguishes a partition, which loses many members at once, from the gradual replacement of
     // hosts.
-    std::size_t lost_together() const;
+    std::size_t max_failures_per_day() const;
     // Calls visit(name, endpoint, failed) for each listed member.
     template <class Visit>
-    void each(Visit visit) const {
+    void for_each(Visit visit) const {
         for (const auto& [name, entry] : entries_) {
             visit(name, entry.endpoint, entry.failed);
         }
@@ -83,25 +83,25 @@ public:
 private:
     struct Entry {
         Endpoint endpoint;
-        TimePoint failed;         // the entry is evicted forget_after later
-        TimePoint last;           // when it was added or last tried
-        unsigned tries = 0;       // attempts so far
-        std::uint16_t early = 0;  // see apply_jitter()
-        TimePoint soon = never;   // upper bound for `due`, set by expedite()
+        TimePoint failed;                 // the entry is evicted forget_after later
+        TimePoint last;                   // when it was added or last tried
+        unsigned tries = 0;               // attempts so far
+        std::uint16_t jitter = 0;         // see apply_jitter()
+        TimePoint expedited_due = never;  // upper bound for `due`, set by expedite()
         TimePoint due;
     };
     using Entries = std::map<Bytes, Entry, std::less<>>;
 
     void schedule(Entries::value_type& item);
     void drop(Entries::iterator position);
-    void give_up(Entries::iterator position);
+    void evict(Entries::iterator position);
 
     Config config_;
     Random random_;
     Entries entries_;
-    std::set<std::pair<TimePoint, BytesView>> agenda_;  // by due time; views into the keys
-    std::optional<Bytes> under_way_;
-    std::vector<Bytes> given_up_;
+    std::set<std::pair<TimePoint, BytesView>> queue_;  // by due time; views into the keys
+    std::optional<Bytes> in_flight_;
+    std::vector<Bytes> evicted_;
     std::size_t alive_ = 1;  // the live count used to compute the due times
 };
 

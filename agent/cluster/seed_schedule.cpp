@@ -9,41 +9,41 @@ void SeedSchedule::start(TimePoint now) {
     last_ = now;
 }
 
-bool SeedSchedule::wanted() const {
-    return silent_ || (joined_ ? missing_ > 0 : alive_ < 2);
+bool SeedSchedule::needs_lookup() const {
+    return any_unreachable_ || (joined_ ? missing_ > 0 : alive_ < 2);
 }
 
 // All agents see the change that triggers a lookup at about the same time. Start a jittered
 // interval from it, so that they do not all contact the seeds at once.
-void SeedSchedule::update(TimePoint now, bool was_wanted) {
-    if (wanted() && !was_wanted) {
+void SeedSchedule::update(TimePoint now, bool was_needed) {
+    if (needs_lookup() && !was_needed) {
         last_ = now;
         tries_ = 0;
-        early_ = draw_early(random_);
+        jitter_ = draw_half_jitter(random_);
     }
 }
 
 void SeedSchedule::joined(TimePoint now) {
-    const bool was_wanted = wanted();
+    const bool was_needed = needs_lookup();
     joined_ = true;
-    update(now, was_wanted);
+    update(now, was_needed);
 }
 
-void SeedSchedule::tried(TimePoint now, bool silent) {
-    const bool was_wanted = wanted();
-    silent_ = silent;
-    update(now, was_wanted);
+void SeedSchedule::tried(TimePoint now, bool any_unreachable) {
+    const bool was_needed = needs_lookup();
+    any_unreachable_ = any_unreachable;
+    update(now, was_needed);
 }
 
-void SeedSchedule::count(TimePoint now, std::size_t alive, std::size_t missing) {
-    const bool was_wanted = wanted();
+void SeedSchedule::set_counts(TimePoint now, std::size_t alive, std::size_t missing) {
+    const bool was_needed = needs_lookup();
     alive_ = alive;
     missing_ = missing;
-    update(now, was_wanted);
+    update(now, was_needed);
 }
 
 TimePoint SeedSchedule::next_deadline() const {
-    if (!started_ || !wanted()) {
+    if (!started_ || !needs_lookup()) {
         return never;
     }
     if (!joined_ && tries_ == 0) {
@@ -53,7 +53,7 @@ TimePoint SeedSchedule::next_deadline() const {
         retry_interval({.first = config_.retry_first, .max = config_.seed_retry_max}, tries_, 1);
     const Duration interval =
         retry_interval({.first = alone, .max = config_.retry_max}, /*tries=*/0, alive_);
-    return last_ + spread(interval, early_);
+    return last_ + apply_jitter(interval, jitter_);
 }
 
 bool SeedSchedule::tick(TimePoint now) {
@@ -62,7 +62,7 @@ bool SeedSchedule::tick(TimePoint now) {
     }
     last_ = now;
     ++tries_;
-    early_ = draw_early(random_);
+    jitter_ = draw_half_jitter(random_);
     return true;
 }
 

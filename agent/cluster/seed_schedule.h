@@ -27,29 +27,29 @@ public:
     // Reports that a local join reached another member.
     void joined(TimePoint now);
     // Reports that all seeds were tried, and whether any could not be resolved or joined.
-    void tried(TimePoint now, bool silent);
+    void tried(TimePoint now, bool any_unreachable);
     // Sets the number of live members, including the local node, and the number of members that
     // failed without leaving.
-    void count(TimePoint now, std::size_t alive, std::size_t missing);
+    void set_counts(TimePoint now, std::size_t alive, std::size_t missing);
 
     // Returns true if the seeds should be looked up now.
     bool tick(TimePoint now);
     TimePoint next_deadline() const;
 
 private:
-    bool wanted() const;
-    void update(TimePoint now, bool was_wanted);
+    bool needs_lookup() const;
+    void update(TimePoint now, bool was_needed);
 
     Config config_;
     Random random_;
     bool started_ = false;
     bool joined_ = false;
-    bool silent_ = false;
+    bool any_unreachable_ = false;
     std::size_t alive_ = 0;
     std::size_t missing_ = 0;
-    unsigned tries_ = 0;       // lookups since needs_lookup() became true
-    TimePoint last_;           // time of the last lookup, or when needs_lookup() became true
-    std::uint16_t early_ = 0;  // see apply_jitter()
+    unsigned tries_ = 0;        // lookups since needs_lookup() became true
+    TimePoint last_;            // time of the last lookup, or when needs_lookup() became true
+    std::uint16_t jitter_ = 0;  // see apply_jitter()
 };
 
 }  // namespace muster::cluster

@@ -23,7 +23,7 @@ struct Clocks {
     bool operator==(const Clocks&) const = default;
 };
 
-struct Remembered {
+struct SavedMember {
     Bytes name;
     Endpoint endpoint;
     Bytes meta;  // encoded tags
@@ -32,7 +32,7 @@ struct Remembered {
     LamportTime status_ltime = 0;
     std::uint32_t incarnation = 0;
     TimePoint since;  // when the status last changed, on the reading process's clock
-    bool operator==(const Remembered&) const = default;
+    bool operator==(const SavedMember&) const = default;
 };
 
 }  // namespace muster::cluster

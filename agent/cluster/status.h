@@ -10,7 +10,7 @@ enum class Status : std::uint8_t { None = 0, Alive = 1, Leaving = 2, Left = 3, F
 const char* to_string(Status status);  // "none", "alive", "leaving", "left", "failed"
 
 // Returns true if a member with this status can be contacted.
-constexpr bool is_here(Status status) {
+constexpr bool is_present(Status status) {
     return status == Status::Alive || status == Status::Leaving;
 }
 

@@ -24,18 +24,18 @@
 namespace muster::cluster {
 
 // An agent's response to the trace query.
-struct TraceAnswer {
+struct TraceResponse {
     Bytes from;       // sender of the first copy: its name, or its address if unknown
     Duration held{};  // time since that copy arrived, rounded down to microseconds
 
-    bool operator==(const TraceAnswer&) const = default;
+    bool operator==(const TraceResponse&) const = default;
 };
-Bytes encode_trace(const TraceAnswer& answer);
+Bytes encode_trace(const TraceResponse& response);
 // On failure, the error names the field and the expected and actual values.
-Result<TraceAnswer> decode_trace(BytesView payload);
+Result<TraceResponse> decode_trace(BytesView payload);
 
 // One agent in the tree.
-struct Traced {
+struct TraceNode {
     Bytes member;
     std::optional<Bytes> from;      // nullopt for the origin and for agents that did not respond
     bool by_serf = false;           // `from` is a Serf agent, which does not report its own source
@@ -43,7 +43,7 @@ struct Traced {
     std::size_t depth = 0;          // 0 for the origin
     unsigned sending = 1;           // the attempt that it responded to, counted from 1
 
-    bool operator==(const Traced&) const = default;
+    bool operator==(const TraceNode&) const = default;
 };
 
 // Collects the responses to one trace.
@@ -51,18 +51,18 @@ class Trace {
 public:
     using Names = std::set<Bytes, std::less<>>;
     // `musterds` are the members that are expected to respond. `serfs` never respond.
-    Trace(Bytes asker, Names musterds, Names serfs);
+    Trace(Bytes origin, Names musterds, Names serfs);
 
     // Records that the query is being sent. Call again when resending it to agents that did not
     // respond.
     void send(TimePoint now);
     // Records a response, even from an unexpected member. Duplicate and malformed responses are
     // ignored.
-    void take(TimePoint now, BytesView from, BytesView payload);
+    void add_response(TimePoint now, BytesView from, BytesView payload);
     const Names& silent() const { return silent_; }
     // Returns each agent once, in depth-first order from the origin. An agent whose source is not
     // in the tree is listed at depth 1.
-    std::vector<Traced> tree() const;
+    std::vector<TraceNode> tree() const;
 
 private:
     struct Hop {
@@ -72,13 +72,13 @@ private:
     };
     using Hops = std::map<Bytes, Hop, std::less<>>;
     static void tighten(Hops& hops);
-    Traced describe(const Hops& hops, const Bytes& member, std::size_t depth) const;
+    TraceNode describe(const Hops& hops, const Bytes& member, std::size_t depth) const;
 
-    Bytes asker_;
+    Bytes origin_;
     Names silent_;
     Names serfs_;
     TimePoint sent_{};
-    unsigned sendings_ = 0;
+    unsigned attempts_ = 0;
     Hops hops_;
 };
 

@@ -6,7 +6,7 @@
 
 namespace muster::cluster {
 
-Result<Bytes> compose(const UserEvent& event, std::size_t limit) {
+Result<Bytes> encode_user_event(const UserEvent& event, std::size_t limit) {
     const auto bytes = [](std::size_t size) { return std::to_string(size) + " bytes "; };
     const std::size_t size = event.name.size() + event.payload.value_or(BytesView()).size();
     if (size > limit) {

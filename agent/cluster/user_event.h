@@ -10,6 +10,6 @@ namespace muster::cluster {
 
 // Returns the encoded message. Returns Serf's error text if the name plus payload, or the encoded
 // message, is larger than `limit` or user_event_size_ceiling.
-Result<Bytes> compose(const UserEvent& event, std::size_t limit);
+Result<Bytes> encode_user_event(const UserEvent& event, std::size_t limit);
 
 }  // namespace muster::cluster

@@ -11,13 +11,13 @@
 
 namespace muster {
 
-struct Pulse {
+struct AgentStatus {
     std::size_t alive = 0;  // reachable members, including this agent
     std::size_t known = 0;  // reachable members plus those that have failed or are remembered
     // Another member is reachable, or there is no peer to join.
     bool joined = false;
-    bool ending = false;  // the agent is shutting down or has stopped
-    Duration overdue{};   // how long ago the event loop should have run its timer
+    bool shutting_down = false;  // the agent is shutting down or has stopped
+    Duration overdue{};          // how long ago the event loop should have run its timer
     election::Mode mode = election::Mode::Off;
     std::optional<Bytes> leader;
     std::optional<std::uint64_t> term;

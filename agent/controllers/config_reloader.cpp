@@ -30,8 +30,8 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
 
 }  // namespace
 
-ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
-                               std::function<Result<Reading>()> read,
+ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks,
+                               Log& log, std::function<Result<ReloadedConfig>()> read,
                                std::vector<api::ConfigEntry> entries, cluster::Tags tags)
     : loop_(loop),
       driver_(driver),
@@ -44,7 +44,7 @@ ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, Hooking& hoo
 Result<api::Reloaded> ConfigReloader::reload() {
     if (!read_)
         return Error{"this agent has no configuration that could be read again"};
-    const Result<Reading> config = read_();
+    const Result<ReloadedConfig> config = read_();
     Result<api::Reloaded> reloaded = config ? apply(*config) : config.error();
     if (!reloaded) {
         log_.error(reloaded.error().text);
@@ -55,8 +55,8 @@ Result<api::Reloaded> ConfigReloader::reload() {
     return reloaded;
 }
 
-Result<api::Reloaded> ConfigReloader::apply(const Reading& config) {
-    api::Reloaded reloaded{.changed = hooks_.changes(config.hooks),
+Result<api::Reloaded> ConfigReloader::apply(const ReloadedConfig& config) {
+    api::Reloaded reloaded{.changed = hooks_.describe_changes(config.hooks),
                            .needs_restart = config.needs_restart};
     describe_tag_changes(configured_tags_, config.tags, reloaded.changed);
     if (config.tags != configured_tags_) {

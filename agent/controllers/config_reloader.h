@@ -18,23 +18,23 @@ class ConfigReloader final : public api::ConfigBackend {
 public:
     // `read` reads the configuration again; it may be null. `entries` and `tags` are what the agent
     // started with.
-    ConfigReloader(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
-                   std::function<Result<Reading>()> read, std::vector<api::ConfigEntry> entries,
-                   cluster::Tags tags);
+    ConfigReloader(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks, Log& log,
+                   std::function<Result<ReloadedConfig>()> read,
+                   std::vector<api::ConfigEntry> entries, cluster::Tags tags);
 
     const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
     // Also logs the outcome, because a reload by signal has no client to reply to.
     Result<api::Reloaded> reload() override;
 
 private:
-    Result<api::Reloaded> apply(const Reading& config);
+    Result<api::Reloaded> apply(const ReloadedConfig& config);
     void log_changes(const api::Reloaded& reloaded);
 
     EventLoop& loop_;
     NodeDriver& driver_;
-    Hooking& hooks_;
+    hooks::Dispatcher& hooks_;
     Log& log_;
-    const std::function<Result<Reading>()> read_;
+    const std::function<Result<ReloadedConfig>()> read_;
     std::vector<api::ConfigEntry> entries_;
     cluster::Tags configured_tags_;
 };

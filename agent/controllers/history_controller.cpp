@@ -6,19 +6,19 @@
 
 namespace muster {
 
-void HistoryController::changes(const journal::Question& query,
-                                std::function<void(const Result<journal::Page>&)> done) {
-    journal_.ask(query, std::move(done));
+void HistoryController::changes(const history::Query& query,
+                                std::function<void(const Result<history::Page>&)> done) {
+    journal_.read(query, std::move(done));
 }
 
-void HistoryController::members_at(const journal::Moment& when,
-                                   std::function<void(const Result<journal::PastView>&)> done) {
-    journal_.ask(when, std::move(done));
+void HistoryController::members_at(const history::PointInTime& when,
+                                   std::function<void(const Result<history::PastSnapshot>&)> done) {
+    journal_.read(when, std::move(done));
 }
 
-history::Live HistoryController::live(const Bytes& member) const {
+history::LiveStatus HistoryController::live(const Bytes& member) const {
     const Node& node = driver_.node();
-    history::Live facts;
+    history::LiveStatus facts;
     facts.health = node.health();
     const std::optional<MemberView> view = node.member(member);
     if (!view)
@@ -26,7 +26,7 @@ history::Live HistoryController::live(const Bytes& member) const {
     const auto wall = [this](std::optional<TimePoint> at) {
         return at ? std::optional(clock_.wall(*at)) : std::nullopt;
     };
-    facts.standing = history::standing_of(view->status, view->suspect);
+    facts.state = history::member_state_of(view->status, view->suspect);
     facts.leaving = view->status == cluster::Status::Leaving;
     facts.self = view->self;
     facts.since_ns = clock_.wall(view->since);
@@ -44,10 +44,10 @@ history::Live HistoryController::live(const Bytes& member) const {
     const auto theirs = node.coordinate(member);
     if (ours && theirs && !view->self)
         facts.distance = cluster::distance(*ours, *theirs);
-    for (const Undeciphered::Sender& sender : decrypt_failures_.senders()) {
+    for (const diagnostics::DecryptFailures::Sender& sender : decrypt_failures_.senders()) {
         if (sender.from.plain() == view->endpoint.plain() &&
-            clock_.now() - sender.last <= undeciphered_memory)
-            facts.undeciphered += sender.packets;
+            clock_.now() - sender.last <= diagnostics::decrypt_failure_ttl)
+            facts.decrypt_failures += sender.packets;
     }
     return facts;
 }

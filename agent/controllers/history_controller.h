@@ -11,21 +11,21 @@ namespace muster {
 
 class HistoryController final : public api::HistoryBackend {
 public:
-    HistoryController(net::Clock& clock, const NodeDriver& driver, Journaling& journal,
-                      const Undeciphered& decrypt_failures)
+    HistoryController(os::Clock& clock, const NodeDriver& driver, journal::Journal& journal,
+                      const diagnostics::DecryptFailures& decrypt_failures)
         : clock_(clock), driver_(driver), journal_(journal), decrypt_failures_(decrypt_failures) {}
 
-    void changes(const journal::Question& query,
-                 std::function<void(const Result<journal::Page>&)> done) override;
-    void members_at(const journal::Moment& when,
-                    std::function<void(const Result<journal::PastView>&)> done) override;
-    history::Live live(const Bytes& member) const override;
+    void changes(const history::Query& query,
+                 std::function<void(const Result<history::Page>&)> done) override;
+    void members_at(const history::PointInTime& when,
+                    std::function<void(const Result<history::PastSnapshot>&)> done) override;
+    history::LiveStatus live(const Bytes& member) const override;
 
 private:
-    net::Clock& clock_;
+    os::Clock& clock_;
     const NodeDriver& driver_;
-    Journaling& journal_;
-    const Undeciphered& decrypt_failures_;
+    journal::Journal& journal_;
+    const diagnostics::DecryptFailures& decrypt_failures_;
 };
 
 }  // namespace muster

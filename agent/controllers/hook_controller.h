@@ -11,16 +11,16 @@ namespace muster {
 
 class HookController final : public api::HookBackend {
 public:
-    HookController(Hooking& dispatcher, Journaling& journal)
+    HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal)
         : dispatcher_(dispatcher), journal_(journal) {}
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
-    std::string outbox_error() const override { return journal_.trouble(); }
+    std::string outbox_error() const override { return journal_.last_error(); }
 
     void dead_letters(
         const std::string& hook,
-        std::function<void(const Result<std::vector<journal::DeadLetter>>&)> done) override {
+        std::function<void(const Result<std::vector<history::DeadLetter>>&)> done) override {
         journal_.dead(hook, std::move(done));
     }
     void replay_delivery(const std::string& hook, std::uint64_t seq) override {
@@ -35,8 +35,8 @@ public:
     }
 
 private:
-    Hooking& dispatcher_;
-    Journaling& journal_;
+    hooks::Dispatcher& dispatcher_;
+    journal::Journal& journal_;
 };
 
 }  // namespace muster

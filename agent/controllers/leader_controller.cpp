@@ -20,18 +20,18 @@ std::optional<Error> LeaderController::open(const std::string& directory, NodeCo
     election::Config& settings = config.election->config;
     if (settings.mode == election::Mode::Off || settings.mode == election::Mode::View)
         return std::nullopt;
-    Result<std::optional<election::Found>> opened =
+    Result<std::optional<election::LoadedState>> opened =
         store_.open(directory, config.swim.name, settings.candidate);
     if (!opened)
         return opened.error();
-    if (std::optional<election::Found>& found = *opened)
-        config.election->found = *std::move(found);
+    if (std::optional<election::LoadedState>& found = *opened)
+        config.election->loaded = *std::move(found);
     else
         settings.candidate = false;  // without stored state, it could vote twice in a term
-    const auto& slot = config.election->found.slot;
+    const auto& slot = config.election->loaded.slot;
     const bool is_voter = settings.candidate || (slot && slot->state.is_bound());
-    const Result<Bytes> tags =
-        cluster::encode_own(config.tags, election::longest_mark(is_voter), /*drained=*/false);
+    const Result<Bytes> tags = cluster::encode_local_meta(
+        config.tags, election::longest_candidate_tag(is_voter), /*drained=*/false);
     if (!tags)
         return Error{tags.error().text +
                      ": this host is a voter still, which takes room beside its tags (see `muster "
@@ -53,7 +53,7 @@ void LeaderController::log_warnings(bool gossip_is_encrypted) {
             "votes are not authenticated, since gossip is not encrypted: whoever is on this "
             "network can forge them (see --keyring)");
     }
-    const std::size_t voters = config_.founders();
+    const std::size_t voters = config_.bootstrap_size();
     if (voters == 2) {
         log_.warn(
             "two voters tolerate the loss of neither: with a third one (a witness of priority 0 "

@@ -30,9 +30,9 @@ public:
 
     bool is_candidate() const { return config_.candidate; }
     // Returns why the state cannot be written, or an empty string if it can.
-    const std::string& store_error() const { return store_.trouble(); }
+    const std::string& store_error() const { return store_.last_error(); }
 
-    election::LeaderView leader() const override { return driver_.leader(); }
+    election::LeaderStatus leader() const override { return driver_.leader(); }
     void leader_request(const election::Request& request, NodeDriver::LeaderCallback done) override;
 
 private:
@@ -42,7 +42,7 @@ private:
     Log& log_;
     NoticeLog& notices_;
     election::Config config_;
-    Voting store_;
+    store::ElectionStore store_;
 };
 
 }  // namespace muster

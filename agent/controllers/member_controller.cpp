@@ -21,7 +21,7 @@ bool MemberController::is_held_out(const Bytes& name) const {
 }
 
 std::string MemberController::force_leave_refusal(const Bytes& name) const {
-    return node().force_leave_refusal(name);
+    return node().force_leave_error(name);
 }
 
 std::optional<cluster::Coordinate> MemberController::coordinate(const Bytes& name) const {
@@ -36,8 +36,8 @@ void MemberController::join(std::vector<std::string> seeds, bool replay,
                             std::function<void(api::JoinOutcome)> done) {
     discovery_.resolve(
         seeds, [this, replay, done = std::move(done)](std::vector<net::Resolved> resolved) {
-            const auto pending =
-                std::make_shared<Joining>(std::move(resolved), [this](const Endpoint& endpoint) {
+            const auto pending = std::make_shared<PendingJoin>(
+                std::move(resolved), [this](const Endpoint& endpoint) {
                     return discovery_.address().is_self(endpoint);
                 });
             driver_.join(pending->peers(), replay, [pending, done](const RequestDone& result) {

@@ -18,7 +18,7 @@ constexpr std::size_t max_keys_with_serf = 15;
 bool has_serf_agent(const std::vector<MemberView>& members) {
     return std::any_of(members.begin(), members.end(), [](const MemberView& member) {
         return member.status == cluster::Status::Alive &&
-               !cluster::decode_tags(member.tags).contains(cluster::mark_tag);
+               !cluster::decode_tags(member.tags).contains(cluster::muster_tag_name);
     });
 }
 

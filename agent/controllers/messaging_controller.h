@@ -12,7 +12,7 @@ namespace muster {
 
 class MessagingController final : public api::MessagingBackend {
 public:
-    MessagingController(const EventLoop& loop, NodeDriver& driver, const Keys& keyring,
+    MessagingController(const EventLoop& loop, NodeDriver& driver, const KeyringUpdater& keyring,
                         const TokenBucket::Limits& event_limits)
         : loop_(loop), driver_(driver), keyring_(keyring), event_budget_(event_limits) {}
 
@@ -28,7 +28,7 @@ private:
 
     const EventLoop& loop_;
     NodeDriver& driver_;
-    const Keys& keyring_;
+    const KeyringUpdater& keyring_;
     TokenBucket event_budget_;
 };
 

@@ -15,7 +15,7 @@ const RequestDone::Failure* find_failure(const RequestDone& done, const Endpoint
 }
 
 // Returns why a seed failed, or an empty string if one of its addresses responded.
-std::string why(const net::Resolved& seed, const RequestDone& done) {
+std::string seed_error(const net::Resolved& seed, const RequestDone& done) {
     std::string text;
     for (const Endpoint& endpoint : seed.endpoints) {
         const RequestDone::Failure* const failure = find_failure(done, endpoint);
@@ -32,13 +32,13 @@ std::string why(const net::Resolved& seed, const RequestDone& done) {
 
 }  // namespace
 
-Joining::Joining(std::vector<net::Resolved> seeds,
-                 const std::function<bool(const Endpoint&)>& is_self)
+PendingJoin::PendingJoin(std::vector<net::Resolved> seeds,
+                         const std::function<bool(const Endpoint&)>& is_self)
     : seeds_(std::move(seeds)) {
     for (net::Resolved& seed : seeds_) {
         const bool found = !seed.endpoints.empty();
         std::erase_if(seed.endpoints, is_self);
-        ourselves_.push_back(found && seed.endpoints.empty());
+        seed_is_self_.push_back(found && seed.endpoints.empty());
         for (const Endpoint& endpoint : seed.endpoints) {
             if (std::find(peers_.begin(), peers_.end(), endpoint) == peers_.end())
                 peers_.push_back(endpoint);
@@ -46,19 +46,19 @@ Joining::Joining(std::vector<net::Resolved> seeds,
     }
 }
 
-api::JoinOutcome Joining::outcome(const RequestDone& done) const {
+api::JoinOutcome PendingJoin::outcome(const RequestDone& done) const {
     api::JoinOutcome outcome;
     outcome.joined = done.succeeded;
     for (std::size_t i = 0; i < seeds_.size(); ++i) {
         const net::Resolved& seed = seeds_[i];
         std::string error = seed.error;
-        if (ourselves_[i]) {
+        if (seed_is_self_[i]) {
             if (peers_.empty())
                 error = "that is this agent itself";
         } else if (error.empty() && !done.error.empty() && done.failures.empty()) {
             error = done.error;
         } else if (error.empty()) {
-            error = why(seed, done);
+            error = seed_error(seed, done);
         }
         if (!error.empty())
             outcome.failed.push_back({seed.seed, std::move(error)});

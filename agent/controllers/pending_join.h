@@ -11,10 +11,11 @@
 
 namespace muster {
 
-class Joining {
+class PendingJoin {
 public:
     // Skips addresses for which `is_self` returns true.
-    Joining(std::vector<net::Resolved> seeds, const std::function<bool(const Endpoint&)>& is_self);
+    PendingJoin(std::vector<net::Resolved> seeds,
+                const std::function<bool(const Endpoint&)>& is_self);
 
     // Returns the addresses to push/pull with, without duplicates.
     const std::vector<Endpoint>& peers() const { return peers_; }
@@ -25,7 +26,7 @@ public:
 private:
     std::vector<net::Resolved> seeds_;
     std::vector<Endpoint> peers_;
-    std::vector<bool> ourselves_;  // per seed: true if all its addresses are this agent's
+    std::vector<bool> seed_is_self_;  // per seed: true if all its addresses are this agent's
 };
 
 }  // namespace muster

@@ -11,7 +11,7 @@
 
 namespace muster {
 
-struct Reading {
+struct ReloadedConfig {
     std::vector<hooks::Spec> hooks;
     cluster::Tags tags;
     LogLevel log_level = LogLevel::Info;

@@ -5,7 +5,7 @@
 
 namespace muster {
 
-struct RingDesk::Running {
+struct RingCache::RunningJob {
     api::RingJob job;
     ring::SharedRing base;                // the ring to build incrementally from; may be null
     std::vector<ring::SharedRing> built;  // one for each of job.sets
@@ -17,13 +17,13 @@ struct RingDesk::Running {
         ring::SharedRing last = base;
         for (const ring::SharedMembers& set : job.sets) {
             if (!last || last->shared_set() != set) {
-                Result<ring::SharedRing> made =
+                Result<ring::SharedRing> result =
                     last ? ring::Ring::build(set, *last) : ring::Ring::build(set);
-                if (!made) {
-                    error = made.error().text;
+                if (!result) {
+                    error = result.error().text;
                     return;
                 }
-                last = *std::move(made);
+                last = *std::move(result);
             }
             built.push_back(last);
         }
@@ -31,77 +31,77 @@ struct RingDesk::Running {
     }
 };
 
-RingDesk::RingDesk(Post post) : post_(std::move(post)) {}
+RingCache::RingCache(Post post) : post_(std::move(post)) {}
 
-RingDesk::~RingDesk() {
+RingCache::~RingCache() {
     *alive_ = false;
     if (running_ && running_->thread.joinable())
         running_->thread.join();
 }
 
-void RingDesk::take(api::RingJob job, TimePoint now) {
-    Kept& kept = kept_[job.ring];
-    kept.asked = now;
-    const bool is_there =
-        job.sets.size() == 1 && kept.ring && kept.ring->shared_set() == job.sets.front();
-    if (job.is_quick && is_there) {
-        job.work({kept.ring});
+void RingCache::submit(api::RingJob job, TimePoint now) {
+    Entry& entry = entries_[job.ring];
+    entry.last_used = now;
+    const bool is_cached =
+        job.sets.size() == 1 && entry.ring && entry.ring->shared_set() == job.sets.front();
+    if (job.is_quick && is_cached) {
+        job.work({entry.ring});
         return job.done({});
     }
-    waiting_.push_back(std::move(job));
+    queue_.push_back(std::move(job));
     start_next();
 }
 
-void RingDesk::start_next() {
-    std::erase_if(waiting_,
+void RingCache::start_next() {
+    std::erase_if(queue_,
                   [](const api::RingJob& each) { return each.client && each.client->expired(); });
-    if (running_ || waiting_.empty())
+    if (running_ || queue_.empty())
         return;
-    running_ = std::make_unique<Running>();
-    running_->job = std::move(waiting_.front());
-    waiting_.pop_front();
-    running_->base = kept_[running_->job.ring].ring;
-    const auto end = [this, alive = alive_] {
+    running_ = std::make_unique<RunningJob>();
+    running_->job = std::move(queue_.front());
+    queue_.pop_front();
+    running_->base = entries_[running_->job.ring].ring;
+    const auto notify_finished = [this, alive = alive_] {
         post_([this, alive] {
             if (*alive)
-                finished();
+                on_job_finished();
         });
     };
     try {
-        running_->thread = std::thread([running = running_.get(), end] {
+        running_->thread = std::thread([running = running_.get(), notify_finished] {
             running->run();
-            end();
+            notify_finished();
         });
-    } catch (const std::system_error& refusal) {
+    } catch (const std::system_error& failure) {
         running_->error = std::string("cannot start a thread to work on the ring: ") +
-                          refusal.what() + " (is a limit on threads reached?)";
-        end();
+                          failure.what() + " (is a limit on threads reached?)";
+        notify_finished();
     }
 }
 
-void RingDesk::finished() {
-    const std::unique_ptr<Running> ended = std::move(running_);
-    if (ended->thread.joinable())
-        ended->thread.join();
-    const api::RingJob& job = ended->job;
-    if (ended->built.size() == job.sets.size()) {
-        if (const auto kept = kept_.find(job.ring); kept != kept_.end())
-            kept->second.ring = ended->built.at(job.keeps);
+void RingCache::on_job_finished() {
+    const std::unique_ptr<RunningJob> completed = std::move(running_);
+    if (completed->thread.joinable())
+        completed->thread.join();
+    const api::RingJob& job = completed->job;
+    if (completed->built.size() == job.sets.size()) {
+        if (const auto entry = entries_.find(job.ring); entry != entries_.end())
+            entry->second.ring = completed->built.at(job.cached_index);
     }
     start_next();
-    job.done(ended->error);
+    job.done(completed->error);
 }
 
-void RingDesk::adopted(const Bytes& ring, TimePoint now) {
-    const auto kept = kept_.find(ring);
-    if (kept != kept_.end() && now - kept->second.asked > kept_for)
-        kept_.erase(kept);
+void RingCache::on_ring_changed(const Bytes& ring, TimePoint now) {
+    const auto entry = entries_.find(ring);
+    if (entry != entries_.end() && now - entry->second.last_used > idle_timeout)
+        entries_.erase(entry);
 }
 
-std::size_t RingDesk::memory() const {
+std::size_t RingCache::memory() const {
     std::size_t bytes = 0;
-    for (const auto& [name, kept] : kept_)
-        bytes += kept.ring ? kept.ring->memory() : 0;
+    for (const auto& [name, entry] : entries_)
+        bytes += entry.ring ? entry.ring->memory() : 0;
     return bytes;
 }
 

@@ -21,42 +21,42 @@
 
 namespace muster {
 
-class RingDesk {
+class RingCache {
 public:
     // `post` schedules a function on the event loop's thread. It must be callable from any thread
     // for the lifetime of this object.
     using Post = std::function<void(std::function<void()>)>;
-    explicit RingDesk(Post post);
+    explicit RingCache(Post post);
     // Waits for the running job. Its `done` callback is not called.
-    ~RingDesk();
-    RingDesk(const RingDesk&) = delete;
-    RingDesk& operator=(const RingDesk&) = delete;
+    ~RingCache();
+    RingCache(const RingCache&) = delete;
+    RingCache& operator=(const RingCache&) = delete;
 
     // Runs the job immediately if it is quick and its ring is cached. Otherwise queues it.
-    void take(api::RingJob job, TimePoint now);
+    void submit(api::RingJob job, TimePoint now);
     // Call when a ring's members change. Frees the cached ring if it has been unused for longer
     // than `idle_timeout`.
-    void adopted(const Bytes& ring, TimePoint now);
+    void on_ring_changed(const Bytes& ring, TimePoint now);
     // Returns the size of the cached rings in bytes.
     std::size_t memory() const;
 
     // How long an unused ring stays cached, at minimum.
-    static constexpr Duration kept_for = std::chrono::minutes(10);
+    static constexpr Duration idle_timeout = std::chrono::minutes(10);
 
 private:
-    struct Kept {
+    struct Entry {
         ring::SharedRing ring;  // the most recently built ring
-        TimePoint asked;
+        TimePoint last_used;
     };
-    struct Running;
+    struct RunningJob;
 
     void start_next();
-    void finished();
+    void on_job_finished();
 
     const Post post_;
-    std::map<Bytes, Kept, std::less<>> kept_;
-    std::deque<api::RingJob> waiting_;
-    std::unique_ptr<Running> running_;
+    std::map<Bytes, Entry, std::less<>> entries_;
+    std::deque<api::RingJob> queue_;
+    std::unique_ptr<RunningJob> running_;
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

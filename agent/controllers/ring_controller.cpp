@@ -20,7 +20,7 @@ std::string percent(double share) {
 
 }  // namespace
 
-RingController::RingController(EventLoop& loop, NodeDriver& driver, Keeping& snapshotter,
+RingController::RingController(EventLoop& loop, NodeDriver& driver, store::Snapshotter& snapshotter,
                                events::EventBus& bus, Log& log)
     : loop_(loop),
       driver_(driver),
@@ -29,14 +29,14 @@ RingController::RingController(EventLoop& loop, NodeDriver& driver, Keeping& sna
       log_(log),
       cache_(loop.poster()) {}
 
-void RingController::on_change(const ring::Adoption& change) {
-    cache_.adopted(change.ring, loop_.now());
+void RingController::on_change(const ring::Change& change) {
+    cache_.on_ring_changed(change.ring, loop_.now());
     if (bus_.wants_ring_changes())
         publish(change);
 }
 
 // Computing the share of keys that moved needs the points of both rings, so it runs as a job.
-void RingController::publish(const ring::Adoption& change) {
+void RingController::publish(const ring::Change& change) {
     const auto event = std::make_shared<events::RingChange>();
     event->ring = change.ring;
     event->before = change.before->fingerprint();
@@ -45,10 +45,10 @@ void RingController::publish(const ring::Adoption& change) {
     api::RingJob job;
     job.ring = change.ring;
     job.sets = {change.before, change.after};
-    job.keeps = 1;
+    job.cached_index = 1;
     job.work = [event](const std::vector<ring::SharedRing>& built) {
         event->moved = static_cast<double>(ring::moved_share(*built[0], *built[1])) /
-                       static_cast<double>(ring::circle);
+                       static_cast<double>(ring::circle_size);
     };
     job.done = [this, event](const std::string& error) {
         if (!error.empty())
@@ -60,7 +60,7 @@ void RingController::publish(const ring::Adoption& change) {
 }
 
 void RingController::submit(api::RingJob job) {
-    cache_.take(std::move(job), loop_.now());
+    cache_.submit(std::move(job), loop_.now());
 }
 
 api::DrainState RingController::drain_state() const {
@@ -73,7 +73,7 @@ void RingController::drain(bool on, std::optional<Duration> time,
     if (on)
         until = time ? loop_.now() + *time : never;
     log_.info(on ? "draining: no keys of any ring, and no leadership, for this host" +
-                       (time ? " for " + api::to_string(*time) : std::string())
+                       (time ? " for " + format::duration_to_string(*time) : std::string())
                  : "no longer draining");
     driver_.drain(until, [this, done = std::move(done)](const RequestDone& result) {
         if (!result.error.empty())

@@ -13,11 +13,11 @@ namespace muster {
 
 class RingController final : public api::RingBackend {
 public:
-    RingController(EventLoop& loop, NodeDriver& driver, Keeping& snapshotter, events::EventBus& bus,
-                   Log& log);
+    RingController(EventLoop& loop, NodeDriver& driver, store::Snapshotter& snapshotter,
+                   events::EventBus& bus, Log& log);
 
     // Call when the node has switched a ring to other members.
-    void on_change(const ring::Adoption& change);
+    void on_change(const ring::Change& change);
 
     const ring::Rings& rings() const override { return driver_.node().rings(); }
     void submit(api::RingJob job) override;
@@ -26,14 +26,14 @@ public:
                std::function<void(std::string error)> done) override;
 
 private:
-    void publish(const ring::Adoption& change);
+    void publish(const ring::Change& change);
 
     EventLoop& loop_;
     NodeDriver& driver_;
-    Keeping& snapshotter_;
+    store::Snapshotter& snapshotter_;
     events::EventBus& bus_;
     Log& log_;
-    RingDesk cache_;
+    RingCache cache_;
 };
 
 }  // namespace muster

@@ -30,8 +30,9 @@ Section serf(const NodeStats& node, bool encrypted) {
 
 Section rejected(const NodeStats& node) {
     Section section;
-    for (std::size_t i = 0; i < swim::fault_count; ++i)
-        section[swim::to_string(static_cast<swim::Fault>(i))] = std::to_string(node.faults[i]);
+    for (std::size_t i = 0; i < swim::reject_reason_count; ++i)
+        section[swim::to_string(static_cast<swim::RejectReason>(i))] =
+            std::to_string(node.rejected[i]);
     return section;
 }
 
@@ -45,7 +46,8 @@ Section packets(const NodeStats& node, const net::UdpCounters& udp) {
             {"queued", std::to_string(node.member_queue)}};
 }
 
-void tell_bytes(const std::string& direction, const swim::MessageCounts& counts, Section& section) {
+void add_byte_counts(const std::string& direction, const swim::MessageCounts& counts,
+                     Section& section) {
     for (const swim::MessageType type : swim::stream_messages)
         section[direction + to_string(type) + "_bytes"] = std::to_string(counts.of(type).bytes);
 }
@@ -57,8 +59,8 @@ Section streams(const net::StreamCounters& streams) {
                     {"timed_out", std::to_string(streams.timed_out)},
                     {"evicted", std::to_string(streams.evicted)},
                     {"cut_short", std::to_string(streams.cut_short)}};
-    tell_bytes("received_", streams.received, section);
-    tell_bytes("sent_", streams.sent, section);
+    add_byte_counts("received_", streams.received, section);
+    add_byte_counts("sent_", streams.sent, section);
     return section;
 }
 
@@ -78,7 +80,7 @@ Section api_section(const StatsSource& source) {
 Section store_section(const StatsSource& source) {
     if (source.data_dir.empty())
         return {{"state", "ephemeral"}};
-    return {{"state", source.store_trouble.empty() ? "ok" : source.store_trouble},
+    return {{"state", source.store_error.empty() ? "ok" : source.store_error},
             {"path", source.data_dir},
             {"writes", std::to_string(source.store_writes)},
             {"failures", std::to_string(source.store_failures)}};
@@ -90,7 +92,7 @@ Section event_handlers(std::span<const hooks::Spec> specs) {
     for (const hooks::Spec& spec : specs) {
         if (!spec.serf)
             continue;
-        for (std::string filter : hooks::Interest::split(spec.on_text)) {
+        for (std::string filter : hooks::EventSet::split(spec.on_text)) {
             if (filter.find(':') == std::string::npos)
                 filter += ':';
             section[filter] = spec.arguments.back();
@@ -141,21 +143,21 @@ Section changes(const NodeStats& node) {
 
 Section messages(const NodeStats& node) {
     Section section;
-    const auto tell = [&](const std::string& direction, const swim::MessageCounts& counts) {
+    const auto add_counts = [&](const std::string& direction, const swim::MessageCounts& counts) {
         for (const swim::MessageType type : swim::packet_messages) {
             const std::string key = direction + to_string(type);
             section[key] = std::to_string(counts.of(type).messages);
             section[key + "_bytes"] = std::to_string(counts.of(type).bytes);
         }
     };
-    tell("received_", node.messages_in);
-    tell("sent_", node.messages_out);
+    add_counts("received_", node.messages_in);
+    add_counts("sent_", node.messages_out);
     return section;
 }
 
 // Adds the ring sections, each keyed by ring name.
-void tell_rings(const ring::Rings& rings, api::Stats& stats) {
-    for (const ring::View& view : rings.all()) {
+void add_ring_sections(const ring::Rings& rings, api::Stats& stats) {
+    for (const ring::Tracker& view : rings.all()) {
         const std::string name(view.settings().name);
         stats["ring_members"][name] = std::to_string(view.in_use()->members().size());
         stats["ring_changes"][name] = std::to_string(view.changes());
@@ -164,13 +166,13 @@ void tell_rings(const ring::Rings& rings, api::Stats& stats) {
 }
 
 // Returns a histogram of how late the event loop's iterations ran.
-Section loop_section(const LoopLag& lag, Duration worst) {
+Section loop_section(const diagnostics::LoopLag& lag, Duration worst) {
     constexpr auto milliseconds = [](Duration duration) {
         return std::to_string(duration / std::chrono::milliseconds(1));
     };
     Section section{{"turns", std::to_string(lag.turns())}, {"worst_ms", milliseconds(worst)}};
-    for (std::size_t i = 0; i < LoopLag::bounds.size(); ++i)
-        section["up_to_" + milliseconds(LoopLag::bounds[i]) + "_ms"] =
+    for (std::size_t i = 0; i < diagnostics::LoopLag::bounds.size(); ++i)
+        section["up_to_" + milliseconds(diagnostics::LoopLag::bounds[i]) + "_ms"] =
             std::to_string(lag.counts()[i]);
     section["later"] = std::to_string(lag.counts().back());
     section["sum_us"] = std::to_string(lag.sum() / std::chrono::microseconds(1));
@@ -182,10 +184,10 @@ Section loop_section(const LoopLag& lag, Duration worst) {
 api::Stats describe(const StatsSource& source) {
     const NodeStats& node = source.node;
     api::Stats stats;
-    stats["agent"] = {
-        {"name", std::string(source.name)},
-        {"uptime", api::to_string(std::chrono::floor<std::chrono::seconds>(source.uptime))},
-        {"log_lines_dropped", std::to_string(source.log_dropped)}};
+    stats["agent"] = {{"name", std::string(source.name)},
+                      {"uptime", format::duration_to_string(
+                                     std::chrono::floor<std::chrono::seconds>(source.uptime))},
+                      {"log_lines_dropped", std::to_string(source.log_dropped)}};
     // Serf's clients expect Go's runtime keys. muster has one event loop thread and no goroutines.
     stats["runtime"] = {{"os", "linux"},
                         {"arch",
@@ -229,13 +231,13 @@ api::Stats describe(const StatsSource& source) {
         stats["view"]["behind_ms"] = std::to_string(behind / std::chrono::milliseconds(1));
     }
     if (source.rings != nullptr)
-        tell_rings(*source.rings, stats);
+        add_ring_sections(*source.rings, stats);
     stats["packets"] = packets(node, source.udp);
     stats["streams"] = streams(source.streams);
     stats["api"] = api_section(source);
     stats["store"] = store_section(source);
     stats["loop"] = loop_section(source.loop_lag, source.worst_lag);
-    stats["journal"] = {{"state", source.journal_trouble.empty() ? "ok" : source.journal_trouble},
+    stats["journal"] = {{"state", source.journal_error.empty() ? "ok" : source.journal_error},
                         {"recorded", std::to_string(source.journal_recorded)},
                         {"lost", std::to_string(source.journal_lost)},
                         {"failures", std::to_string(source.journal_failures)},

@@ -28,17 +28,17 @@ struct StatsSource {
     Endpoint bind;
     Endpoint rpc;  // unspecified if there is no RPC listener
     std::string api_path;
-    std::string data_dir;       // empty if the agent is ephemeral
-    std::string store_trouble;  // empty if writes succeed
+    std::string data_dir;     // empty if the agent is ephemeral
+    std::string store_error;  // empty if writes succeed
     std::uint64_t store_writes = 0;
     std::uint64_t store_failures = 0;
-    std::string journal_trouble;  // empty if writes succeed
+    std::string journal_error;  // empty if writes succeed
     std::uint64_t journal_recorded = 0;
     std::uint64_t journal_lost = 0;
     std::uint64_t journal_failures = 0;
     std::uint64_t journal_bytes = 0;
     std::uint64_t log_dropped = 0;
-    LoopLag loop_lag;
+    diagnostics::LoopLag loop_lag;
     Duration worst_lag{};
     TimePoint now{};
     Duration uptime{};

@@ -28,7 +28,7 @@ std::vector<std::string> members_at_address(const std::vector<MemberView>& membe
     for (const MemberView& member : members) {
         if (!member.self && member.status == cluster::Status::Alive &&
             member.endpoint.plain() == advertise.plain())
-            names.push_back(in_words(member.name));
+            names.push_back(events::quote_name(member.name));
     }
     return names;
 }
@@ -41,38 +41,39 @@ std::vector<std::string> members_of_other_family(const std::vector<MemberView>& 
         const bool is_reachable = member.endpoint.plain().is_ipv4() == bind.is_ipv4() ||
                                   (bind.is_wildcard() && !bind.is_ipv4());
         if (!is_reachable && member.status != cluster::Status::Left)
-            found.push_back(in_words(member.name) + " at " + member.endpoint.to_string());
+            found.push_back(events::quote_name(member.name) + " at " + member.endpoint.to_string());
     }
     return found;
 }
 
 // A name conflict is resolved once the member is at the claimant's address, which means that its
 // host was replaced, or once no member has the name.
-std::vector<FindingFacts::Claim> unresolved_conflicts(
-    const Node& node, const std::vector<Checkup::Conflict>& conflicts) {
-    std::vector<FindingFacts::Claim> unresolved;
+std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
+    const Node& node, const std::vector<diagnostics::HealthWindow::Conflict>& conflicts) {
+    std::vector<diagnostics::Facts::Conflict> unresolved;
     for (const auto& [at, claim] : conflicts) {
         const std::optional<MemberView> member = node.member(claim.name);
         if (member && member->status != cluster::Status::Left &&
             member->endpoint.plain() != claim.other.plain())
-            unresolved.push_back({in_words(claim.name), claim.ours.plain().to_string(),
+            unresolved.push_back({events::quote_name(claim.name), claim.ours.plain().to_string(),
                                   claim.other.plain().to_string(), claim.name == node.name()});
     }
     return unresolved;
 }
 
-std::vector<FindingFacts::Sender> recent_senders(const Undeciphered& failures, TimePoint now,
-                                                 const std::vector<MemberView>& members) {
-    std::vector<FindingFacts::Sender> senders;
-    for (const Undeciphered::Sender& sender : failures.senders()) {
-        if (now - sender.last > undeciphered_memory)
+std::vector<diagnostics::Facts::Sender> recent_senders(const diagnostics::DecryptFailures& failures,
+                                                       TimePoint now,
+                                                       const std::vector<MemberView>& members) {
+    std::vector<diagnostics::Facts::Sender> senders;
+    for (const diagnostics::DecryptFailures::Sender& sender : failures.senders()) {
+        if (now - sender.last > diagnostics::decrypt_failure_ttl)
             continue;
         const auto member = std::find_if(
             members.begin(), members.end(),
             [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
         std::string label = sender.from.plain().ip_text();
         if (member != members.end())
-            label += " (" + in_words(member->name) + ")";
+            label += " (" + events::quote_name(member->name) + ")";
         senders.push_back({std::move(label), sender.packets});
     }
     return senders;
@@ -80,14 +81,14 @@ std::vector<FindingFacts::Sender> recent_senders(const Undeciphered& failures, T
 
 }  // namespace
 
-Pulse StatusController::summary() const {
-    const api::Turnout reachability = agent_.driver.reachability();
-    const election::LeaderView election = agent_.driver.leader();
-    Pulse status;
+AgentStatus StatusController::summary() const {
+    const events::Reachability reachability = agent_.driver.reachability();
+    const election::LeaderStatus election = agent_.driver.leader();
+    AgentStatus status;
     status.alive = reachability.alive;
     status.known = reachability.known;
     status.joined = reachability.alive > 1 || agent_.discovery.has_no_peers();
-    status.ending = agent_.shutdown.in_progress() || agent_.loop.stopped();
+    status.shutting_down = agent_.shutdown.in_progress() || agent_.loop.stopped();
     status.overdue = agent_.loop.overdue();
     status.mode = election.mode;
     if (const auto presumed = election.presumed()) {
@@ -101,7 +102,7 @@ Pulse StatusController::summary() const {
 
 api::Stats StatusController::stats() const {
     const Node& node = agent_.driver.node();
-    const Pulse status = summary();
+    const AgentStatus status = summary();
     return describe(StatsSource{.node = node.stats(),
                                 .udp = agent_.transport.udp_counters(),
                                 .streams = agent_.transport.stream_counters(),
@@ -111,10 +112,10 @@ api::Stats StatusController::stats() const {
                                 .rpc = agent_.server->rpc_endpoint(),
                                 .api_path = agent_.api_path,
                                 .data_dir = agent_.snapshotter.directory(),
-                                .store_trouble = agent_.snapshotter.trouble(),
+                                .store_error = agent_.snapshotter.last_error(),
                                 .store_writes = agent_.snapshotter.writes(),
                                 .store_failures = agent_.snapshotter.failures(),
-                                .journal_trouble = agent_.journal.trouble(),
+                                .journal_error = agent_.journal.last_error(),
                                 .journal_recorded = agent_.journal.recorded(),
                                 .journal_lost = agent_.journal.lost(),
                                 .journal_failures = agent_.journal.failures(),
@@ -127,7 +128,7 @@ api::Stats StatusController::stats() const {
                                 .name = node.name(),
                                 .version = agent_.version,
                                 .joined = status.joined,
-                                .ending = status.ending,
+                                .ending = status.shutting_down,
                                 .drained = node.draining(),
                                 .hooks = agent_.hooks.specs(),
                                 .tags = node.tags(),
@@ -147,8 +148,8 @@ void StatusController::replay_log(events::Subscriber& subscriber) const {
 std::string StatusController::time_of_day(TimePoint at) const {
     constexpr std::size_t date_length = 10;
     constexpr std::size_t minutes_end = 16;
-    const std::string text = history::moment_text(agent_.loop.clock().wall(at));
-    const std::string today = history::moment_text(agent_.loop.clock().wall(now()));
+    const std::string text = history::timestamp_text(agent_.loop.clock().wall(at));
+    const std::string today = history::timestamp_text(agent_.loop.clock().wall(now()));
     const std::size_t begin =
         today.compare(0, date_length, text, 0, date_length) == 0 ? date_length + 1 : 0;
     return text.substr(begin, minutes_end - begin);
@@ -158,7 +159,7 @@ std::optional<std::string> StatusController::partition_warning() const {
     const std::optional<TimePoint>& since = agent_.health.partitioned_since();
     if (!since)
         return std::nullopt;
-    const api::Turnout reachability = agent_.driver.reachability();
+    const events::Reachability reachability = agent_.driver.reachability();
     return std::to_string(reachability.alive) + " of " + std::to_string(reachability.known) +
            " known members reachable since " + time_of_day(*since);
 }
@@ -167,8 +168,8 @@ std::optional<std::string> StatusController::partition_warning() const {
 
 std::vector<std::string> StatusController::key_warnings() const {
     const swim::Seal& seal = agent_.seal;
-    std::vector<std::string> all =
-        warn_of(agent_.transport.decrypt_failures(), now(), agent_.driver.members());
+    std::vector<std::string> all = diagnostics::decrypt_warnings(
+        agent_.transport.decrypt_failures(), now(), agent_.driver.members());
     if (!seal.has_keys()) {
         all.emplace_back(
             "gossip is not encrypted: whoever is on this network can read it, and join (see "
@@ -180,7 +181,7 @@ std::vector<std::string> StatusController::key_warnings() const {
     if (!seal.requires_encryption())
         all.emplace_back("this agent takes in what is not encrypted: verify_incoming is off");
     if (!agent_.keyring_file.empty()) {
-        if (const std::optional<Error> error = process::can_replace(agent_.keyring_file))
+        if (const std::optional<Error> error = os::can_replace(agent_.keyring_file))
             all.push_back("keys cannot be changed here: " + error->text +
                           " (bring the keyring into the data directory, and see --keyring)");
     }
@@ -200,14 +201,14 @@ std::vector<std::string> StatusController::warnings() const {
     }
     if (const std::optional<std::string> warning = partition_warning())
         all.push_back(*warning);
-    if (const std::string& error = agent_.snapshotter.trouble(); !error.empty()) {
+    if (const std::string& error = agent_.snapshotter.last_error(); !error.empty()) {
         all.push_back(
             error +
             ": what this agent learns now would not survive its restart; it is tried again");
     }
     if (const std::string& error = agent_.leader.store_error(); !error.empty())
         all.push_back(error + ": this agent does not vote until it is restarted");
-    if (const std::string& error = agent_.journal.trouble(); !error.empty()) {
+    if (const std::string& error = agent_.journal.last_error(); !error.empty()) {
         all.push_back(error +
                       ": the history is kept in memory until it can be written; it is tried again");
     }
@@ -216,7 +217,7 @@ std::vector<std::string> StatusController::warnings() const {
                       " changes are missing in the history, because it was written too slowly");
     }
     for (const hooks::HookStatus& hook : agent_.hooks.status()) {
-        if (hook.breaker != hooks::Breaker::State::Closed)
+        if (hook.breaker != hooks::CircuitBreaker::State::Closed)
             all.push_back("hook " + hook.name + " keeps failing (" + hook.last_why +
                           "): it is stopped, and what waits for it is kept (see `muster hooks "
                           "status`)");
@@ -234,63 +235,64 @@ std::vector<std::string> StatusController::warnings() const {
 // ---- Facts for `muster doctor` ----
 
 std::vector<api::Finding> StatusController::findings() const {
-    FindingFacts facts;
+    diagnostics::Facts facts;
     add_network_facts(facts);
     add_election_facts(facts);
     facts.hooks = agent_.hooks.status();
     facts.health = agent_.driver.node().health();
     facts.recent = agent_.health.recent_counters();
     facts.worst_lag = agent_.loop.lag().worst(now());
-    facts.store_trouble = agent_.snapshotter.trouble();
-    facts.journal_trouble = agent_.journal.trouble();
-    if (const std::optional<Checkup::Step> step = agent_.health.window().step(now()))
+    facts.store_error = agent_.snapshotter.last_error();
+    facts.journal_error = agent_.journal.last_error();
+    if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
+            agent_.health.window().clock_step(now()))
         facts.clock_step = step->by;
-    return muster::findings(facts);
+    return diagnostics::diagnose(facts);
 }
 
-void StatusController::add_network_facts(FindingFacts& facts) const {
+void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     const Node& node = agent_.driver.node();
-    const Advertised& address = agent_.discovery.address();
+    const net::AdvertiseAddress& address = agent_.discovery.address();
     const std::vector<MemberView> members = agent_.driver.members();
     facts.alone = agent_.driver.reachability().alive <= 1;
     facts.unresolved_seeds = agent_.discovery.unresolved_seeds();
-    facts.silent_seeds = agent_.discovery.silent_seeds(facts.alone);
-    facts.looks_for_nobody = facts.alone && node.looks_for_nobody();
+    facts.unreachable_seeds = agent_.discovery.silent_seeds(facts.alone);
+    facts.left_without_seeds = facts.alone && node.rejoin_skipped();
     if (const auto seed = address.own_seed(); seed && facts.alone)
         facts.own_seed = seed->to_string();
     facts.bind = address.bind();
     facts.advertise = node.advertise();
     facts.advertise_warning = address.choice().warning;
-    facts.same_address = members_at_address(members, node.advertise());
-    facts.beyond = members_of_other_family(members, facts.bind);
+    facts.members_at_own_address = members_at_address(members, node.advertise());
+    facts.other_family_members = members_of_other_family(members, facts.bind);
     facts.missing_since = partition_warning();
     facts.paths = node.probe_paths(now());
-    facts.undeciphered = recent_senders(agent_.transport.decrypt_failures(), now(), members);
-    facts.claims = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
+    facts.decrypt_failures = recent_senders(agent_.transport.decrypt_failures(), now(), members);
+    facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
 }
 
-void StatusController::add_election_facts(FindingFacts& facts) const {
-    const Checkup& window = agent_.health.window();
-    const election::LeaderView status = agent_.driver.leader();
-    facts.vote_trouble = agent_.leader.store_error();
-    if (const auto since = window.leaderless(now()); since && !can_elect(status)) {
-        FindingFacts::Leaderless outage;
+void StatusController::add_election_facts(diagnostics::Facts& facts) const {
+    const diagnostics::HealthWindow& window = agent_.health.window();
+    const election::LeaderStatus status = agent_.driver.leader();
+    facts.vote_error = agent_.leader.store_error();
+    if (const auto since = window.leaderless_since(now()); since && !can_elect(status)) {
+        diagnostics::Facts::NoLeader outage;
         outage.since = time_of_day(*since);
         outage.voters = status.voters.size();
         outage.reason = status.reason;
         for (const Bytes& name : status.missing)
-            outage.missing.push_back(in_words(name));
-        facts.leaderless = std::move(outage);
+            outage.missing_voters.push_back(events::quote_name(name));
+        facts.no_leader = std::move(outage);
     }
     std::vector<std::string> unreachable = unreachable_voters(status, agent_.driver.node().name());
-    if (const auto since = window.incomplete(now());
+    if (const auto since = window.voter_missing_since(now());
         since && can_elect(status) && !unreachable.empty())
-        facts.weakened = {time_of_day(*since), std::move(unreachable), status.voters.size(),
-                          status.needed};
+        facts.reduced_quorum = {time_of_day(*since), std::move(unreachable), status.voters.size(),
+                                status.needed};
     for (const auto& other : status.conflict)
-        facts.other_clusters.push_back("one led by " +
-                                       (other.leader.empty() ? "nobody" : in_words(other.leader)) +
-                                       " in term " + std::to_string(other.term));
+        facts.other_clusters.push_back(
+            "one led by " + (other.leader.empty() ? "nobody" : events::quote_name(other.leader)) +
+            " in term " + std::to_string(other.term));
 }
 
 }  // namespace muster

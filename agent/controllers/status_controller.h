@@ -27,9 +27,9 @@ public:
         const swim::Seal& seal;
         const GossipTransport& transport;
         const Discovery& discovery;
-        const Keeping& snapshotter;
-        const Journaling& journal;
-        const Hooking& hooks;
+        const store::Snapshotter& snapshotter;
+        const journal::Journal& journal;
+        const hooks::Dispatcher& hooks;
         const HealthMonitor& health;
         const Shutdown& shutdown;
         const LeaderController& leader;
@@ -43,12 +43,14 @@ public:
     explicit StatusController(const Sources& sources) : agent_(sources) {}
 
     void set_start_time(TimePoint started) { started_ = started; }
-    Pulse summary() const;
+    AgentStatus summary() const;
     // Returns the warnings that concern encryption. They are also logged at startup.
     std::vector<std::string> key_warnings() const;
 
     TimePoint now() const override { return agent_.loop.now(); }
-    std::int64_t wall_time(TimePoint at) const override { return agent_.loop.clock().date(at); }
+    std::int64_t wall_time(TimePoint at) const override {
+        return agent_.loop.clock().stable_wall(at);
+    }
     api::Stats stats() const override;
     std::vector<std::string> warnings() const override;
     std::vector<api::Finding> findings() const override;
@@ -59,8 +61,8 @@ private:
     // Returns a text such as "3 of 10 known members reachable since 03:12", or nullopt if at least
     // half are reachable.
     std::optional<std::string> partition_warning() const;
-    void add_network_facts(FindingFacts& facts) const;
-    void add_election_facts(FindingFacts& facts) const;
+    void add_network_facts(diagnostics::Facts& facts) const;
+    void add_election_facts(diagnostics::Facts& facts) const;
 
     const Sources agent_;
     TimePoint started_{};

@@ -4,18 +4,18 @@
 
 #include "agent/events/log_lines.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
-void Undeciphered::count(TimePoint now, const Endpoint& from) {
+void DecryptFailures::record_failure(TimePoint now, const Endpoint& from) {
     const auto found = std::find_if(senders_.begin(), senders_.end(),
                                     [&](const Sender& sender) { return sender.from == from; });
     if (found != senders_.end()) {
         // Restart the count if the entry has expired.
-        found->packets = now - found->last > undeciphered_memory ? 1 : found->packets + 1;
+        found->packets = now - found->last > decrypt_failure_ttl ? 1 : found->packets + 1;
         found->last = now;
         return;
     }
-    if (senders_.size() < max_undeciphered_senders) {
+    if (senders_.size() < max_decrypt_failure_senders) {
         senders_.push_back({from, 1, now});
         return;
     }
@@ -24,7 +24,7 @@ void Undeciphered::count(TimePoint now, const Endpoint& from) {
     }) = {from, 1, now};
 }
 
-void Undeciphered::opened(const Endpoint& from) {
+void DecryptFailures::record_success(const Endpoint& from) {
     std::erase_if(senders_, [&](const Sender& sender) { return sender.from == from; });
 }
 
@@ -40,11 +40,11 @@ std::optional<Endpoint> only_member_at(const Endpoint& host, std::span<const Mem
     return found;
 }
 
-std::vector<std::string> warn_of(const Undeciphered& undeciphered, TimePoint now,
-                                 std::span<const MemberView> members) {
+std::vector<std::string> decrypt_warnings(const DecryptFailures& failures, TimePoint now,
+                                          std::span<const MemberView> members) {
     std::vector<std::string> all;
-    for (const Undeciphered::Sender& sender : undeciphered.senders()) {
-        if (now - sender.last > undeciphered_memory)
+    for (const DecryptFailures::Sender& sender : failures.senders()) {
+        if (now - sender.last > decrypt_failure_ttl)
             continue;
         const auto member = std::find_if(
             members.begin(), members.end(),
@@ -53,10 +53,10 @@ std::vector<std::string> warn_of(const Undeciphered& undeciphered, TimePoint now
             continue;
         all.push_back(std::to_string(sender.packets) +
                       (sender.packets == 1 ? " packet from " : " packets from ") +
-                      sender.from.ip_text() + " (" + in_words(member->name) +
+                      sender.from.ip_text() + " (" + events::quote_name(member->name) +
                       ") could not be decrypted: is its key current?");
     }
     return all;
 }
 
-}  // namespace muster
+}  // namespace muster::diagnostics

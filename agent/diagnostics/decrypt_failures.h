@@ -13,13 +13,13 @@
 #include "swim/base/endpoint.h"
 #include "swim/base/time.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
-inline constexpr std::size_t max_undeciphered_senders = 64;
+inline constexpr std::size_t max_decrypt_failure_senders = 64;
 // A sender without a failure for this long is assumed to have stopped or to have the right key.
-inline constexpr Duration undeciphered_memory = std::chrono::minutes(5);
+inline constexpr Duration decrypt_failure_ttl = std::chrono::minutes(5);
 
-class Undeciphered {
+class DecryptFailures {
 public:
     struct Sender {
         Endpoint from;
@@ -29,9 +29,9 @@ public:
 
     // Records a packet that failed to decrypt. If the table is full, a new sender evicts the one
     // with the oldest last failure.
-    void count(TimePoint now, const Endpoint& from);
+    void record_failure(TimePoint now, const Endpoint& from);
     // Forgets a sender whose packet was decrypted.
-    void opened(const Endpoint& from);
+    void record_success(const Endpoint& from);
     bool empty() const { return senders_.empty(); }
     // Returns the tracked senders, including expired ones, in no particular order.
     std::span<const Sender> senders() const { return senders_; }
@@ -46,7 +46,7 @@ std::optional<Endpoint> only_member_at(const Endpoint& host, std::span<const Mem
 
 // Returns a warning for each recent sender that has a member's address, such as "5 packets from
 // 10.0.0.7 (n3) could not be decrypted: is its key current?".
-std::vector<std::string> warn_of(const Undeciphered& undeciphered, TimePoint now,
-                                 std::span<const MemberView> members);
+std::vector<std::string> decrypt_warnings(const DecryptFailures& failures, TimePoint now,
+                                          std::span<const MemberView> members);
 
-}  // namespace muster
+}  // namespace muster::diagnostics

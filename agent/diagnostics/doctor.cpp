@@ -5,35 +5,35 @@
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
 namespace {
 
 using Findings = std::vector<api::Finding>;
 
 // This many recent suspicions of this agent indicate a real problem.
-constexpr std::uint64_t often_suspected = 3;
+constexpr std::uint64_t min_refutations = 3;
 // The network is suspect if a third of at least this many probes failed.
-constexpr std::uint64_t enough_probes = 20;
-constexpr std::uint64_t part_that_fails = 3;
+constexpr std::uint64_t min_probes = 20;
+constexpr std::uint64_t probe_failure_divisor = 3;
 // Acks from this many members, or from all, show whether the problem is local or remote.
-constexpr std::size_t enough_heard = 5;
-constexpr std::uint64_t often_stalled = 3;
-constexpr std::uint64_t enough_exchanges = 4;
+constexpr std::size_t min_responders = 5;
+constexpr std::uint64_t min_stalls = 3;
+constexpr std::uint64_t min_push_pulls = 4;
 constexpr Duration long_stall = std::chrono::seconds(1);
 
-std::string listed(const std::vector<std::string>& names) {
+std::string join_names(const std::vector<std::string>& items) {
     std::string text;
-    for (const std::string& name : names)
+    for (const std::string& name : items)
         text += (text.empty() ? "" : ", ") + name;
     return text;
 }
 
 std::string rounded(Duration time) {
-    return api::to_string(std::chrono::floor<std::chrono::milliseconds>(time));
+    return format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(time));
 }
 
-void missing(const FindingFacts& facts, Findings& out) {
+void check_missing_members(const Facts& facts, Findings& out) {
     if (!facts.missing_since)
         return;
     out.push_back({"fewer than half of the members that this agent remembers are reachable",
@@ -42,7 +42,7 @@ void missing(const FindingFacts& facts, Findings& out) {
                    "members that are gone for good: muster force-leave NAME"});
 }
 
-void seeds(const FindingFacts& facts, Findings& out) {
+void check_seeds(const Facts& facts, Findings& out) {
     for (const std::string& seed : facts.unresolved_seeds)
         out.push_back(
             {facts.alone ? "this agent is alone: a seed's name has no address"
@@ -50,7 +50,7 @@ void seeds(const FindingFacts& facts, Findings& out) {
              seed,
              "see what the name server says on this host (getent hosts NAME), or correct `join`; "
              "it is looked up again, and members that are known stay so"});
-    for (const std::string& seed : facts.silent_seeds)
+    for (const std::string& seed : facts.unreachable_seeds)
         out.push_back(
             {facts.alone ? "this agent is alone: a seed could not be joined"
                          : "a seed could not be joined: who is behind it is missing here",
@@ -58,7 +58,7 @@ void seeds(const FindingFacts& facts, Findings& out) {
              "see whether musterd runs there, and whether its port is open both ways, UDP and TCP, "
              "and whether both have the same keyring and label; it is tried again until it "
              "answers"});
-    if (facts.looks_for_nobody)
+    if (facts.left_without_seeds)
         out.push_back({"this agent is alone, and looks for nobody",
                        "it left its cluster gracefully before, and has no seeds",
                        "muster join ADDRESS, of any member; for next time `join` or "
@@ -73,14 +73,14 @@ void seeds(const FindingFacts& facts, Findings& out) {
 
 // Reports when most members that acknowledge probes do so only indirectly or over TCP. A single
 // such member is a matter for `muster explain`.
-void detours(const FindingFacts& facts, Findings& out) {
+void check_udp(const Facts& facts, Findings& out) {
     const ProbePaths& paths = facts.paths;
-    if (paths.heard < std::min(paths.others, enough_heard))
+    if (paths.responded < std::min(paths.others, min_responders))
         return;
-    if (paths.streamed > 0 && 2 * paths.streamed > paths.heard) {
+    if (paths.streamed > 0 && 2 * paths.streamed > paths.responded) {
         out.push_back({"UDP does not come through, while TCP does",
                        std::to_string(paths.streamed) + " of " +
-                           api::count_of(paths.heard, "member", "members") +
+                           format::pluralize(paths.responded, "member", "members") +
                            " answered probes by TCP alone in the last minutes",
                        "open UDP port " + std::to_string(facts.bind.port()) +
                            " both ways in the firewalls of this host and of the others, and see "
@@ -88,84 +88,86 @@ void detours(const FindingFacts& facts, Findings& out) {
                            facts.advertise.plain().to_string() +
                            " (behind NAT: musterd --advertise)"});
     } else if (paths.relayed + paths.streamed > 0 &&
-               2 * (paths.relayed + paths.streamed) > paths.heard) {
+               2 * (paths.relayed + paths.streamed) > paths.responded) {
         out.push_back({"packets are lost one way between this agent and others",
                        std::to_string(paths.relayed + paths.streamed) + " of " +
-                           api::count_of(paths.heard, "member", "members") +
+                           format::pluralize(paths.responded, "member", "members") +
                            " answered probes by way of others or by TCP alone in the last minutes",
                        "look for asymmetric routes and for rules of firewalls that let only one "
                        "direction of UDP pass"});
     }
 }
 
-void streams(const FindingFacts& facts, Findings& out) {
-    const Counters& recent = facts.recent;
-    if (recent.exchanges < enough_exchanges || 3 * recent.exchanges_failed < 2 * recent.exchanges ||
-        recent.probes_failed * part_that_fails >= recent.probes)
+void check_tcp(const Facts& facts, Findings& out) {
+    const HealthCounters& recent = facts.recent;
+    if (recent.push_pulls < min_push_pulls ||
+        3 * recent.push_pulls_failed < 2 * recent.push_pulls ||
+        recent.probes_failed * probe_failure_divisor >= recent.probes)
         return;
     out.push_back({"TCP does not come through, while UDP does",
-                   std::to_string(recent.exchanges_failed) + " of " +
-                       api::count_of(recent.exchanges, "exchange", "exchanges") +
+                   std::to_string(recent.push_pulls_failed) + " of " +
+                       format::pluralize(recent.push_pulls, "exchange", "exchanges") +
                        " of state with other members failed in the last minutes",
                    "open TCP port " + std::to_string(facts.bind.port()) +
                        " both ways in the firewalls of this host and of the others: without it "
                        "what gossip misses stays missed, and a partition does not heal"});
 }
 
-void other_family(const FindingFacts& facts, Findings& out) {
-    if (facts.beyond.empty())
+void check_address_family(const Facts& facts, Findings& out) {
+    if (facts.other_family_members.empty())
         return;
     const bool has_ipv4 = facts.bind.is_ipv4();
     out.push_back({std::string("members announce ") + (has_ipv4 ? "IPv6" : "IPv4") +
                        " addresses, and this agent is bound to " + (has_ipv4 ? "IPv4" : "IPv6") +
                        " alone",
-                   listed(facts.beyond),
+                   join_names(facts.other_family_members),
                    std::string("bind this one to both (musterd --bind [::]), or let those announce "
                                "their ") +
                        (has_ipv4 ? "IPv4" : "IPv6") + " address (musterd --advertise)"});
 }
 
-void suspected(const FindingFacts& facts, Findings& out) {
-    const Counters& recent = facts.recent;
-    if (recent.refutations < often_suspected)
+void check_refutations(const Facts& facts, Findings& out) {
+    const HealthCounters& recent = facts.recent;
+    if (recent.refutations < min_refutations)
         return;
-    const bool hears = recent.probes_failed * part_that_fails < recent.probes;
+    const bool receives_acks = recent.probes_failed * probe_failure_divisor < recent.probes;
     out.push_back(
-        {hears ? "others do not hear this agent, while it hears them"
-               : "others do not hear this agent, nor does it hear them",
-         api::count_of(recent.refutations, "suspicion", "suspicions") +
+        {receives_acks ? "others do not hear this agent, while it hears them"
+                       : "others do not hear this agent, nor does it hear them",
+         format::pluralize(recent.refutations, "suspicion", "suspicions") +
              " of this agent refuted in the last minutes; " + std::to_string(recent.probes_failed) +
-             " of its own " + api::count_of(recent.probes, "probe", "probes") + " failed",
+             " of its own " + format::pluralize(recent.probes, "probe", "probes") + " failed",
          "see whether others reach " + facts.advertise.plain().to_string() +
              " by UDP (musterd --advertise), what is lost on the way there, and whether this host "
              "is short of CPU"});
 }
 
-void silence(const FindingFacts& facts, Findings& out) {
-    const Counters& recent = facts.recent;
-    if (recent.probes < enough_probes || recent.probes_failed * part_that_fails < recent.probes ||
-        recent.refutations >= often_suspected)
+void check_probe_failures(const Facts& facts, Findings& out) {
+    const HealthCounters& recent = facts.recent;
+    if (recent.probes < min_probes ||
+        recent.probes_failed * probe_failure_divisor < recent.probes ||
+        recent.refutations >= min_refutations)
         return;
     out.push_back({"many probes of this agent fail",
                    std::to_string(recent.probes_failed) + " of " +
-                       api::count_of(recent.probes, "probe", "probes") +
+                       format::pluralize(recent.probes, "probe", "probes") +
                        " failed in the last minutes",
                    "look at the network of this host: packets are lost on the way to many members, "
                    "or many of them have gone at once"});
 }
 
-void own_stalls(const FindingFacts& facts, Findings& out) {
-    if (facts.recent.stalls < often_stalled && facts.worst_lag < long_stall)
+void check_stalls(const Facts& facts, Findings& out) {
+    if (facts.recent.stalls < min_stalls && facts.worst_lag < long_stall)
         return;
     out.push_back({"this agent does not run when it should",
-                   api::count_of(facts.recent.stalls, "stall", "stalls") +
+                   format::pluralize(facts.recent.stalls, "stall", "stalls") +
                        " in the last minutes; its latest turn came " + rounded(facts.worst_lag) +
                        " late",
                    "give musterd its CPU: look at the load of this host, at limits on the service "
                    "(CPUQuota), at swapping, and at pauses of a virtual machine"});
 }
 
-void own_health(const FindingFacts& facts, Findings& out) {
+void check_health_score(const Facts& facts, Findings& out) {
     if (facts.health == 0)
         return;
     out.push_back(
@@ -175,16 +177,16 @@ void own_health(const FindingFacts& facts, Findings& out) {
          "load and the network of this host"});
 }
 
-void keys(const FindingFacts& facts, Findings& out) {
-    for (const FindingFacts::Sender& sender : facts.undeciphered)
-        out.push_back(
-            {"packets from " + sender.who + " cannot be decrypted",
-             api::count_of(sender.packets, "packet", "packets") + " that none of our keys opens",
-             "compare the keys of both (muster keys status, and the keyring files): its "
-             "key is not in this agent's keyring"});
+void check_keys(const Facts& facts, Findings& out) {
+    for (const Facts::Sender& sender : facts.decrypt_failures)
+        out.push_back({"packets from " + sender.description + " cannot be decrypted",
+                       format::pluralize(sender.packets, "packet", "packets") +
+                           " that none of our keys opens",
+                       "compare the keys of both (muster keys status, and the keyring files): its "
+                       "key is not in this agent's keyring"});
 }
 
-void address(const FindingFacts& facts, Findings& out) {
+void check_advertise_address(const Facts& facts, Findings& out) {
     if (facts.advertise_warning.empty())
         return;
     out.push_back({"the address that this agent advertises may not be reachable for others",
@@ -192,33 +194,34 @@ void address(const FindingFacts& facts, Findings& out) {
                    "say which address others can reach: musterd --advertise ADDR[:PORT]"});
 }
 
-void same_address(const FindingFacts& facts, Findings& out) {
-    for (const std::string& name : facts.same_address)
+void check_duplicate_address(const Facts& facts, Findings& out) {
+    for (const std::string& name : facts.members_at_own_address)
         out.push_back({name + " and this agent announce the same address",
                        facts.advertise.plain().to_string(),
                        "let each announce its own: take `advertise` out of the configuration that "
                        "was copied, or correct it (musterd --advertise ADDR[:PORT])"});
 }
 
-void weakened(const FindingFacts& facts, Findings& out) {
-    if (!facts.weakened)
+void check_missing_voters(const Facts& facts, Findings& out) {
+    if (!facts.reduced_quorum)
         return;
-    const FindingFacts::Weakened& found = *facts.weakened;
-    const std::size_t there = found.voters - found.missing.size();
-    out.push_back({there == found.needed ? "a voter is missing: if one more is lost nobody can lead"
-                                         : "a voter is missing",
-                   std::to_string(there) + " of " + api::count_of(found.voters, "voter", "voters") +
-                       " reachable since " + found.since + ", " + std::to_string(found.needed) +
-                       " are needed; not: " + listed(found.missing),
-                   "bring it back with its data directory; if it is gone for good, give its place "
-                   "to another: muster voters replace NAME NEW"});
+    const Facts::ReducedQuorum& found = *facts.reduced_quorum;
+    const std::size_t reachable = found.voters - found.missing_voters.size();
+    out.push_back(
+        {reachable == found.needed ? "a voter is missing: if one more is lost nobody can lead"
+                                   : "a voter is missing",
+         std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
+             " reachable since " + found.since + ", " + std::to_string(found.needed) +
+             " are needed; not: " + join_names(found.missing_voters),
+         "bring it back with its data directory; if it is gone for good, give its place "
+         "to another: muster voters replace NAME NEW"});
 }
 
-void leaderless(const FindingFacts& facts, Findings& out) {
-    if (!facts.leaderless)
+void check_leader(const Facts& facts, Findings& out) {
+    if (!facts.no_leader)
         return;
-    const FindingFacts::Leaderless& found = *facts.leaderless;
-    if (found.missing.empty()) {
+    const Facts::NoLeader& found = *facts.no_leader;
+    if (found.missing_voters.empty()) {
         out.push_back({"there is no leader: the cluster of voters is not founded",
                        found.reason + ", since " + found.since,
                        "start musterd on all that are to vote, with --voter and the same --expect: "
@@ -226,14 +229,14 @@ void leaderless(const FindingFacts& facts, Findings& out) {
         return;
     }
     out.push_back({"nobody can lead: no majority of the voters is reachable",
-                   std::to_string(found.missing.size()) + " of " +
-                       api::count_of(found.voters, "voter", "voters") + " missing since " +
-                       found.since + ": " + listed(found.missing),
+                   std::to_string(found.missing_voters.size()) + " of " +
+                       format::pluralize(found.voters, "voter", "voters") + " missing since " +
+                       found.since + ": " + join_names(found.missing_voters),
                    "bring them back with their data directories, which are their votes; if they "
                    "are gone for good, see \"Lost majority\" in docs/operations.md"});
 }
 
-void clusters(const FindingFacts& facts, Findings& out) {
+void check_voter_clusters(const Facts& facts, Findings& out) {
     for (const std::string& other : facts.other_clusters)
         out.push_back({"there is more than one cluster of voters among the members",
                        "besides that of this agent: " + other,
@@ -241,28 +244,29 @@ void clusters(const FindingFacts& facts, Findings& out) {
                        "reset"});
 }
 
-void names(const FindingFacts& facts, Findings& out) {
-    for (const FindingFacts::Claim& claim : facts.claims)
-        out.push_back({claim.own ? "another host has the name of this agent, " + claim.name
-                                 : "two hosts have the name " + claim.name,
-                       claim.ours + " and " + claim.other + " claimed it in the last minutes",
-                       claim.own ? "give one of the two another name (musterd --node NAME)"
-                                 : "if the host has moved, or was replaced: wait, the new one has "
-                                   "the name some two minutes after the old one has failed; if "
-                                   "there are two: give one another name (musterd --node NAME)"});
+void check_name_conflicts(const Facts& facts, Findings& out) {
+    for (const Facts::Conflict& conflict : facts.conflicts)
+        out.push_back({conflict.own ? "another host has the name of this agent, " + conflict.name
+                                    : "two hosts have the name " + conflict.name,
+                       conflict.ours + " and " + conflict.other + " claimed it in the last minutes",
+                       conflict.own
+                           ? "give one of the two another name (musterd --node NAME)"
+                           : "if the host has moved, or was replaced: wait, the new one has "
+                             "the name some two minutes after the old one has failed; if "
+                             "there are two: give one another name (musterd --node NAME)"});
 }
 
-void missed_events(const FindingFacts& facts, Findings& out) {
+void check_missed_events(const Facts& facts, Findings& out) {
     if (facts.recent.missed_events == 0)
         return;
     out.push_back({"this agent has missed user events",
-                   api::count_of(facts.recent.missed_events, "event", "events") +
+                   format::pluralize(facts.recent.missed_events, "event", "events") +
                        " came in the last minutes after more others than are remembered",
                    "fire fewer and smaller ones, wherever that is: gossip carries only so many, "
                    "and a serf refuses none"});
 }
 
-void clock(const FindingFacts& facts, Findings& out) {
+void check_clock(const Facts& facts, Findings& out) {
     if (!facts.clock_step)
         return;
     const bool forward = *facts.clock_step > Duration::zero();
@@ -274,53 +278,53 @@ void clock(const FindingFacts& facts, Findings& out) {
          "on it, the times in the history do"});
 }
 
-void disk(const FindingFacts& facts, Findings& out) {
-    if (!facts.store_trouble.empty())
-        out.push_back({"this agent cannot keep its state", facts.store_trouble,
+void check_disk(const Facts& facts, Findings& out) {
+    if (!facts.store_error.empty())
+        out.push_back({"this agent cannot keep its state", facts.store_error,
                        "make room on the disk, or see to the rights of its data directory: until "
                        "then a restart forgets what is new"});
-    if (!facts.vote_trouble.empty())
+    if (!facts.vote_error.empty())
         out.push_back(
-            {"this agent does not vote", facts.vote_trouble,
+            {"this agent does not vote", facts.vote_error,
              "make room on the disk, or see to the rights of its data directory, and then "
              "restart musterd: until then one more lost voter may leave the cluster "
              "without a leader"});
-    if (!facts.journal_trouble.empty())
-        out.push_back({"the history cannot be written", facts.journal_trouble,
+    if (!facts.journal_error.empty())
+        out.push_back({"the history cannot be written", facts.journal_error,
                        "make room on the disk, or see to the rights of its data directory: until "
                        "then the history waits in memory"});
     if (facts.recent.journal_lost > 0)
         out.push_back({"changes are missing in the history",
-                       api::count_of(facts.recent.journal_lost, "change", "changes") +
+                       format::pluralize(facts.recent.journal_lost, "change", "changes") +
                            " not written in the last minutes",
                        "see why the disk is slow; the members themselves are right"});
     if (facts.recent.log_dropped > 0)
         out.push_back({"log lines are dropped",
-                       api::count_of(facts.recent.log_dropped, "line", "lines") +
+                       format::pluralize(facts.recent.log_dropped, "line", "lines") +
                            " dropped in the last minutes",
                        "see why whoever reads the log (journald, a pipe) is too slow"});
 }
 
-void hooks_in_trouble(const FindingFacts& facts, Findings& out) {
+void check_hooks(const Facts& facts, Findings& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
-        if (hook.breaker != hooks::Breaker::State::Closed)
+        if (hook.breaker != hooks::CircuitBreaker::State::Closed)
             out.push_back({"hook " + hook.name + " is stopped, since it keeps failing",
                            hook.last_why + "; " +
-                               api::count_of(hook.waiting, "event waits", "events wait") +
+                               format::pluralize(hook.waiting, "event waits", "events wait") +
                                " for it",
                            "mend its program (muster hooks test " + hook.name +
                                " shows what it says); nothing that waits is lost"});
         if (hook.dead > 0)
             out.push_back({"events of hook " + hook.name + " are set aside",
-                           api::count_of(hook.dead, "event", "events") +
+                           format::pluralize(hook.dead, "event", "events") +
                                ", each after its last try" +
                                (hook.last_why.empty() ? "" : "; lately: " + hook.last_why),
                            "muster hooks list --dead " + hook.name +
                                " shows them; when it is mended, muster hooks replay " + hook.name +
                                " --all"});
-        if (hook.untold > 0)
+        if (hook.unreported > 0)
             out.push_back({"hook " + hook.name + " is too slow for its events",
-                           api::count_of(hook.untold, "event", "events") +
+                           format::pluralize(hook.unreported, "event", "events") +
                                " not kept, since its queue was full: it is told so when there is "
                                "room",
                            "make it faster, give it more concurrency, or a larger queue"});
@@ -329,14 +333,30 @@ void hooks_in_trouble(const FindingFacts& facts, Findings& out) {
 
 }  // namespace
 
-Findings findings(const FindingFacts& facts) {
+Findings diagnose(const Facts& facts) {
     Findings out;
-    for (const auto rule : {seeds,   own_stalls,    address,    same_address, other_family,
-                            detours, streams,       suspected,  silence,      own_health,
-                            missing, keys,          leaderless, weakened,     clusters,
-                            names,   missed_events, clock,      disk,         hooks_in_trouble})
+    for (const auto rule : {check_seeds,
+                            check_stalls,
+                            check_advertise_address,
+                            check_duplicate_address,
+                            check_address_family,
+                            check_udp,
+                            check_tcp,
+                            check_refutations,
+                            check_probe_failures,
+                            check_health_score,
+                            check_missing_members,
+                            check_keys,
+                            check_leader,
+                            check_missing_voters,
+                            check_voter_clusters,
+                            check_name_conflicts,
+                            check_missed_events,
+                            check_clock,
+                            check_disk,
+                            check_hooks})
         rule(facts, out);
     return out;
 }
 
-}  // namespace muster
+}  // namespace muster::diagnostics

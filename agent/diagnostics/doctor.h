@@ -16,68 +16,69 @@
 #include "agent/node/node.h"
 #include "swim/base/time.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
-struct FindingFacts {
+struct Facts {
     bool alone = false;  // no other member is present
     // Seed names that do not resolve, each with the error.
     std::vector<std::string> unresolved_seeds;
     // Seeds that could not be joined, each with the error. Unless the agent is alone, this lists
     // only seeds at whose address no member is known.
-    std::vector<std::string> silent_seeds;
-    bool looks_for_nobody = false;  // the agent is alone, left earlier, and has no seeds
+    std::vector<std::string> unreachable_seeds;
+    bool left_without_seeds = false;  // the agent is alone, left earlier, and has no seeds
     // Set if the agent is alone and its only seed is its own advertised address, which does not
     // belong to this host.
     std::string own_seed;
-    std::vector<std::string> same_address;  // other members that advertise our address
-    std::vector<std::string> beyond;        // members in an address family that we are not bound to
+    std::vector<std::string> members_at_own_address;  // other members that advertise our address
+    std::vector<std::string>
+        other_family_members;  // members in an address family that we are not bound to
     Endpoint bind;
     unsigned health = 0;
     // Set if fewer than half of the members are reachable. Describes how many are, and since when.
     std::optional<std::string> missing_since;
     ProbePaths paths;
-    Counters recent;
+    HealthCounters recent;
     Duration worst_lag{};  // the recent maximum of the event loop's lag
     // A sender of packets that failed to decrypt, such as "10.0.0.7 (n3)".
     struct Sender {
-        std::string who;
+        std::string description;
         std::uint64_t packets = 0;
     };
-    std::vector<Sender> undeciphered;
+    std::vector<Sender> decrypt_failures;
     Endpoint advertise;
     std::string advertise_warning;  // empty if there is none
-    std::string store_trouble;      // each of these three is empty if writes succeed
-    std::string journal_trouble;
-    std::string vote_trouble;
+    std::string store_error;        // each of these three is empty if writes succeed
+    std::string journal_error;
+    std::string vote_error;
     // No leader can be elected.
-    struct Leaderless {
+    struct NoLeader {
         std::string since;
-        std::vector<std::string> missing;  // empty if the cluster is not bootstrapped
+        std::vector<std::string> missing_voters;  // empty if the cluster is not bootstrapped
         std::size_t voters = 0;
         std::string reason;
     };
-    std::optional<Leaderless> leaderless;
+    std::optional<NoLeader> no_leader;
     // A leader can be elected, but a voter is missing.
-    struct Weakened {
+    struct ReducedQuorum {
         std::string since;
-        std::vector<std::string> missing;
+        std::vector<std::string> missing_voters;
         std::size_t voters = 0;
         std::size_t needed = 0;
     };
-    std::optional<Weakened> weakened;
+    std::optional<ReducedQuorum> reduced_quorum;
     std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter cluster
     std::optional<Duration> clock_step;       // a recent wall clock step; positive is forward
-    struct Claim {
+    struct Conflict {
         std::string name;
         std::string ours;  // the address that we have on record for the name
         std::string other;
         bool own = false;  // the name is this agent's
     };
-    std::vector<Claim> claims;  // recent name conflicts
+    std::vector<Conflict> conflicts;  // recent name conflicts
     std::vector<hooks::HookStatus> hooks;
 };
 
 // Applies all rules. Findings that can explain other findings come first.
-std::vector<api::Finding> findings(const FindingFacts& facts);
+std::vector<api::Finding> diagnose(const Facts& facts);
 
-}  // namespace muster
+}  // namespace muster::diagnostics

@@ -17,10 +17,10 @@
 #include "agent/cluster/events.h"
 #include "swim/base/time.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
 // Totals since the agent started.
-struct Counters {
+struct HealthCounters {
     std::uint64_t probes = 0;
     std::uint64_t probes_failed = 0;
     std::uint64_t refutations = 0;  // of suspicions about this agent
@@ -28,23 +28,24 @@ struct Counters {
     std::uint64_t log_dropped = 0;
     std::uint64_t journal_lost = 0;
     std::uint64_t missed_events = 0;
-    std::uint64_t exchanges = 0;  // with members that were alive
-    std::uint64_t exchanges_failed = 0;
+    std::uint64_t push_pulls = 0;  // with members that were alive
+    std::uint64_t push_pulls_failed = 0;
 };
 
-class Checkup {
+class HealthWindow {
 public:
-    static constexpr Duration pace = std::chrono::seconds(10);
+    static constexpr Duration sample_interval = std::chrono::seconds(10);
     static constexpr Duration epoch = std::chrono::minutes(5);
-    static constexpr Duration memory = std::chrono::hours(1);  // how long a clock step is reported
-    static constexpr std::size_t most_conflicts = 8;
+    static constexpr Duration clock_step_ttl =
+        std::chrono::hours(1);  // how long a clock step is reported
+    static constexpr std::size_t max_conflicts = 8;
     // Longer than a normal election or a restart of all voters.
-    static constexpr Duration leaderless_patience = std::chrono::seconds(15);
+    static constexpr Duration leaderless_timeout = std::chrono::seconds(15);
     // Longer than a reboot of one host.
-    static constexpr Duration voter_patience = std::chrono::minutes(5);
-    static constexpr Duration conflict_memory = std::chrono::minutes(10);
+    static constexpr Duration missing_voter_timeout = std::chrono::minutes(5);
+    static constexpr Duration conflict_ttl = std::chrono::minutes(10);
 
-    struct Step {
+    struct ClockStep {
         TimePoint at;   // when it was detected
         Duration by{};  // positive if the wall clock jumped forward
     };
@@ -53,38 +54,38 @@ public:
         NameConflict claim;
     };
 
-    bool due(TimePoint now) const { return now >= next_; }
+    bool due(TimePoint now) const { return now >= next_sample_; }
     // Takes a sample. `wall_ns` is the Unix time at `now`.
-    void look(TimePoint now, std::int64_t wall_ns, const Counters& counters);
-    void note(TimePoint now, const NameConflict& conflict);
+    void sample(TimePoint now, std::int64_t wall_ns, const HealthCounters& counters);
+    void record_conflict(TimePoint now, const NameConflict& conflict);
     // Records whether the voters can elect a leader and whether all are reachable. Call this with
     // every sample.
-    void note_voters(TimePoint now, bool can_elect, bool complete);
+    void record_voters(TimePoint now, bool can_elect, bool all_present);
 
     // Returns the recent increase of each counter.
-    Counters recent(const Counters& now) const;
+    HealthCounters recent(const HealthCounters& totals) const;
     // Returns the last step of the wall clock, or nullopt if there was none in the last hour.
-    std::optional<Step> step(TimePoint now) const;
+    std::optional<ClockStep> clock_step(TimePoint now) const;
     // Returns since when no leader can be elected, or nullopt unless that has lasted for
     // leaderless_timeout.
-    std::optional<TimePoint> leaderless(TimePoint now) const;
+    std::optional<TimePoint> leaderless_since(TimePoint now) const;
     // Returns since when a voter has been missing, or nullopt unless that has lasted for
     // missing_voter_timeout.
-    std::optional<TimePoint> incomplete(TimePoint now) const;
+    std::optional<TimePoint> voter_missing_since(TimePoint now) const;
     // Returns the name conflicts within conflict_ttl, one per name.
     std::vector<Conflict> conflicts(TimePoint now) const;
 
 private:
-    TimePoint next_{};
+    TimePoint next_sample_{};
     TimePoint epoch_ends_{};
-    Counters before_;
-    Counters mark_;
+    HealthCounters baseline_;
+    HealthCounters next_baseline_;
     std::optional<std::int64_t> offset_;  // wall clock minus node clock at the last sample
-    TimePoint looked_{};
-    std::optional<Step> step_;
+    TimePoint last_sample_{};
+    std::optional<ClockStep> clock_step_;
     std::vector<Conflict> conflicts_;
-    std::optional<TimePoint> leaderless_;
-    std::optional<TimePoint> incomplete_;
+    std::optional<TimePoint> leaderless_since_;
+    std::optional<TimePoint> voter_missing_since_;
 };
 
-}  // namespace muster
+}  // namespace muster::diagnostics

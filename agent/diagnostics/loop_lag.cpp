@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-namespace muster {
+namespace muster::diagnostics {
 
-void LoopLag::note(TimePoint now, TimePoint due) {
+void LoopLag::record(TimePoint now, TimePoint due) {
     const Duration late = due < now ? now - due : Duration{};
     const auto bucket = std::lower_bound(bounds.begin(), bounds.end(), late) - bounds.begin();
     ++counts_[static_cast<std::size_t>(bucket)];
@@ -16,4 +16,4 @@ void LoopLag::note(TimePoint now, TimePoint due) {
     }
 }
 
-}  // namespace muster
+}  // namespace muster::diagnostics

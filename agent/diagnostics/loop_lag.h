@@ -10,7 +10,7 @@
 
 #include "swim/base/time.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
 class LoopLag {
 public:
@@ -23,17 +23,19 @@ public:
         std::chrono::milliseconds(500),  std::chrono::milliseconds(1000),
         std::chrono::milliseconds(2000), std::chrono::milliseconds(5000)};
     // How long the maximum is kept.
-    static constexpr Duration memory = std::chrono::minutes(10);
+    static constexpr Duration worst_ttl = std::chrono::minutes(10);
 
     // Records a loop iteration that was due at `due`. An early iteration has zero lag.
-    void note(TimePoint now, TimePoint due);
+    void record(TimePoint now, TimePoint due);
 
     // Returns the number of iterations in each bucket. The counts are not cumulative.
     std::span<const std::uint64_t> counts() const { return counts_; }
     std::uint64_t turns() const { return turns_; }
     Duration sum() const { return sum_; }
     // Returns the largest lag of roughly the last ten minutes.
-    Duration worst(TimePoint now) const { return now - worst_at_ <= memory ? worst_ : Duration{}; }
+    Duration worst(TimePoint now) const {
+        return now - worst_at_ <= worst_ttl ? worst_ : Duration{};
+    }
 
 private:
     std::array<std::uint64_t, bounds.size() + 1> counts_{};
@@ -43,4 +45,4 @@ private:
     TimePoint worst_at_{};
 };
 
-}  // namespace muster
+}  // namespace muster::diagnostics

@@ -1,12 +1,13 @@
 #include "agent/diagnostics/partition_detector.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
-std::optional<api::Turnout> Missing::look(TimePoint now, const api::Turnout& turnout) {
-    if (now < settled_ || turnout.fewer_than_half() == since_.has_value())
+std::optional<events::Reachability> PartitionDetector::check(
+    TimePoint now, const events::Reachability& reachability) {
+    if (now < enabled_at_ || reachability.fewer_than_half() == since_.has_value())
         return std::nullopt;
-    since_ = turnout.fewer_than_half() ? std::optional(now) : std::nullopt;
-    return turnout;
+    since_ = reachability.fewer_than_half() ? std::optional(now) : std::nullopt;
+    return reachability;
 }
 
-}  // namespace muster
+}  // namespace muster::diagnostics

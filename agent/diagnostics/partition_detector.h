@@ -11,22 +11,23 @@
 #include "agent/events/reachability.h"
 #include "swim/base/time.h"
 
-namespace muster {
+namespace muster::diagnostics {
 
-class Missing {
+class PartitionDetector {
 public:
     // Enables detection from `start` on.
-    void judge_from(TimePoint settled) { settled_ = settled; }
+    void enable_at(TimePoint start) { enabled_at_ = start; }
     // Returns `reachability` if it has crossed the threshold in either direction, otherwise
     // nullopt.
-    std::optional<api::Turnout> look(TimePoint now, const api::Turnout& turnout);
+    std::optional<events::Reachability> check(TimePoint now,
+                                              const events::Reachability& reachability);
     // Returns since when fewer than half are alive. nullopt if at least half are, or if detection
     // is not enabled yet.
     const std::optional<TimePoint>& since() const { return since_; }
 
 private:
-    TimePoint settled_ = never;
+    TimePoint enabled_at_ = never;
     std::optional<TimePoint> since_;
 };
 
-}  // namespace muster
+}  // namespace muster::diagnostics

@@ -13,84 +13,84 @@ namespace {
 using std::chrono::milliseconds;
 
 // Rounds up, so that a peer that waits this long does not wake too early.
-std::uint32_t whole_ms(Duration left) {
+std::uint32_t ceil_ms(Duration left) {
     const auto ms = std::chrono::ceil<milliseconds>(std::max(left, Duration::zero())).count();
     return static_cast<std::uint32_t>(std::min<milliseconds::rep>(ms, max_promise_ms));
 }
 
 }  // namespace
 
-Ballot::Ballot(State given, TimePoint start)
-    : state(std::move(given)),
+Ballot::Ballot(HardState initial, TimePoint start)
+    : state(std::move(initial)),
       wait_until_(state.longest_promise_ms == 0 ? TimePoint::min()
                                                 : start + milliseconds(state.longest_promise_ms)) {}
 
 std::uint32_t Ballot::promise_left_ms(TimePoint now) const {
     const TimePoint end = std::max(promise_.until, wait_until_);
-    return now >= end ? 0 : whole_ms(end - now);
+    return now >= end ? 0 : ceil_ms(end - now);
 }
 
-void Ballot::rise(Term term) {
+void Ballot::raise_term(Term term) {
     if (term > state.term) {
         state.term = term;
         state.voted_for = no_voter;
     }
 }
 
-PreVoteAnswer Ballot::pre_vote(TimePoint now, const PreVote& asked) const {
-    PreVoteAnswer answer;
-    answer.asked = asked.asked;
-    answer.promise_left_ms = promise_left_ms(now);
-    answer.granted = asked.asked > state.term && asked.key >= state.key() && free(now);
-    if (state.key() > asked.key) {
-        answer.record = state.record;
+PreVoteAnswer Ballot::pre_vote(TimePoint now, const PreVote& request) const {
+    PreVoteAnswer response;
+    response.asked = request.asked;
+    response.promise_left_ms = promise_left_ms(now);
+    response.granted = request.asked > state.term && request.key >= state.key() && is_free(now);
+    if (state.key() > request.key) {
+        response.record = state.record;
     }
-    return answer;
+    return response;
 }
 
-VoteAnswer Ballot::vote(TimePoint now, VoterId from, Term term, const Vote& asked) {
-    VoteAnswer answer;
-    answer.asked = term;
-    answer.promise_left_ms = promise_left_ms(now);
-    const bool handed_over = asked.transfer_of != 0 && asked.transfer_of == promise_.term;
-    if (handed_over && past_wait(now)) {
-        end_promise(now, asked.transfer_of);
+VoteAnswer Ballot::vote(TimePoint now, VoterId from, Term term, const Vote& request) {
+    VoteAnswer response;
+    response.asked = term;
+    response.promise_left_ms = promise_left_ms(now);
+    const bool is_transfer = request.transfer_of != 0 && request.transfer_of == promise_.term;
+    if (is_transfer && startup_wait_over(now)) {
+        end_promise(now, request.transfer_of);
     }
-    if (!free(now) || term < state.term) {
-        return answer;
+    if (!is_free(now) || term < state.term) {
+        return response;
     }
-    rise(term);
-    if (asked.key < state.key()) {
-        answer.record = state.record;
-        return answer;
+    raise_term(term);
+    if (request.key < state.key()) {
+        response.record = state.record;
+        return response;
     }
     if (state.voted_for != no_voter && state.voted_for != from) {
-        return answer;
+        return response;
     }
     state.voted_for = from;
-    answer.granted = true;
-    return answer;
+    response.granted = true;
+    return response;
 }
 
 AppendAnswer Ballot::append(TimePoint now, VoterId from, Term term, const Append& append) {
-    AppendAnswer answer;
-    answer.seq = append.seq;
-    answer.ready = past_wait(now);
+    AppendAnswer response;
+    response.seq = append.seq;
+    response.ready = startup_wait_over(now);
     if (term >= state.term) {
-        rise(term);
+        raise_term(term);
         state.longest_promise_ms = std::max(state.longest_promise_ms, append.promise_ms);
         const std::uint64_t last = promise_.term == term ? promise_.seq : 0;
         if (term > released_term_ && append.seq > last) {
             const TimePoint end = now + milliseconds(append.promise_ms);
             promise_ = {std::max(promise_.until, end), term, from, append.seq};
         }
-        answer.promised = term > released_term_ && append.seq >= last;
+        response.promised = term > released_term_ && append.seq >= last;
         if (append.record) {
-            learn(*append.record);
+            adopt_record(*append.record);
         }
     }
-    answer.key = state.key();
-    return answer;
+    response.key = state.key();
+    return response;
 }
 
 void Ballot::release(TimePoint now, VoterId from, Term term) {
@@ -107,26 +107,26 @@ void Ballot::end_promise(TimePoint now, Term term) {
     }
 }
 
-bool Ballot::learn(const Record& record) {
+bool Ballot::adopt_record(const Record& record) {
     if (record.key <= state.key()) {
         return false;
     }
-    rise(record.key.term);
+    raise_term(record.key.term);
     state.record = record;
     return true;
 }
 
-bool Ballot::adopt(TimePoint now, Term term) {
-    if (term <= state.term || !free(now)) {
+bool Ballot::adopt_term(TimePoint now, Term term) {
+    if (term <= state.term || !is_free(now)) {
         return false;
     }
-    rise(term);
+    raise_term(term);
     return true;
 }
 
-void Ballot::stand(Term term) {
+void Ballot::vote_for_self(Term term) {
     MUSTER_ASSERT(term > state.term);
-    rise(term);
+    raise_term(term);
     state.voted_for = state.id;
 }
 

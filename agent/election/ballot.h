@@ -31,12 +31,12 @@ struct Promise {
 class Ballot {
 public:
     // `start` is the start of this process. A new id has made no promises, so it does not wait.
-    Ballot(State given, TimePoint start);
+    Ballot(HardState initial, TimePoint start);
 
     // ---- Rules. `from` and `term` come from the message's header. ----
 
-    PreVoteAnswer pre_vote(TimePoint now, const PreVote& asked) const;
-    VoteAnswer vote(TimePoint now, VoterId from, Term term, const Vote& asked);
+    PreVoteAnswer pre_vote(TimePoint now, const PreVote& request) const;
+    VoteAnswer vote(TimePoint now, VoterId from, Term term, const Vote& request);
     // An Append that this process has already handled does not extend the promise, because it may
     // be a replay.
     AppendAnswer append(TimePoint now, VoterId from, Term term, const Append& append);
@@ -44,30 +44,30 @@ public:
     void release(TimePoint now, VoterId from, Term term);
     // Adopts a newer record, and raises the term to at least the record's. Returns false if the
     // record is not newer.
-    bool learn(const Record& record);
+    bool adopt_record(const Record& record);
     // Adopts a higher term from a rejection, and returns true if it did. Does nothing during a
     // promise, because the current leader would lose this voter.
-    bool adopt(TimePoint now, Term term);
+    bool adopt_term(TimePoint now, Term term);
     // Votes for this node in `term`.
     // REQUIRES: free(now), or the promise was released; term > state.term
-    void stand(Term term);
+    void vote_for_self(Term term);
     // Makes the same promise that the leader requests from the other voters.
     void promise_self(TimePoint until);
 
     // ---- Accessors ----
 
     // Returns true if neither a promise nor the wait after startup prevents a vote.
-    bool free(TimePoint now) const { return now >= promise_.until && now >= wait_until_; }
-    bool past_wait(TimePoint now) const { return now >= wait_until_; }
+    bool is_free(TimePoint now) const { return now >= promise_.until && now >= wait_until_; }
+    bool startup_wait_over(TimePoint now) const { return now >= wait_until_; }
     const Promise& promise() const { return promise_; }
     TimePoint wait_until() const { return wait_until_; }
     Term released_term() const { return released_term_; }
     std::uint32_t promise_left_ms(TimePoint now) const;
 
-    State state;
+    HardState state;
 
 private:
-    void rise(Term term);
+    void raise_term(Term term);
     void end_promise(TimePoint now, Term term);
 
     Promise promise_;

@@ -34,9 +34,9 @@ bool is_listed(const Config& config, const Bytes& name) {
 
 // Returns true for a dead member of the cluster that this node was reset out of. The operator has
 // abandoned that cluster, so it is not one to join, and the member's `expect` does not count.
-bool is_abandoned(const State& state, const Seen& member) {
-    return !member.alive && member.mark.cluster != no_cluster &&
-           state.forsaken == member.mark.cluster;
+bool is_abandoned(const HardState& state, const MemberHint& member) {
+    return !member.alive && member.tag.cluster != no_cluster &&
+           state.forsaken == member.tag.cluster;
 }
 
 bool matches_config(const Config& config, const Record& plan) {
@@ -49,14 +49,15 @@ bool matches_config(const Config& config, const Record& plan) {
 // Returns the voters of a new cluster: the configured list, or else the `expect` candidates with
 // the lowest names. Returns an empty list if a bootstrap is not possible, or if another node must
 // coordinate it. The coordinator is the participant with the lowest name.
-std::vector<Voter> initial_voters(const Config& config, const State& state, const View& hints) {
-    const std::size_t needed = config.founders();
+std::vector<Voter> initial_voters(const Config& config, const HardState& state,
+                                  const GossipHints& hints) {
+    const std::size_t needed = config.bootstrap_size();
     if (!config.candidate || state.record || state.lock || config.cluster || needed == 0) {
         return {};
     }
     std::vector<Voter> voters{{config.name, state.id, config.priority}};
     for (const auto& [name, member] : hints.members()) {
-        const Mark& tag = member.mark;
+        const CandidateTag& tag = member.tag;
         if (!tag.candidate || name == config.name || is_abandoned(state, member)) {
             continue;
         }
@@ -82,12 +83,12 @@ std::vector<Voter> initial_voters(const Config& config, const State& state, cons
 
 // Returns a participant with the id that it has until the decision, or null if that is unknown. The
 // plan of a recovery contains new ids, so the old one comes from the record.
-const Voter* current_identity(const State& state, const Lock& lock, const Voter& participant) {
+const Voter* current_identity(const HardState& state, const Lock& lock, const Voter& participant) {
     return lock.recover ? state.record->voter_named(participant.name) : &participant;
 }
 
 // Returns why this node refuses to lock itself to the attempt, or an empty string if it agrees.
-std::string lock_error(const Config& config, const State& state, const LockRequest& request,
+std::string lock_error(const Config& config, const HardState& state, const LockRequest& request,
                        bool isolated) {
     if (state.lock && state.lock->attempt != request.attempt) {
         return "it takes part in another attempt, of " + state.lock->founder_name +
@@ -124,7 +125,7 @@ bool Bootstrap::is_bootstrap_message(const Body& body) {
            std::holds_alternative<Cancel>(body) || std::holds_alternative<LockAsk>(body);
 }
 
-bool Bootstrap::matches_attempt(const State& state, const Body& body) {
+bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
     const auto is_ours = [&state](ClusterId attempt) {
         return attempt != no_cluster &&
                (attempt == state.decided || (state.lock && state.lock->attempt == attempt));
@@ -139,11 +140,12 @@ bool Bootstrap::matches_attempt(const State& state, const Body& body) {
     return query != nullptr && is_ours(query->attempt);
 }
 
-bool Bootstrap::is_coordinator(const State& state) {
+bool Bootstrap::is_coordinator(const HardState& state) {
     return state.lock && state.lock->founder == state.id;
 }
 
-std::string Bootstrap::blocked_reason(const Config& config, const State& state, const View& hints) {
+std::string Bootstrap::blocked_reason(const Config& config, const HardState& state,
+                                      const GossipHints& hints) {
     if (state.record || config.cluster) {
         return {};
     }
@@ -155,7 +157,7 @@ std::string Bootstrap::blocked_reason(const Config& config, const State& state, 
     std::size_t expect = config.expect;
     std::size_t present = config.candidate ? 1 : 0;
     for (const auto& [name, member] : hints.members()) {
-        const Mark& tag = member.mark;
+        const CandidateTag& tag = member.tag;
         if (!tag.candidate || name == config.name || is_abandoned(state, member)) {
             continue;
         }
@@ -194,8 +196,8 @@ std::string Bootstrap::blocked_reason(const Config& config, const State& state, 
 
 // ---- Timers ----
 
-void Bootstrap::reschedule(TimePoint now, const Config& config, const State& state,
-                           const View& hints) {
+void Bootstrap::reschedule(TimePoint now, const Config& config, const HardState& state,
+                           const GossipHints& hints) {
     if (!joined_ || initial_voters(config, state, hints).empty()) {
         complete_since_ = never;
         begin_at_ = never;
@@ -207,7 +209,7 @@ void Bootstrap::reschedule(TimePoint now, const Config& config, const State& sta
     begin_at_ = std::max(complete_since_ + bootstrap_delay, not_before_);
 }
 
-TimePoint Bootstrap::next_deadline(const State& state) const {
+TimePoint Bootstrap::next_deadline(const HardState& state) const {
     TimePoint next = retransmit_at_;
     if (is_coordinator(state)) {
         next = std::min(next, timeout_at_);
@@ -215,15 +217,16 @@ TimePoint Bootstrap::next_deadline(const State& state) const {
     return state.lock || state.record ? next : std::min(next, begin_at_);
 }
 
-bool Bootstrap::is_due(TimePoint now, const State& state) const {
+bool Bootstrap::is_due(TimePoint now, const HardState& state) const {
     return !state.lock && !state.record && now >= begin_at_;
 }
 
-bool Bootstrap::timed_out(TimePoint now, const State& state) const {
+bool Bootstrap::timed_out(TimePoint now, const HardState& state) const {
     return is_coordinator(state) && now >= timeout_at_;
 }
 
-std::vector<Letter> Bootstrap::retransmit(TimePoint now, const Config& config, const State& state) {
+std::vector<Envelope> Bootstrap::retransmit(TimePoint now, const Config& config,
+                                            const HardState& state) {
     if (now < retransmit_at_) {
         return {};
     }
@@ -248,8 +251,8 @@ void Bootstrap::reset() {
 
 // ---- As the coordinator ----
 
-std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const State& state,
-                                              const View& hints, Random& random) {
+std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const HardState& state,
+                                              const GossipHints& hints, Random& random) {
     Lock lock;
     lock.attempt = ClusterId{random.next() | 1U};
     lock.founder = state.id;
@@ -260,14 +263,15 @@ std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const State&
     lock.plan.target = static_cast<std::uint8_t>(lock.plan.voters.size());
     lock.plan.lease_ms = config.timing.lease_ms;
     lock.plan.drift_ppm = config.timing.drift_ppm;
-    if (!flaw(lock.plan).empty() || !fits(lock.plan)) {
+    if (!validate(lock.plan).empty() || !fits(lock.plan)) {
         return std::nullopt;
     }
     return lock;
 }
 
-Result<Lock> Bootstrap::plan_recovery(const Config& config, const State& state, const View& hints,
-                                      const std::vector<Bytes>& names, Random& random) {
+Result<Lock> Bootstrap::plan_recovery(const Config& config, const HardState& state,
+                                      const GossipHints& hints, const std::vector<Bytes>& names,
+                                      Random& random) {
     Lock lock;
     lock.attempt = ClusterId{random.next() | 1U};
     lock.recover = true;
@@ -283,10 +287,10 @@ Result<Lock> Bootstrap::plan_recovery(const Config& config, const State& state, 
                          "leader reset` on each spare, and they found a new one)"};
         }
         // Prefer the priority from gossip: the operator may have raised it for this recovery.
-        const Seen* member = hints.find(name);
-        const bool same = member != nullptr && member->mark.id == voter->id;
+        const MemberHint* member = hints.find(name);
+        const bool same = member != nullptr && member->tag.id == voter->id;
         lock.plan.voters.push_back(
-            {name, VoterId{random.next() | 1U}, same ? member->mark.priority : voter->priority});
+            {name, VoterId{random.next() | 1U}, same ? member->tag.priority : voter->priority});
     }
     if (std::all_of(lock.plan.voters.begin(), lock.plan.voters.end(),
                     [](const Voter& voter) { return voter.priority == 0; })) {
@@ -300,13 +304,13 @@ Result<Lock> Bootstrap::plan_recovery(const Config& config, const State& state, 
     if (lock.plan.voter_named(config.name) == nullptr) {
         return Error{"this node is not among the named: ask one of them"};
     }
-    if (std::string error = flaw(lock.plan); !error.empty()) {
+    if (std::string error = validate(lock.plan); !error.empty()) {
         return Error{std::move(error)};
     }
     return lock;
 }
 
-std::vector<Letter> Bootstrap::begin(TimePoint now, const State& state) {
+std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
     begin_at_ = never;
     timeout_at_ = now + attempt_timeout;
     locked_.clear();
@@ -316,10 +320,10 @@ std::vector<Letter> Bootstrap::begin(TimePoint now, const State& state) {
     return request_locks(now, state);
 }
 
-std::vector<Letter> Bootstrap::request_locks(TimePoint now, const State& state) {
+std::vector<Envelope> Bootstrap::request_locks(TimePoint now, const HardState& state) {
     retransmit_at_ = now + lock_retry_interval;
     const Lock& lock = *state.lock;
-    std::vector<Letter> messages;
+    std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
         if (has_locked(voter.name)) {
             continue;
@@ -358,13 +362,13 @@ Record Bootstrap::decide(const Lock& lock) const {
     record.target = lock.plan.target;
     record.added.reset();
     record.removed.reset();
-    record.lease_ms = newest_record_->asked_lease_ms();
+    record.lease_ms = newest_record_->requested_lease_ms();
     record.lease_before = 0;
     return record;
 }
 
-std::vector<Letter> Bootstrap::announce(TimePoint now, const Config& config, const State& state,
-                                        const Record& plan) {
+std::vector<Envelope> Bootstrap::announce(TimePoint now, const Config& config,
+                                          const HardState& state, const Record& plan) {
     timeout_at_ = never;
     for (const Voter& voter : plan.voters) {
         if (voter.name != config.name) {
@@ -374,9 +378,9 @@ std::vector<Letter> Bootstrap::announce(TimePoint now, const Config& config, con
     return repeat_decision(now, state);
 }
 
-std::vector<Letter> Bootstrap::repeat_decision(TimePoint now, const State& state) {
+std::vector<Envelope> Bootstrap::repeat_decision(TimePoint now, const HardState& state) {
     retransmit_at_ = unacked_.empty() ? never : now + outcome_retry_interval;
-    std::vector<Letter> messages;
+    std::vector<Envelope> messages;
     for (const Bytes& name : unacked_) {
         if (const Voter* voter = state.record->voter_named(name)) {
             messages.push_back({voter->id, name, Founded{state.decided, *state.record}});
@@ -385,10 +389,10 @@ std::vector<Letter> Bootstrap::repeat_decision(TimePoint now, const State& state
     return messages;
 }
 
-std::vector<Letter> Bootstrap::cancel(TimePoint now, const Config& config, const State& state,
-                                      const Lock& lock, Random& random) {
+std::vector<Envelope> Bootstrap::cancel(TimePoint now, const Config& config, const HardState& state,
+                                        const Lock& lock, Random& random) {
     back_off(now, random);
-    std::vector<Letter> messages;
+    std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
         const Voter* current = current_identity(state, lock, voter);
         if (voter.name != config.name && current != nullptr) {
@@ -407,8 +411,8 @@ void Bootstrap::back_off(TimePoint now, Random& random) {
 
 // ---- As a participant ----
 
-LockAnswer Bootstrap::respond(const Config& config, const State& state, const LockRequest& request,
-                              bool isolated) {
+LockAnswer Bootstrap::respond(const Config& config, const HardState& state,
+                              const LockRequest& request, bool isolated) {
     LockAnswer response;
     response.attempt = request.attempt;
     response.reason = lock_error(config, state, request, isolated);
@@ -422,7 +426,7 @@ LockAnswer Bootstrap::respond(const Config& config, const State& state, const Lo
 
 // Any node that has the decision returns it. A node that does not know the attempt returns Cancel,
 // but the participant obeys that only if it comes from the coordinator.
-std::optional<Body> Bootstrap::respond(const State& state, const LockAsk& request) {
+std::optional<Body> Bootstrap::respond(const HardState& state, const LockAsk& request) {
     const bool decided = state.record && (state.decided == request.attempt ||
                                           state.record->cluster == request.attempt);
     if (decided) {
@@ -438,11 +442,11 @@ void Bootstrap::await_outcome(TimePoint now) {
     retransmit_at_ = now + outcome_retry_interval;
 }
 
-std::vector<Letter> Bootstrap::query_outcome(TimePoint now, const Config& config,
-                                             const State& state) {
+std::vector<Envelope> Bootstrap::query_outcome(TimePoint now, const Config& config,
+                                               const HardState& state) {
     await_outcome(now);
     const Lock& lock = *state.lock;
-    std::vector<Letter> messages;
+    std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
         if (voter.name != config.name) {
             const VoterId id = voter.name == lock.founder_name ? lock.founder : voter.id;

@@ -36,11 +36,12 @@ public:
     // Returns true if the message concerns the decision of the attempt that this node is locked to
     // or last saw decided. A recovery gives its voters new ids, so the ids in the header depend on
     // who has the decision already. Such messages are matched by attempt instead.
-    static bool matches_attempt(const State& state, const Body& body);
-    static bool is_coordinator(const State& state);
+    static bool matches_attempt(const HardState& state, const Body& body);
+    static bool is_coordinator(const HardState& state);
     // Returns a human-readable reason why there is no cluster yet, such as "2 of 3 voters are
     // there". Returns an empty string if there is a cluster, or if no candidate is known.
-    static std::string blocked_reason(const Config& config, const State& state, const View& hints);
+    static std::string blocked_reason(const Config& config, const HardState& state,
+                                      const GossipHints& hints);
 
     // ---- Timers ----
 
@@ -48,14 +49,15 @@ public:
     void set_joined() { joined_ = true; }
     // Schedules a bootstrap for when all participants have been present for 3 s, or unschedules it
     // if one is missing. Call after the hints or the lock have changed.
-    void reschedule(TimePoint now, const Config& config, const State& state, const View& hints);
-    TimePoint next_deadline(const State& state) const;
+    void reschedule(TimePoint now, const Config& config, const HardState& state,
+                    const GossipHints& hints);
+    TimePoint next_deadline(const HardState& state) const;
     // Returns true if this node should begin a bootstrap now.
-    bool is_due(TimePoint now, const State& state) const;
+    bool is_due(TimePoint now, const HardState& state) const;
     // Returns true if this node coordinates an attempt that has taken too long.
-    bool timed_out(TimePoint now, const State& state) const;
+    bool timed_out(TimePoint now, const HardState& state) const;
     // Returns the messages that are due to be sent again.
-    std::vector<Letter> retransmit(TimePoint now, const Config& config, const State& state);
+    std::vector<Envelope> retransmit(TimePoint now, const Config& config, const HardState& state);
     // Stops the timeout and the retransmissions. Call when the lock is released.
     void stop_timers() { timeout_at_ = retransmit_at_ = never; }
     // Forgets everything except that this node has joined.
@@ -65,14 +67,15 @@ public:
 
     // Returns the lock for a new cluster, or nullopt if the present candidates form no valid
     // record.
-    static std::optional<Lock> plan_bootstrap(const Config& config, const State& state,
-                                              const View& hints, Random& random);
+    static std::optional<Lock> plan_bootstrap(const Config& config, const HardState& state,
+                                              const GossipHints& hints, Random& random);
     // Returns the lock for a recovery with the named voters, each with a new id.
     // REQUIRES: `state` has a record.
-    static Result<Lock> plan_recovery(const Config& config, const State& state, const View& hints,
-                                      const std::vector<Bytes>& names, Random& random);
+    static Result<Lock> plan_recovery(const Config& config, const HardState& state,
+                                      const GossipHints& hints, const std::vector<Bytes>& names,
+                                      Random& random);
     // Begins the attempt in `state.lock` and counts this node as locked. Returns the lock requests.
-    std::vector<Letter> begin(TimePoint now, const State& state);
+    std::vector<Envelope> begin(TimePoint now, const HardState& state);
     // Counts a participant as locked. REQUIRES: it has locked itself to the current attempt.
     void count_lock(BytesView name, Term term_floor, const std::optional<Record>& record);
     bool all_locked(const Record& plan) const;
@@ -80,12 +83,12 @@ public:
     Record decide(const Lock& lock) const;
     // Returns the messages that announce the decision. They are retransmitted until acknowledged.
     // REQUIRES: `state` contains the decided record.
-    std::vector<Letter> announce(TimePoint now, const Config& config, const State& state,
-                                 const Record& plan);
+    std::vector<Envelope> announce(TimePoint now, const Config& config, const HardState& state,
+                                   const Record& plan);
     void count_ack(BytesView name) { unacked_.erase(Bytes(name)); }
     // Calls back_off() and returns the messages that cancel the attempt in `lock`.
-    std::vector<Letter> cancel(TimePoint now, const Config& config, const State& state,
-                               const Lock& lock, Random& random);
+    std::vector<Envelope> cancel(TimePoint now, const Config& config, const HardState& state,
+                                 const Lock& lock, Random& random);
     // Delays the next bootstrap by U[0, 3 s] * 2^k, where k counts the earlier calls, up to 6.
     void back_off(TimePoint now, Random& random);
 
@@ -94,11 +97,11 @@ public:
     // Returns the response to a lock request. If it grants the lock, the caller must store the lock
     // before it sends the response. `isolated` means that this node hears no leader, is bound by no
     // promise and reaches no majority.
-    static LockAnswer respond(const Config& config, const State& state, const LockRequest& request,
-                              bool isolated);
+    static LockAnswer respond(const Config& config, const HardState& state,
+                              const LockRequest& request, bool isolated);
     // Returns the response to a participant that asks for the outcome of an attempt, or nullopt if
     // this node is waiting for that outcome too.
-    static std::optional<Body> respond(const State& state, const LockAsk& request);
+    static std::optional<Body> respond(const HardState& state, const LockAsk& request);
     // Schedules periodic queries for the outcome. Call after this node has taken a lock.
     void await_outcome(TimePoint now);
     // Like await_outcome(), but the first query is due at once. Call for a lock loaded at startup.
@@ -107,9 +110,10 @@ public:
 private:
     bool has_locked(BytesView name) const { return locked_.count(Bytes(name)) != 0; }
     // These return one round of messages and schedule the next round.
-    std::vector<Letter> request_locks(TimePoint now, const State& state);
-    std::vector<Letter> repeat_decision(TimePoint now, const State& state);
-    std::vector<Letter> query_outcome(TimePoint now, const Config& config, const State& state);
+    std::vector<Envelope> request_locks(TimePoint now, const HardState& state);
+    std::vector<Envelope> repeat_decision(TimePoint now, const HardState& state);
+    std::vector<Envelope> query_outcome(TimePoint now, const Config& config,
+                                        const HardState& state);
 
     bool joined_ = false;
     TimePoint complete_since_ = never;  // all participants have been present since then

@@ -30,7 +30,7 @@ public:
     enum class Phase : std::uint8_t {
         Waiting,
         PreVoting,
-        Standing,  // this node's vote for itself is being written
+        StoringVote,  // this node's vote for itself is being written
         Voting,
     };
 
@@ -44,42 +44,42 @@ public:
     TimePoint due(const Ballot& ballot) const;
     // Returns true if this node may be elected: it is a voter, is not locked, and has a priority
     // above 0.
-    static bool eligible(const State& state);
+    static bool eligible(const HardState& state);
 
     void digest(const Ballot& ballot, Digest& digest) const;
 
     // ---- Attempts ----
 
     // Begins a pre-vote that this node has granted. Counts a failure if an attempt was running.
-    void begin(TimePoint now, const State& state, Random& random);
+    void begin(TimePoint now, const HardState& state, Random& random);
     // Begins an attempt without a pre-vote, because the leader has transferred leadership.
     void begin_transfer(TimePoint now, Term transfer_of, Random& random);
     // Call when the pre-vote has a majority. This node's own vote must be stored next.
-    void stand() { phase_ = Phase::Standing; }
+    void begin_vote() { phase_ = Phase::StoringVote; }
     // Call when this node's own vote has been stored.
-    void stood(VoterId self);
+    void on_own_vote_stored(VoterId self);
     // Counts a response in the current phase. Returns true if a majority has granted the request.
     bool count(VoterId from, bool granted, const Record& record);
     // Returns true if the voter has responded in this round or the previous one. Used only for
     // status output.
     bool reached(VoterId id) const;
     // Returns true if a majority has responded in this round, granting or not.
-    bool heard_majority(const Record& record) const;
+    bool majority_responded(const Record& record) const;
 
     // ---- The election timer ----
 
     // Ends any attempt and restarts the timer, for example after hearing a leader or granting a
     // vote. With `long_wait`, waits as long as after a first failure.
-    void stand_back(TimePoint now, bool long_wait, Random& random);
+    void reset_election_timer(TimePoint now, bool long_wait, Random& random);
     // Prevents attempts before `until`.
     void hold_off(TimePoint until) { hold_off_ = std::max(hold_off_, until); }
     // Sets whether another voter in the record has a higher priority.
-    void prefer_others(bool others) { others_preferred_ = others; }
+    void set_others_preferred(bool others) { others_preferred_ = others; }
     // Sets whether this node is drained. A drained node campaigns late, so that others go first.
     void set_drained(bool drained) { drained_ = drained; }
 
 private:
-    Duration widened() const;
+    Duration current_spread() const;
 
     Duration spread_;
     TimePoint since_;
@@ -92,8 +92,8 @@ private:
     Phase phase_ = Phase::Waiting;
     Term transfer_of_ = 0;
     std::vector<VoterId> granted_;
-    std::vector<VoterId> answered_;
-    std::vector<VoterId> answered_before_;
+    std::vector<VoterId> responded_;
+    std::vector<VoterId> responded_before_;
 };
 
 }  // namespace muster::election

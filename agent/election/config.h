@@ -28,7 +28,7 @@ struct Config {
     std::optional<Duration> replace_after;  // replace a voter that is silent for this long
 
     // Returns the number of voters to bootstrap with, or 0 if no bootstrap is configured.
-    std::size_t founders() const { return list.empty() ? expect : list.size(); }
+    std::size_t bootstrap_size() const { return list.empty() ? expect : list.size(); }
 };
 
 }  // namespace muster::election

@@ -33,7 +33,7 @@ public:
         add(static_cast<std::uint64_t>(left.count()));
     }
     // Adds a time in the past. Times older than `horizon` count as unset.
-    void add_moment(TimePoint at, Duration horizon) {
+    void add_past_time(TimePoint at, Duration horizon) {
         const bool old = at == TimePoint::min() || now_ - at > horizon;
         add(old ? ~std::uint64_t{0} : static_cast<std::uint64_t>((now_ - at).count()));
     }
@@ -41,7 +41,7 @@ public:
         add(bytes.size());
         bytes_ += bytes;
     }
-    void add(const State& state) {
+    void add(const HardState& state) {
         add(state.id);
         add(state.term);
         add(state.voted_for);

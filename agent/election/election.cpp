@@ -12,11 +12,11 @@ using Phase = Campaign::Phase;
 
 namespace {
 
-State first_state(const Config& config, const Found& found, Random& random) {
-    if (found.slot) {
-        return found.slot->state;
+HardState initial_state(const Config& config, const LoadedState& loaded, Random& random) {
+    if (loaded.slot) {
+        return loaded.slot->state;
     }
-    State state;
+    HardState state;
     state.name = config.name;
     while (state.id == no_voter) {
         state.id = VoterId{random.next()};
@@ -25,12 +25,12 @@ State first_state(const Config& config, const Found& found, Random& random) {
 }
 
 // Returns true for messages that can be handled while a write is running.
-bool waits_for_no_disk(const Body& body) {
+bool bypasses_write_queue(const Body& body) {
     return std::holds_alternative<AppendAnswer>(body) || std::holds_alternative<LeaderAsk>(body) ||
            std::holds_alternative<LeaderAnswer>(body);
 }
 
-void note_two_clusters(BytesView name, Output& out) {
+void log_cluster_conflict(BytesView name, Output& out) {
     out.notices.push_back({Notice::Level::Error,
                            "two clusters of voters have met: " + Bytes(name) +
                                " belongs to another one (`muster leader reset` on the voters of "
@@ -40,9 +40,9 @@ void note_two_clusters(BytesView name, Output& out) {
 // Returns true if the message carries an implausibly high term. Adopting a term near the maximum
 // would end all elections. The limit leaves room for recoveries, which add 2^20 each. A node
 // without a record accepts any term, because the cluster may be of any age.
-bool leaps(const State& state, const Message& message) {
-    constexpr Term longest = Term{1} << 32U;
-    return state.record && greatest_term(message) > state.term + longest;
+bool has_implausible_term(const HardState& state, const Message& message) {
+    constexpr Term max_increase = Term{1} << 32U;
+    return state.record && greatest_term(message) > state.term + max_increase;
 }
 
 }  // namespace
@@ -64,11 +64,11 @@ void Output::clear() {
     refused = 0;
 }
 
-Election::Election(Config config, const Found& found, TimePoint start, Random random)
+Election::Election(Config config, const LoadedState& loaded, TimePoint start, Random random)
     : config_(std::move(config)),
       random_(random),
-      ballot_(first_state(config_, found, random_), start),
-      write_gate_(found),
+      ballot_(initial_state(config_, loaded, random_), start),
+      write_gate_(loaded),
       mailbox_(config_.name),
       campaign_(spread(), start) {
     if (config_.candidate) {
@@ -77,7 +77,7 @@ Election::Election(Config config, const Found& found, TimePoint start, Random ra
     // A voter remains a candidate regardless of its configuration, and keeps the priority that is
     // in the record. A former voter drops its record, because it receives no more updates to it.
     config_.candidate = state().is_bound();
-    if (voter()) {
+    if (is_voter()) {
         config_.priority = state().record->voter(state().id)->priority;
     } else if (!config_.candidate) {
         ballot_.state.record.reset();
@@ -87,35 +87,35 @@ Election::Election(Config config, const Found& found, TimePoint start, Random ra
 // ---- Inputs ----
 
 void Election::start(TimePoint now, Output& out) {
-    campaign_.stand_back(now, /*long_wait=*/false, random_);
-    prefer();
+    campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
+    update_priority_delay();
     if (Bootstrap::is_coordinator(state())) {
         cancel_attempt(now, out);  // undecided, because the decision would have removed the lock
     } else if (state().lock) {
         bootstrap_.resume(now);
     }
     reschedule_bootstrap(now);
-    settle(now, out);
+    persist(now, out);
 }
 
 void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Output& out) {
     catch_up(now, out);
     const Result<Message> message = decode_message(bytes);
-    const bool is_credible = message && !leaps(state(), *message);
-    if (!is_credible || !meant_for_us(*message)) {
+    const bool is_credible = message && !has_implausible_term(state(), *message);
+    if (!is_credible || !is_for_this_node(*message)) {
         ++out.refused;
         if (is_credible) {
-            note_stranger(now, *message, out);
+            on_foreign_message(now, *message, out);
         }
         return;
     }
-    mailbox_.remember_address(now, message->head.from, from);
-    if (write_gate_.busy() && !waits_for_no_disk(message->body)) {
+    mailbox_.remember_address(now, message->header.from, from);
+    if (write_gate_.busy() && !bypasses_write_queue(message->body)) {
         write_gate_.queue(*message);
         return;
     }
     dispatch(now, *message, out);
-    settle(now, out);
+    persist(now, out);
 }
 
 void Election::dispatch(TimePoint now, const Message& message, Output& out) {
@@ -126,12 +126,12 @@ void Election::dispatch(TimePoint now, const Message& message, Output& out) {
     std::visit([&](const auto& body) { handle(now, message, body, out); }, message.body);
 }
 
-bool Election::meant_for_us(const Message& message) const {
-    const Head& head = message.head;
+bool Election::is_for_this_node(const Message& message) const {
+    const Header& header = message.header;
     if (Bootstrap::matches_attempt(state(), message.body)) {
         return true;
     }
-    if (head.to != state().id || head.from == state().id) {
+    if (header.to != state().id || header.from == state().id) {
         return false;
     }
     if (std::holds_alternative<LeaderAnswer>(message.body)) {
@@ -145,7 +145,7 @@ bool Election::meant_for_us(const Message& message) const {
         return true;
     }
     if (state().record) {
-        return head.cluster == state().record->cluster;
+        return header.cluster == state().record->cluster;
     }
     if (state().lock) {
         return false;
@@ -155,37 +155,37 @@ bool Election::meant_for_us(const Message& message) const {
     // may still have a leader, which would take the node back as a voter that lost its disk. The
     // node allows this only if it sees no other cluster.
     const auto* append = std::get_if<Append>(&message.body);
-    return append != nullptr && append->record && append->record->cluster == head.cluster &&
-           (!config_.cluster || *config_.cluster == head.cluster) &&
-           (state().forsaken != head.cluster || !view_.sees_another(head.cluster));
+    return append != nullptr && append->record && append->record->cluster == header.cluster &&
+           (!config_.cluster || *config_.cluster == header.cluster) &&
+           (state().forsaken != header.cluster || !hints_.has_other_cluster(header.cluster));
 }
 
 // Detects a second cluster from a message that one of its voters addressed to this node.
-void Election::note_stranger(TimePoint now, const Message& message, Output& out) {
-    const Head& head = message.head;
-    if (head.to != state().id || !state().record || head.cluster == state().record->cluster ||
-        head.cluster == no_cluster || Bootstrap::is_bootstrap_message(message.body)) {
+void Election::on_foreign_message(TimePoint now, const Message& message, Output& out) {
+    const Header& header = message.header;
+    if (header.to != state().id || !state().record || header.cluster == state().record->cluster ||
+        header.cluster == no_cluster || Bootstrap::is_bootstrap_message(message.body)) {
         return;
     }
-    greatest_foreign_term_ = std::max(greatest_foreign_term_, head.term);
+    greatest_foreign_term_ = std::max(greatest_foreign_term_, header.term);
     if (lookup_.on_foreign_message(now, message)) {
-        note_two_clusters(head.from_name, out);
+        log_cluster_conflict(header.from_name, out);
     }
 }
 
 // Updates the known clusters from gossip. If `member` belongs to another cluster, asks it who leads
 // that one.
-void Election::note_marks(const Seen& member, Output& out) {
-    const std::vector<ClusterId> added = lookup_.update_clusters(view_);
-    const Mark& mark = member.mark;
-    if (!state().record || !member.alive || !mark.candidate || mark.cluster == no_cluster ||
-        mark.cluster == state().record->cluster) {
+void Election::update_clusters(const MemberHint& member, Output& out) {
+    const std::vector<ClusterId> added = lookup_.update_clusters(hints_);
+    const CandidateTag& tag = member.tag;
+    if (!state().record || !member.alive || !tag.candidate || tag.cluster == no_cluster ||
+        tag.cluster == state().record->cluster) {
         return;
     }
-    if (std::find(added.begin(), added.end(), mark.cluster) != added.end()) {
-        note_two_clusters(member.name, out);
+    if (std::find(added.begin(), added.end(), tag.cluster) != added.end()) {
+        log_cluster_conflict(member.name, out);
     }
-    send(lookup_.query(mark.id, member.name), out);
+    send(lookup_.query(tag.id, member.name), out);
 }
 
 void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
@@ -194,14 +194,14 @@ void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
         return;
     }
     mailbox_.send_deferred(state(), out);
-    if (campaign_.phase() == Phase::Standing) {
-        ask_votes(now, out);
+    if (campaign_.phase() == Phase::StoringVote) {
+        request_votes(now, out);
     }
-    if (tenure_) {
+    if (lease_) {
         advance(now, out);
     }
-    drain(now, out);
-    settle(now, out);
+    handle_queued(now, out);
+    persist(now, out);
 }
 
 void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
@@ -213,16 +213,16 @@ void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
     out.notices.push_back({Notice::Level::Error,
                            "the election state could not be written: this node does not vote or "
                            "lead until musterd is restarted (is its disk failing?)"});
-    campaign_.stand_back(now, /*long_wait=*/true, random_);
-    if (tenure_) {
+    campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
+    if (lease_) {
         step_down(now, "its election state could not be written", out);
     }
 }
 
 // Handles the queued messages in order, until one of them changes the hard state again.
-void Election::drain(TimePoint now, Output& out) {
+void Election::handle_queued(TimePoint now, Output& out) {
     while (const std::optional<Message> next = write_gate_.dequeue(state())) {
-        if (meant_for_us(*next)) {
+        if (is_for_this_node(*next)) {
             dispatch(now, *next, out);
         }
     }
@@ -230,8 +230,8 @@ void Election::drain(TimePoint now, Output& out) {
 
 // Carries out a pending reset, and begins a write if the hard state has changed. Must follow every
 // step that can change the hard state.
-void Election::settle(TimePoint now, Output& out) {
-    if (resetting_ && !tenure_ && !write_gate_.busy()) {
+void Election::persist(TimePoint now, Output& out) {
+    if (resetting_ && !lease_ && !write_gate_.busy()) {
         forget_cluster(now);
     }
     if (config_.candidate && !write_gate_.busy() && !write_gate_.failed() &&
@@ -244,100 +244,100 @@ void Election::settle(TimePoint now, Output& out) {
 // late this is noticed and whatever responses arrive afterwards (F12).
 void Election::catch_up(TimePoint now, Output& out) {
     mailbox_.expire_addresses(now);
-    if (tenure_ && tenure_->acquired && now >= lease_end()) {
+    if (lease_ && lease_->acquired && now >= lease_end()) {
         step_down(now, "its lease ran out: no majority answered in time", out);
     }
     // A holder that waits for a --once key cannot renew its hold. The commit may take longer than a
     // lease if disks are slow or many keys are queued.
     if (is_leader(now) && reconfigurator_.has_pending_once()) {
-        handover_.keep(now, lease_end());
+        handover_.extend_active(now, lease_end());
     }
 }
 
 void Election::tick(TimePoint now, Output& out) {
     catch_up(now, out);
-    if (tenure_ && !tenure_->acquired && now >= acquisition_due()) {
+    if (lease_ && !lease_->acquired && now >= acquisition_due()) {
         step_down(now, "no majority accepted it", out);
     }
     // A leader whose disk hangs cannot commit anything, so its local clients would wait in vain.
-    if (tenure_ && write_gate_.stalled(now)) {
+    if (lease_ && write_gate_.stalled(now)) {
         out.notices.push_back({Notice::Level::Error,
                                "the election state has not been written for 10 s: this node does "
                                "not vote or lead until it is (does its disk hang?)"});
         step_down(now, "its disk does not answer", out);
     }
-    if (is_leader(now) && handover_.deserted(now)) {
-        give_up(now, {}, out);
+    if (is_leader(now) && handover_.all_vanished(now)) {
+        resign(now, {}, out);
     }
-    if (tenure_ && handover_.giving_up() && !handover_.anybody(now)) {
-        finish_giving_up(now, out);
+    if (lease_ && handover_.resigning() && !handover_.any_active(now)) {
+        finish_resigning(now, out);
     }
-    if (tenure_ && now >= renewal_due()) {
+    if (lease_ && now >= renewal_due()) {
         renew(now, out);
     }
-    if (tenure_) {
+    if (lease_) {
         consider_changes(now, out);
         consider_transfer(now, out);
     }
     if (!write_gate_.busy() && !write_gate_.failed()) {
         tick_bootstrap(now, out);
     }
-    if (!tenure_ && !write_gate_.busy() && !write_gate_.failed() && now >= campaign_.due(ballot_)) {
-        attempt(now, out);
+    if (!lease_ && !write_gate_.busy() && !write_gate_.failed() && now >= campaign_.due(ballot_)) {
+        start_pre_vote(now, out);
     }
-    settle(now, out);
+    persist(now, out);
 }
 
 TimePoint Election::next_deadline() const {
     if (write_gate_.failed()) {
         return never;
     }
-    if (!tenure_) {
+    if (!lease_) {
         if (write_gate_.busy()) {
             return never;
         }
         return std::min(campaign_.due(ballot_), bootstrap_.next_deadline(state()));
     }
-    TimePoint next = std::min(renewal_due(), tenure_->acquired ? lease_end() : acquisition_due());
-    if (handover_.giving_up()) {
-        next = std::min(next, handover_.ends());
+    TimePoint next = std::min(renewal_due(), lease_->acquired ? lease_end() : acquisition_due());
+    if (handover_.resigning()) {
+        next = std::min(next, handover_.last_end());
     }
     return next;
 }
 
 // ---- Hints ----
 
-void Election::saw(TimePoint now, const Seen& member, Output& out) {
+void Election::update_member(TimePoint now, const MemberHint& member, Output& out) {
     catch_up(now, out);
-    if (!view_.saw(member)) {
+    if (!hints_.update(member)) {
         return;
     }
-    note_marks(member, out);
+    update_clusters(member, out);
     reschedule_bootstrap(now);
 }
 
 // A voter that was forced out stays in the hints, so that a spare can still replace it.
-void Election::gone(TimePoint now, BytesView name, bool forced_out, Output& out) {
-    const Seen* known = view_.find(name);
+void Election::remove_member(TimePoint now, BytesView name, bool forced_out, Output& out) {
+    const MemberHint* known = hints_.find(name);
     if (forced_out && known != nullptr && state().record && state().record->voter_named(name)) {
-        Seen last = *known;
+        MemberHint last = *known;
         last.alive = false;
         last.forced_out = true;
-        return saw(now, last, out);
+        return update_member(now, last, out);
     }
     catch_up(now, out);
     // Keep the last candidate unless it left or was forced out. Without any candidate, each side of
     // a partition would fall back to view mode and name its own leader (F20).
-    if (known != nullptr && !known->leaving && !forced_out && view_.is_last_candidate(name)) {
+    if (known != nullptr && !known->leaving && !forced_out && hints_.is_last_candidate(name)) {
         return;
     }
-    if (view_.gone(name)) {
-        note_marks({}, out);
+    if (hints_.remove(name)) {
+        update_clusters({}, out);
         reschedule_bootstrap(now);
     }
 }
 
-void Election::joined(TimePoint now, Output& out) {
+void Election::set_joined(TimePoint now, Output& out) {
     catch_up(now, out);
     bootstrap_.set_joined();
     reschedule_bootstrap(now);
@@ -346,234 +346,237 @@ void Election::joined(TimePoint now, Output& out) {
 // ---- Sending ----
 
 // Sends a message at once, without waiting for the disk.
-void Election::send(const Letter& letter, Output& out) const {
-    mailbox_.send(state(), letter, out);
+void Election::send(const Envelope& envelope, Output& out) const {
+    mailbox_.send(state(), envelope, out);
 }
 
-void Election::send_all(const std::vector<Letter>& envelopes, Output& out) const {
-    for (const Letter& envelope : envelopes) {
+void Election::send_all(const std::vector<Envelope>& envelopes, Output& out) const {
+    for (const Envelope& envelope : envelopes) {
         send(envelope, out);
     }
 }
 
 // Sends a message that depends on the hard state, as soon as that state is on disk (I7).
-void Election::post(const Letter& letter, Output& out) {
+void Election::enqueue(const Envelope& envelope, Output& out) {
     if (write_gate_.is_durable(state())) {
-        send(letter, out);
+        send(envelope, out);
     } else {
-        mailbox_.defer(letter);
+        mailbox_.defer(envelope);
     }
 }
 
-void Election::enqueue_all(const std::vector<Letter>& envelopes, Output& out) {
-    for (const Letter& envelope : envelopes) {
-        post(envelope, out);
+void Election::enqueue_all(const std::vector<Envelope>& envelopes, Output& out) {
+    for (const Envelope& envelope : envelopes) {
+        enqueue(envelope, out);
     }
 }
 
-void Election::reply(const Message& to, Body body, Output& out) {
-    post({to.head.from, to.head.from_name, std::move(body)}, out);
+void Election::reply(const Message& request, Body body, Output& out) {
+    enqueue({request.header.from, request.header.from_name, std::move(body)}, out);
 }
 
-void Election::report(Event::Kind kind, Term term, BytesView leader, Output& out) const {
+void Election::emit_event(Event::Kind kind, Term term, BytesView leader, Output& out) const {
     const ClusterId cluster = state().record ? state().record->cluster : no_cluster;
     out.events.push_back({kind, cluster, term, Bytes(leader)});
 }
 
 // ---- As a voter ----
 
-void Election::handle(TimePoint now, const Message& from, const PreVote& body, Output& out) {
-    if (voting()) {
-        reply(from, ballot_.pre_vote(now, body), out);
+void Election::handle(TimePoint now, const Message& message, const PreVote& body, Output& out) {
+    if (can_vote()) {
+        reply(message, ballot_.pre_vote(now, body), out);
     }
 }
 
-void Election::handle(TimePoint now, const Message& from, const Vote& body, Output& out) {
-    if (!voting()) {
+void Election::handle(TimePoint now, const Message& message, const Vote& body, Output& out) {
+    if (!can_vote()) {
         return;
     }
     const Term before = state().term;
-    const VoteAnswer answer = ballot_.vote(now, from.head.from, from.head.term, body);
-    term_rose(now, before, out);
-    if (answer.granted) {
-        campaign_.stand_back(now, /*long_wait=*/true, random_);
+    const VoteAnswer response = ballot_.vote(now, message.header.from, message.header.term, body);
+    on_term_change(now, before, out);
+    if (response.granted) {
+        campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
     }
-    reply(from, answer, out);
+    reply(message, response, out);
 }
 
-void Election::handle(TimePoint now, const Message& from, const Append& body, Output& out) {
-    const bool impostor =
-        from.head.term == state().term && (tenure_ || (ballot_.promise().term == from.head.term &&
-                                                       ballot_.promise().leader != from.head.from));
-    if (!voting() || impostor) {
+void Election::handle(TimePoint now, const Message& message, const Append& body, Output& out) {
+    const bool impostor = message.header.term == state().term &&
+                          (lease_ || (ballot_.promise().term == message.header.term &&
+                                      ballot_.promise().leader != message.header.from));
+    if (!can_vote() || impostor) {
         ++out.refused;
         return;
     }
     const Term before = state().term;
     const Key key_before = state().key();
     const Promise& promise = ballot_.promise();
-    const bool is_new = promise.term != from.head.term || body.seq > promise.seq;
-    AppendAnswer answer = ballot_.append(now, from.head.from, from.head.term, body);
-    term_rose(now, before, out);
+    const bool is_new = promise.term != message.header.term || body.seq > promise.seq;
+    AppendAnswer response = ballot_.append(now, message.header.from, message.header.term, body);
+    on_term_change(now, before, out);
     if (state().key() != key_before) {
-        prefer();
+        update_priority_delay();
     }
-    if (from.head.term == state().term && is_new) {
-        heard_leader(now, from, body, out);
+    if (message.header.term == state().term && is_new) {
+        on_leader_append(now, message, body, out);
     }
-    answer.wants = wants_;
-    answer.departing = departing_;
-    answer.wall = wall_;
-    reply(from, answer, out);
+    response.wants = wants_to_lead_;
+    response.departing = departing_;
+    response.wall = wall_clock_;
+    reply(message, response, out);
 }
 
-void Election::heard_leader(TimePoint now, const Message& from, const Append& body, Output& out) {
+void Election::on_leader_append(TimePoint now, const Message& message, const Append& body,
+                                Output& out) {
     const ObservedLeader& observed = lookup_.observed();
-    if (observed.term != from.head.term || campaign_.phase() != Phase::Waiting) {
-        campaign_.stand_back(now, /*long_wait=*/false, random_);
+    if (observed.term != message.header.term || campaign_.phase() != Phase::Waiting) {
+        campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     }
-    note_quorum(/*reachable=*/true, out);
-    if (lookup_.on_append(now, from.head, body)) {
-        report(Event::Kind::NewLeader, observed.term, observed.name, out);
+    set_quorum_reachable(/*reachable=*/true, out);
+    if (lookup_.on_append(now, message.header, body)) {
+        emit_event(Event::Kind::NewLeader, observed.term, observed.name, out);
     }
 }
 
-void Election::handle(TimePoint now, const Message& from, const Release& /*body*/,
+void Election::handle(TimePoint now, const Message& message, const Release& /*body*/,
                       Output& /*out*/) {
-    ballot_.release(now, from.head.from, from.head.term);
+    ballot_.release(now, message.header.from, message.header.term);
 }
 
 // Starts an election without a pre-vote, because the current leader transfers leadership to this
 // node. A delayed copy finds a higher term and has no effect (F14).
-void Election::handle(TimePoint now, const Message& from, const TransferNow& /*body*/,
+void Election::handle(TimePoint now, const Message& message, const TransferNow& /*body*/,
                       Output& out) {
     const Promise& promise = ballot_.promise();
-    const bool from_leader = from.head.term == state().term && promise.term == from.head.term &&
-                             promise.leader == from.head.from;
-    if (!voting() || !from_leader || tenure_ || !Campaign::eligible(state()) ||
-        !ballot_.past_wait(now)) {
+    const bool from_leader = message.header.term == state().term &&
+                             promise.term == message.header.term &&
+                             promise.leader == message.header.from;
+    if (!can_vote() || !from_leader || lease_ || !Campaign::eligible(state()) ||
+        !ballot_.startup_wait_over(now)) {
         ++out.refused;
         return;
     }
-    ballot_.release(now, from.head.from, from.head.term);
-    if (!ballot_.free(now)) {
+    ballot_.release(now, message.header.from, message.header.term);
+    if (!ballot_.is_free(now)) {
         return;
     }
-    campaign_.begin_transfer(now, from.head.term, random_);
-    ballot_.stand(from.head.term + 1);
+    campaign_.begin_transfer(now, message.header.term, random_);
+    ballot_.vote_for_self(message.header.term + 1);
 }
 
 // Ends any campaign or leadership if the term has risen above `before`.
-void Election::term_rose(TimePoint now, Term before, Output& out) {
+void Election::on_term_change(TimePoint now, Term before, Output& out) {
     if (state().term == before) {
         return;
     }
-    if (tenure_) {
+    if (lease_) {
         step_down(now, "a higher term began", out);
     }
     if (campaign_.phase() != Phase::Waiting) {
-        campaign_.stand_back(now, /*long_wait=*/true, random_);
+        campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
     }
 }
 
 // ---- As a candidate ----
 
-void Election::attempt(TimePoint now, Output& out) {
-    if (campaign_.phase() != Phase::Waiting && !campaign_.heard_majority(*state().record)) {
-        note_quorum(/*reachable=*/false, out);
+void Election::start_pre_vote(TimePoint now, Output& out) {
+    if (campaign_.phase() != Phase::Waiting && !campaign_.majority_responded(*state().record)) {
+        set_quorum_reachable(/*reachable=*/false, out);
     }
     campaign_.begin(now, state(), random_);
     if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
-        return stand(now);
+        return vote_for_self(now);
     }
     for (const Voter& voter : state().record->electorate()) {
         if (voter.id != state().id) {
-            Letter letter{voter.id, voter.name, PreVote{state().term + 1, state().key()}};
-            post(letter, out);
+            Envelope envelope{voter.id, voter.name, PreVote{state().term + 1, state().key()}};
+            enqueue(envelope, out);
         }
     }
 }
 
-void Election::handle(TimePoint now, const Message& from, const PreVoteAnswer& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const PreVoteAnswer& body,
+                      Output& out) {
     if (campaign_.phase() != Phase::PreVoting || body.asked != state().term + 1) {
         ++out.refused;
         return;
     }
-    const bool elected = campaign_.count(from.head.from, body.granted, *state().record);
-    if (campaign_.heard_majority(*state().record)) {
-        note_quorum(/*reachable=*/true, out);
+    const bool elected = campaign_.count(message.header.from, body.granted, *state().record);
+    if (campaign_.majority_responded(*state().record)) {
+        set_quorum_reachable(/*reachable=*/true, out);
     }
     if (elected) {
-        stand(now);
+        vote_for_self(now);
     } else if (!body.granted) {
-        refused(now, from, body.record, out);
+        on_vote_rejected(now, message, body.record, out);
     }
 }
 
 // Votes for this node in a new term, after a successful pre-vote. stored() requests the other votes
 // once this one is on disk.
-void Election::stand(TimePoint now) {
-    if (!ballot_.free(now) || !Campaign::eligible(state())) {
+void Election::vote_for_self(TimePoint now) {
+    if (!ballot_.is_free(now) || !Campaign::eligible(state())) {
         return;
     }
-    ballot_.stand(state().term + 1);
-    campaign_.stand();
+    ballot_.vote_for_self(state().term + 1);
+    campaign_.begin_vote();
 }
 
-void Election::ask_votes(TimePoint now, Output& out) {
-    campaign_.stood(state().id);
+void Election::request_votes(TimePoint now, Output& out) {
+    campaign_.on_own_vote_stored(state().id);
     if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
-        return lead(now);
+        return become_leader(now);
     }
     const Vote vote{state().key(), campaign_.transfer_of()};
     for (const Voter& voter : state().record->electorate()) {
         if (voter.id != state().id) {
-            post({voter.id, voter.name, vote}, out);
+            enqueue({voter.id, voter.name, vote}, out);
         }
     }
 }
 
-void Election::handle(TimePoint now, const Message& from, const VoteAnswer& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const VoteAnswer& body, Output& out) {
     if (campaign_.phase() != Phase::Voting || body.asked != state().term) {
         ++out.refused;
         return;
     }
-    if (campaign_.count(from.head.from, body.granted, *state().record)) {
-        return lead(now);
+    if (campaign_.count(message.header.from, body.granted, *state().record)) {
+        return become_leader(now);
     }
     if (!body.granted) {
-        refused(now, from, body.record, out);
+        on_vote_rejected(now, message, body.record, out);
     }
 }
 
 // Adopts a newer record or a higher term from a rejected vote or pre-vote.
-void Election::refused(TimePoint now, const Message& from, const std::optional<Record>& record,
-                       Output& out) {
+void Election::on_vote_rejected(TimePoint now, const Message& message,
+                                const std::optional<Record>& record, Output& out) {
     const Term before = state().term;
-    const bool learnt = record && ballot_.learn(*record);
-    ballot_.adopt(now, from.head.term);
-    term_rose(now, before, out);
-    if (learnt) {
-        prefer();
-        campaign_.stand_back(now, /*long_wait=*/false, random_);
+    const bool learned = record && ballot_.adopt_record(*record);
+    ballot_.adopt_term(now, message.header.term);
+    on_term_change(now, before, out);
+    if (learned) {
+        update_priority_delay();
+        campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     }
 }
 
-void Election::note_quorum(bool there, Output& out) {
-    if (there != quorum_there_) {
-        quorum_there_ = there;
-        report(there ? Event::Kind::QuorumRegained : Event::Kind::QuorumLost, state().term, "",
-               out);
+void Election::set_quorum_reachable(bool reachable, Output& out) {
+    if (reachable != quorum_reachable_) {
+        quorum_reachable_ = reachable;
+        emit_event(reachable ? Event::Kind::QuorumRegained : Event::Kind::QuorumLost, state().term,
+                   "", out);
     }
 }
 
 // Delays this node's campaigns by one spread if another voter has a higher priority.
-void Election::prefer() {
+void Election::update_priority_delay() {
     if (!state().record) {
         return;
     }
     const Voter* self = state().record->voter(state().id);
-    campaign_.prefer_others(
+    campaign_.set_others_preferred(
         self != nullptr &&
         std::any_of(state().record->voters.begin(), state().record->voters.end(),
                     [self](const Voter& other) { return other.priority > self->priority; }));
@@ -583,9 +586,9 @@ void Election::prefer() {
 
 // A record from an older term is never committed by counting. A new leader therefore first proposes
 // the same contents in its own term (F4, F5).
-void Election::lead(TimePoint now) {
-    campaign_.stand_back(now, /*long_wait=*/false, random_);
-    tenure_.emplace(state().term, now);
+void Election::become_leader(TimePoint now) {
+    campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
+    lease_.emplace(state().term, now);
     handover_.begin_term();
     reconfigurator_.begin_term();
     Record record = *state().record;
@@ -596,69 +599,72 @@ void Election::lead(TimePoint now) {
 // Makes `record` this node's record. It is committed once a majority has stored it.
 void Election::propose(Record record) {
     MUSTER_ASSERT(!write_gate_.busy() && fits(record));
-    State& mine = ballot_.state;
-    mine.longest_promise_ms = std::max(mine.longest_promise_ms, record.asked_promise_ms());
-    mine.record = std::move(record);
-    prefer();
+    HardState& hard_state = ballot_.state;
+    hard_state.longest_promise_ms =
+        std::max(hard_state.longest_promise_ms, record.requested_promise_ms());
+    hard_state.record = std::move(record);
+    update_priority_delay();
 }
 
 TimePoint Election::renewal_due() const {
-    if (tenure_->last_round() == TimePoint::min()) {
+    if (lease_->last_round() == TimePoint::min()) {
         return never;  // the first record is still being written
     }
-    return tenure_->last_round() + renewal(state().record->counted_lease_ms());
+    return lease_->last_round() + renewal_interval(state().record->counted_lease_ms());
 }
 
 // Returns when a newly elected leader steps down if it has not acquired the lease.
 TimePoint Election::acquisition_due() const {
-    return tenure_->began() + 3 * milliseconds(state().record->asked_promise_ms());
+    return lease_->began() + 3 * milliseconds(state().record->requested_promise_ms());
 }
 
 // Sends a round of Appends. The leader also makes the promise to itself (F7), so that it does not
 // vote, after a restart or in a later term, while a command from this term may still be running.
 void Election::renew(TimePoint now, Output& out) {
     const Record& record = *state().record;
-    const std::uint64_t seq = tenure_->begin_round(now, record);
-    ballot_.promise_self(now + milliseconds(record.asked_promise_ms()));
-    if (write_gate_.stored().longest_promise_ms >= record.asked_promise_ms()) {
-        tenure_->promised_self();
+    const std::uint64_t seq = lease_->begin_round(now, record);
+    ballot_.promise_self(now + milliseconds(record.requested_promise_ms()));
+    if (write_gate_.stored().longest_promise_ms >= record.requested_promise_ms()) {
+        lease_->promised_self();
     }
     for (const Voter& voter : record.electorate()) {
         if (voter.id != state().id) {
-            ask(now, voter, seq, out);
+            send_append(now, voter, seq, out);
         }
     }
     for (const Voter& spare : reconfigurator_.spares_to_renew(now, leader_context())) {
-        ask(now, spare, seq, out);
+        send_append(now, spare, seq, out);
     }
 }
 
-void Election::ask(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out) {
+void Election::send_append(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out) {
     const Record& record = *state().record;
     Append append;
     append.seq = seq;
-    append.promise_ms = record.asked_promise_ms();
+    append.promise_ms = record.requested_promise_ms();
     append.key = record.key;
-    const Tenure::Peer* known = tenure_->peer(peer.id);
+    const LeaderLease::Peer* known = lease_->peer(peer.id);
     if (known == nullptr || known->key != record.key) {
         append.record = record;
     }
-    append.committed = tenure_->committed;
-    append.answering = tenure_->answering(record, state().id, now);
-    tenure_->asked(peer.id, now);
+    append.committed = lease_->committed;
+    append.answering = lease_->answering(record, state().id, now);
+    lease_->on_sent(peer.id, now);
     send({peer.id, peer.name, std::move(append)}, out);
 }
 
-void Election::handle(TimePoint now, const Message& from, const AppendAnswer& body, Output& out) {
-    if (!tenure_) {
+void Election::handle(TimePoint now, const Message& message, const AppendAnswer& body,
+                      Output& out) {
+    if (!lease_) {
         ++out.refused;
         return;
     }
-    if (from.head.term > tenure_->term() && state().record->counts(from.head.from)) {
+    if (message.header.term > lease_->term() &&
+        state().record->in_electorate(message.header.from)) {
         return step_down(now, "a voter is in a higher term", out);
     }
-    if (from.head.term == tenure_->term()) {
-        tenure_->answered(now, from.head.from, body);
+    if (message.header.term == lease_->term()) {
+        lease_->on_response(now, message.header.from, body);
         advance(now, out);
     }
 }
@@ -666,54 +672,54 @@ void Election::handle(TimePoint now, const Message& from, const AppendAnswer& bo
 // Commits the record and acquires the lease when a majority allows it. Called after each response
 // to an Append and after each completed write.
 void Election::advance(TimePoint now, Output& out) {
-    if (tenure_->last_round() == TimePoint::min()) {
+    if (lease_->last_round() == TimePoint::min()) {
         if (!write_gate_.is_durable(state())) {
             return;
         }
         renew(now, out);
     }
     const Record& record = *state().record;
-    if (tenure_->committed != record.key &&
-        tenure_->accepted(record, state().id, write_gate_.stored().key())) {
-        tenure_->committed = record.key;
+    if (lease_->committed != record.key &&
+        lease_->accepted(record, state().id, write_gate_.stored().key())) {
+        lease_->committed = record.key;
     }
-    if (!tenure_->acquired && tenure_->committed.term == tenure_->term() && now < lease_end()) {
-        tenure_->acquired = true;
-        lookup_.on_acquired(now, tenure_->term(), state().id, config_.name);
-        note_quorum(/*reachable=*/true, out);
-        report(Event::Kind::LeaderAcquired, tenure_->term(), config_.name, out);
-        report(Event::Kind::NewLeader, tenure_->term(), config_.name, out);
-        out.announce = Announcement{record.cluster, tenure_->term(), config_.name};
+    if (!lease_->acquired && lease_->committed.term == lease_->term() && now < lease_end()) {
+        lease_->acquired = true;
+        lookup_.on_acquired(now, lease_->term(), state().id, config_.name);
+        set_quorum_reachable(/*reachable=*/true, out);
+        emit_event(Event::Kind::LeaderAcquired, lease_->term(), config_.name, out);
+        emit_event(Event::Kind::NewLeader, lease_->term(), config_.name, out);
+        out.announce = Announcement{record.cluster, lease_->term(), config_.name};
     }
     consider_changes(now, out);
 }
 
 TimePoint Election::lease_end() const {
-    return tenure_ ? tenure_->lease_end(*state().record, state().id) : TimePoint::min();
+    return lease_ ? lease_->lease_end(*state().record, state().id) : TimePoint::min();
 }
 
 bool Election::is_leader(TimePoint now) const {
-    return tenure_ && tenure_->acquired && !handover_.giving_up() && !write_gate_.failed() &&
+    return lease_ && lease_->acquired && !handover_.resigning() && !write_gate_.failed() &&
            now < lease_end();
 }
 
-void Election::step_down(TimePoint now, const char* why, Output& out) {
-    const Term term = tenure_->term();
-    const bool led = tenure_->acquired;
-    lookup_.on_step_down(now, tenure_->answering(*state().record, state().id, now));
-    tenure_.reset();
-    campaign_.stand_back(now, /*long_wait=*/false, random_);
-    if (const auto& departure = handover_.departure(); departure && departure->request) {
+void Election::step_down(TimePoint now, const char* reason, Output& out) {
+    const Term term = lease_->term();
+    const bool was_leader = lease_->acquired;
+    lookup_.on_step_down(now, lease_->answering(*state().record, state().id, now));
+    lease_.reset();
+    campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
+    if (const auto& resignation = handover_.resignation(); resignation && resignation->request) {
         RequestDone done;
-        done.request = *departure->request;
+        done.request = *resignation->request;
         out.done.push_back(std::move(done));
     }
     handover_.end_term();
     reconfigurator_.end_term(out);
-    if (led) {
-        report(Event::Kind::LeaderLost, term, config_.name, out);
+    if (was_leader) {
+        emit_event(Event::Kind::LeaderLost, term, config_.name, out);
         out.notices.push_back({Notice::Level::Info, "no longer the leader of term " +
-                                                        std::to_string(term) + ": " + why});
+                                                        std::to_string(term) + ": " + reason});
     }
 }
 
@@ -731,62 +737,63 @@ std::optional<std::uint32_t> Election::hold(TimePoint now, HolderId holder, Byte
 void Election::released(TimePoint now, HolderId holder, Output& out) {
     catch_up(now, out);
     handover_.released(holder);
-    if (tenure_ && handover_.giving_up() && !handover_.anybody(now)) {
-        finish_giving_up(now, out);
+    if (lease_ && handover_.resigning() && !handover_.any_active(now)) {
+        finish_resigning(now, out);
     }
-    settle(now, out);
+    persist(now, out);
 }
 
-std::string Election::give_up(TimePoint now, const Departure& departure, Output& out) {
+std::string Election::resign(TimePoint now, const Resignation& resignation, Output& out) {
     catch_up(now, out);
-    if (!tenure_) {
+    if (!lease_) {
         return "this node does not lead";
     }
-    if (handover_.giving_up()) {
+    if (handover_.resigning()) {
         return "leadership is already being given up";
     }
-    handover_.give_up(departure);
+    handover_.resign(resignation);
     out.release = handover_.holders();
-    if (!handover_.anybody(now)) {
-        finish_giving_up(now, out);
+    if (!handover_.any_active(now)) {
+        finish_resigning(now, out);
     }
-    settle(now, out);
+    persist(now, out);
     return "";
 }
 
 // Releases the voters from their promises. REQUIRES: no holder is acting. Otherwise the next leader
 // could start a command while the previous one is still running (F13).
-void Election::finish_giving_up(TimePoint now, Output& out) {
+void Election::finish_resigning(TimePoint now, Output& out) {
     const Record record = *state().record;
-    const Departure departure = *handover_.departure();
-    const Tenure::Peer* target = tenure_->peer(departure.target);
-    const bool fit =
+    const Resignation resignation = *handover_.resignation();
+    const LeaderLease::Peer* target = lease_->peer(resignation.target);
+    const bool can_transfer =
         target != nullptr && target->ready && target->key == record.key &&
-        tenure_->hears(departure.target, now, 2 * renewal(record.counted_lease_ms())) &&
-        record.voter(departure.target) != nullptr;
+        lease_->responded_within(resignation.target, now,
+                                 2 * renewal_interval(record.counted_lease_ms())) &&
+        record.voter(resignation.target) != nullptr;
     for (const Voter& voter : record.electorate()) {
         if (voter.id != state().id) {
             send({voter.id, voter.name, Release{}}, out);
         }
     }
-    if (fit) {
-        send({departure.target, record.voter(departure.target)->name, TransferNow{}}, out);
+    if (can_transfer) {
+        send({resignation.target, record.voter(resignation.target)->name, TransferNow{}}, out);
     }
-    const Duration promise = milliseconds(record.asked_promise_ms());
-    ballot_.release(now, state().id, tenure_->term());
-    campaign_.hold_off(now + std::max(departure.hold_off, 2 * (promise + spread())));
+    const Duration promise = milliseconds(record.requested_promise_ms());
+    ballot_.release(now, state().id, lease_->term());
+    campaign_.hold_off(now + std::max(resignation.hold_off, 2 * (promise + spread())));
     step_down(now, "it was given up", out);
 }
 
 // ---- Reconfiguration ----
 
 // REQUIRES: lease_ is set. The result refers to this object, so do not keep it.
-Standing Election::leader_context() const {
-    return {config_, *state().record, *tenure_, view_, state().id};
+LeaderContext Election::leader_context() const {
+    return {config_, *state().record, *lease_, hints_, state().id};
 }
 
-std::optional<VoterId> Election::replacement(TimePoint now) const {
-    return is_leader(now) ? election::replacement(now, leader_context()) : std::nullopt;
+std::optional<VoterId> Election::transfer_target(TimePoint now) const {
+    return is_leader(now) ? election::best_successor(now, leader_context()) : std::nullopt;
 }
 
 std::string Election::change(TimePoint now, RequestId request, const Change& change, Output& out) {
@@ -797,7 +804,7 @@ std::string Election::change(TimePoint now, RequestId request, const Change& cha
     std::string error = reconfigurator_.request_change(now, leader_context(), request, change);
     if (error.empty()) {
         consider_changes(now, out);
-        settle(now, out);
+        persist(now, out);
     }
     return error;
 }
@@ -810,7 +817,7 @@ std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& 
     std::string error = reconfigurator_.request_once(request, key);
     if (error.empty()) {
         consider_changes(now, out);
-        settle(now, out);
+        persist(now, out);
     }
     return error;
 }
@@ -818,18 +825,18 @@ std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& 
 // Proposes the next record, if there is one. The current record must be stored and committed first,
 // so that only one change is in flight at a time (F3).
 void Election::consider_changes(TimePoint now, Output& out) {
-    if (!tenure_ || !tenure_->acquired || write_gate_.busy() || !write_gate_.is_durable(state()) ||
-        tenure_->committed != state().record->key) {
+    if (!lease_ || !lease_->acquired || write_gate_.busy() || !write_gate_.is_durable(state()) ||
+        lease_->committed != state().record->key) {
         return;
     }
     if (state().record->in_flight()) {
         return propose_and_send(now, reconfigurator_.complete_change(now, *state().record), out);
     }
-    reconfigurator_.finish_committed(tenure_->committed, is_leader(now), out);
-    if (handover_.giving_up() || now >= lease_end()) {
+    reconfigurator_.finish_committed(lease_->committed, is_leader(now), out);
+    if (handover_.resigning() || now >= lease_end()) {
         return;
     }
-    if (auto record = reconfigurator_.next_record(now, leader_context(), wall_, out)) {
+    if (auto record = reconfigurator_.next_record(now, leader_context(), wall_clock_, out)) {
         propose_and_send(now, std::move(*record), out);
     }
 }
@@ -841,18 +848,18 @@ void Election::propose_and_send(TimePoint now, Record record, Output& out) {
 
 void Election::consider_transfer(TimePoint now, Output& out) {
     const Reconfigurator::Usage usage{
-        .is_leader = is_leader(now), .held = handover_.anybody(now), .wanted = wants_};
+        .is_leader = is_leader(now), .held = handover_.any_active(now), .wanted = wants_to_lead_};
     if (const auto target = reconfigurator_.consider_transfer(now, leader_context(), usage)) {
-        Departure departure;
-        departure.target = *target;
-        give_up(now, departure, out);
+        Resignation resignation;
+        resignation.target = *target;
+        resign(now, resignation, out);
     }
 }
 
 // ---- Bootstrap, recovery and reset ----
 
 void Election::reschedule_bootstrap(TimePoint now) {
-    bootstrap_.reschedule(now, config_, state(), view_);
+    bootstrap_.reschedule(now, config_, state(), hints_);
 }
 
 void Election::tick_bootstrap(TimePoint now, Output& out) {
@@ -860,7 +867,7 @@ void Election::tick_bootstrap(TimePoint now, Output& out) {
         cancel_attempt(now, out);
     }
     if (bootstrap_.is_due(now, state())) {
-        if (auto lock = Bootstrap::plan_bootstrap(config_, state(), view_, random_)) {
+        if (auto lock = Bootstrap::plan_bootstrap(config_, state(), hints_, random_)) {
             begin_attempt(now, std::move(*lock), out);
         } else {
             bootstrap_.back_off(now, random_);
@@ -873,11 +880,12 @@ void Election::tick_bootstrap(TimePoint now, Output& out) {
 // Returns true if this node may take part in a recovery: it does not lead, is bound by no promise,
 // and either reaches no majority or cannot be elected.
 bool Election::is_isolated(TimePoint now) const {
-    return !tenure_ && ballot_.free(now) && (!quorum_there_ || !Campaign::eligible(state()));
+    return !lease_ && ballot_.is_free(now) && (!quorum_reachable_ || !Campaign::eligible(state()));
 }
 
 void Election::begin_attempt(TimePoint now, Lock lock, Output& out) {
-    campaign_.stand_back(now, /*long_wait=*/false, random_);  // a locked node must not be elected
+    campaign_.reset_election_timer(now, /*long_wait=*/false,
+                                   random_);  // a locked node must not be elected
     ballot_.state.lock = std::move(lock);
     enqueue_all(bootstrap_.begin(now, state()), out);
     if (bootstrap_.all_locked(state().lock->plan)) {
@@ -885,33 +893,33 @@ void Election::begin_attempt(TimePoint now, Lock lock, Output& out) {
     }
 }
 
-void Election::handle(TimePoint now, const Message& from, const LockRequest& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const LockRequest& body, Output& out) {
     LockAnswer response = Bootstrap::respond(config_, state(), body, is_isolated(now));
     if (response.locked && !state().lock) {
-        ballot_.state.lock =
-            Lock{body.attempt, body.recover, from.head.from, from.head.from_name, body.plan};
-        campaign_.stand_back(now, /*long_wait=*/false, random_);
+        ballot_.state.lock = Lock{body.attempt, body.recover, message.header.from,
+                                  message.header.from_name, body.plan};
+        campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
         bootstrap_.await_outcome(now);
     }
-    reply(from, std::move(response), out);
+    reply(message, std::move(response), out);
 }
 
-void Election::handle(TimePoint now, const Message& from, const LockAnswer& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const LockAnswer& body, Output& out) {
     if (!Bootstrap::is_coordinator(state()) || state().lock->attempt != body.attempt) {
         return;
     }
-    const Voter* member = state().lock->plan.voter_named(from.head.from_name);
-    if (member == nullptr || (!state().lock->recover && member->id != from.head.from)) {
+    const Voter* member = state().lock->plan.voter_named(message.header.from_name);
+    if (member == nullptr || (!state().lock->recover && member->id != message.header.from)) {
         ++out.refused;
         return;
     }
     if (!body.locked) {
         out.notices.push_back(
             {Notice::Level::Warning,
-             from.head.from_name + " does not take part in the founding: " + body.reason});
+             message.header.from_name + " does not take part in the founding: " + body.reason});
         return cancel_attempt(now, out);
     }
-    bootstrap_.count_lock(from.head.from_name, body.term_floor, body.record);
+    bootstrap_.count_lock(message.header.from_name, body.term_floor, body.record);
     if (bootstrap_.all_locked(state().lock->plan)) {
         decide_attempt(now, out);
     }
@@ -921,7 +929,7 @@ void Election::handle(TimePoint now, const Message& from, const LockAnswer& body
 void Election::decide_attempt(TimePoint now, Output& out) {
     const Lock lock = *state().lock;
     const Record record = bootstrap_.decide(lock);
-    if (!flaw(record).empty() || !fits(record)) {
+    if (!validate(record).empty() || !fits(record)) {
         return cancel_attempt(now, out);
     }
     adopt_decision(now, lock, record);
@@ -930,21 +938,21 @@ void Election::decide_attempt(TimePoint now, Output& out) {
 
 // REQUIRES: `lock` is a copy, because this removes the lock from the hard state.
 void Election::adopt_decision(TimePoint now, const Lock& lock, const Record& record) {
-    State& mine = ballot_.state;
+    HardState& hard_state = ballot_.state;
     if (lock.recover) {
         // This node becomes a different voter, so the old voter set can no longer count it.
         if (const Voter* self = lock.plan.voter_named(config_.name)) {
-            mine.id = self->id;
+            hard_state.id = self->id;
         }
     }
-    mine.term = std::max(mine.term, record.key.term);
-    mine.voted_for = no_voter;
-    mine.record = record;
-    mine.lock.reset();
-    mine.decided = lock.attempt;
+    hard_state.term = std::max(hard_state.term, record.key.term);
+    hard_state.voted_for = no_voter;
+    hard_state.record = record;
+    hard_state.lock.reset();
+    hard_state.decided = lock.attempt;
     bootstrap_.stop_timers();
-    prefer();
-    campaign_.stand_back(now, /*long_wait=*/false, random_);
+    update_priority_delay();
+    campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
 }
 
 void Election::cancel_attempt(TimePoint now, Output& out) {
@@ -954,37 +962,37 @@ void Election::cancel_attempt(TimePoint now, Output& out) {
     reschedule_bootstrap(now);  // there may be no change in gossip to trigger the next attempt
 }
 
-void Election::handle(TimePoint now, const Message& from, const Founded& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const Founded& body, Output& out) {
     const auto& lock = state().lock;
     if (lock && lock->attempt == body.attempt && body.record.cluster == lock->plan.cluster &&
         body.record.key > state().key()) {
         adopt_decision(now, Lock(*lock), body.record);
     }
     if (state().decided == body.attempt) {
-        reply(from, FoundedAnswer{body.attempt}, out);
+        reply(message, FoundedAnswer{body.attempt}, out);
     }
 }
 
-void Election::handle(TimePoint /*now*/, const Message& from, const FoundedAnswer& body,
+void Election::handle(TimePoint /*now*/, const Message& message, const FoundedAnswer& body,
                       Output& /*out*/) {
     if (body.attempt == state().decided) {
-        bootstrap_.count_ack(from.head.from_name);
+        bootstrap_.count_ack(message.header.from_name);
     }
 }
 
 // Only the coordinator can cancel an attempt.
-void Election::handle(TimePoint now, const Message& from, const Cancel& body, Output& /*out*/) {
+void Election::handle(TimePoint now, const Message& message, const Cancel& body, Output& /*out*/) {
     const auto& lock = state().lock;
-    if (lock && lock->attempt == body.attempt && lock->founder == from.head.from) {
+    if (lock && lock->attempt == body.attempt && lock->founder == message.header.from) {
         ballot_.state.lock.reset();
         bootstrap_.stop_timers();
         reschedule_bootstrap(now);
     }
 }
 
-void Election::handle(TimePoint /*now*/, const Message& from, const LockAsk& body, Output& out) {
+void Election::handle(TimePoint /*now*/, const Message& message, const LockAsk& body, Output& out) {
     if (std::optional<Body> response = Bootstrap::respond(state(), body)) {
-        reply(from, std::move(*response), out);
+        reply(message, std::move(*response), out);
     }
 }
 
@@ -999,12 +1007,12 @@ std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Ou
     if (!is_isolated(now)) {
         return "a leader is heard, or a majority is reached: use `muster voters replace`";
     }
-    Result<Lock> lock = Bootstrap::plan_recovery(config_, state(), view_, names, random_);
+    Result<Lock> lock = Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
     if (!lock) {
         return lock.error().text;
     }
     begin_attempt(now, std::move(*lock), out);
-    settle(now, out);
+    persist(now, out);
     return "";
 }
 
@@ -1013,23 +1021,23 @@ std::string Election::reset(TimePoint now, bool force, Output& out) {
     if (write_gate_.failed()) {
         return "the election state cannot be written: restart musterd, on a disk that works";
     }
-    if (!force && tenure_) {
+    if (!force && lease_) {
         return "this node leads its cluster; --force gives that up first";
     }
     if (!force && now < ballot_.promise().until) {
         return "it hears its own cluster's leader; --force drops it from that cluster all the same";
     }
     resetting_ = true;
-    if (tenure_ && !handover_.giving_up()) {
-        give_up(now, Departure{}, out);
+    if (lease_ && !handover_.resigning()) {
+        resign(now, Resignation{}, out);
     }
-    settle(now, out);
+    persist(now, out);
     return "";
 }
 
 // Becomes a new voter without a cluster. The new Ballot waits out the old id's promises.
 void Election::forget_cluster(TimePoint now) {
-    State fresh;
+    HardState fresh;
     fresh.name = config_.name;
     fresh.id = VoterId{random_.next() | 1U};
     fresh.longest_promise_ms = state().longest_promise_ms;
@@ -1038,7 +1046,7 @@ void Election::forget_cluster(TimePoint now) {
     ballot_ = Ballot(std::move(fresh), now);
     mailbox_.drop_deferred();  // these messages belong to the old id
     write_gate_.drop_queued();
-    campaign_.stand_back(now, /*long_wait=*/false, random_);
+    campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     bootstrap_.reset();
     lookup_.forget_observed();
     resetting_ = false;
@@ -1052,15 +1060,16 @@ Mode Election::mode() const {
         return config_.mode;
     }
     // If the cluster has any candidates, all of its members use quorum mode (F20).
-    return config_.candidate || state().record || view_.any_voters() ? Mode::Quorum : Mode::View;
+    return config_.candidate || state().record || hints_.any_candidates() ? Mode::Quorum
+                                                                          : Mode::View;
 }
 
-bool Election::voter() const {
+bool Election::is_voter() const {
     return state().record && state().record->voter(state().id) != nullptr;
 }
 
-Mark Election::mark() const {
-    Mark tag;
+CandidateTag Election::candidate_tag() const {
+    CandidateTag tag;
     tag.candidate = config_.candidate && write_gate_.stored().id == state().id;
     tag.id = state().id;
     tag.cluster = state().record ? state().record->cluster : no_cluster;
@@ -1069,11 +1078,11 @@ Mark Election::mark() const {
     return tag;
 }
 
-LeaderView Election::leader(TimePoint now) const {
-    LeaderView status;
+LeaderStatus Election::leader(TimePoint now) const {
+    LeaderStatus status;
     status.mode = mode();
     if (status.mode == Mode::View) {
-        if (const Seen* winner = view_.bully()) {
+        if (const MemberHint* winner = hints_.bully_leader()) {
             status.leader = winner->name;
             status.self = winner->name == config_.name;
         }
@@ -1085,15 +1094,15 @@ LeaderView Election::leader(TimePoint now) const {
     status.fenced = true;
     const ClusterId ours = state().record ? state().record->cluster : no_cluster;
     status.conflict = lookup_.other_clusters(now, ours);
-    if (voter()) {
+    if (is_voter()) {
         fill_voter_status(now, status);
     } else {
-        lookup_.fill_non_voter_status(now, config_, state(), view_, status);
+        lookup_.fill_non_voter_status(now, config_, state(), hints_, status);
     }
     return status;
 }
 
-void Election::fill_voter_status(TimePoint now, LeaderView& status) const {
+void Election::fill_voter_status(TimePoint now, LeaderStatus& status) const {
     const Record& record = *state().record;
     const ObservedLeader& observed = lookup_.observed();
     status.cluster = record.cluster;
@@ -1101,15 +1110,15 @@ void Election::fill_voter_status(TimePoint now, LeaderView& status) const {
     status.target = record.target;
     status.needed = static_cast<std::uint8_t>(record.voters.size() / 2 + 1);
     // Use the last leader's list of responding voters until a successor could have been elected.
-    const bool recent =
-        observed.term != 0 && now - observed.seen_at < 3 * milliseconds(record.asked_promise_ms());
-    const std::vector<VoterId> answering = tenure_  ? tenure_->answering(record, state().id, now)
+    const bool recent = observed.term != 0 &&
+                        now - observed.seen_at < 3 * milliseconds(record.requested_promise_ms());
+    const std::vector<VoterId> answering = lease_   ? lease_->answering(record, state().id, now)
                                            : recent ? observed.answering
                                                     : std::vector<VoterId>();
     bool some_may_lead = false;
     for (const Voter& voter : record.voters) {
         const bool reachable =
-            voter.id == state().id || (!tenure_ && campaign_.reached(voter.id)) ||
+            voter.id == state().id || (!lease_ && campaign_.reached(voter.id)) ||
             std::find(answering.begin(), answering.end(), voter.id) != answering.end();
         status.voters.push_back({voter.name, reachable, voter.id});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
@@ -1118,10 +1127,10 @@ void Election::fill_voter_status(TimePoint now, LeaderView& status) const {
     if (is_leader(now)) {
         status.leader = config_.name;
         status.self = true;
-        status.term = tenure_->term();
+        status.term = lease_->term();
         status.lease_ms =
             static_cast<std::uint32_t>(std::chrono::floor<milliseconds>(lease_end() - now).count());
-    } else if (!tenure_ && now < ballot_.promise().until && observed.term != 0 &&
+    } else if (!lease_ && now < ballot_.promise().until && observed.term != 0 &&
                observed.id != state().id && observed.term == ballot_.promise().term) {
         status.leader = observed.name;
         status.term = observed.term;
@@ -1134,28 +1143,28 @@ void Election::fill_voter_status(TimePoint now, LeaderView& status) const {
                         std::to_string(record.voters.size()) + " voters reachable" +
                         (some_may_lead ? "" : ", and none of them may lead (priority 0)");
         // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
-        for (const LeaderView::VoterSeen& each : status.voters) {
-            if (!each.reachable && voting()) {
+        for (const LeaderStatus::VoterStatus& each : status.voters) {
+            if (!each.reachable && can_vote()) {
                 status.missing.push_back(each.name);
             }
         }
     }
 }
 
-void Election::ask_strangers(Output& out) {
-    send_all(lookup_.query_foreign_voters(state(), view_), out);
+void Election::query_foreign_voters(Output& out) {
+    send_all(lookup_.query_foreign_voters(state(), hints_), out);
 }
 
-std::uint64_t Election::ask_leader(TimePoint /*now*/, Asked asked, Output& out) {
-    send_all(lookup_.query_voters(config_, state(), view_, asked, random_), out);
+std::uint64_t Election::query_leader(TimePoint /*now*/, QueryScope scope, Output& out) {
+    send_all(lookup_.query_voters(config_, state(), hints_, scope, random_), out);
     return lookup_.last_query_seq();
 }
 
-void Election::handle(TimePoint now, const Message& from, const LeaderAsk& body, Output& out) {
-    if (!voter()) {
+void Election::handle(TimePoint now, const Message& message, const LeaderAsk& body, Output& out) {
+    if (!is_voter()) {
         return;
     }
-    const LeaderView status = leader(now);
+    const LeaderStatus status = leader(now);
     LeaderAnswer response;
     response.seq = body.seq;
     if (status.leader && status.term) {
@@ -1165,28 +1174,28 @@ void Election::handle(TimePoint now, const Message& from, const LeaderAsk& body,
         response.self = status.self;
         response.age_ms = status.age_ms;
     }
-    for (const LeaderView::VoterSeen& voter : status.voters) {
+    for (const LeaderStatus::VoterStatus& voter : status.voters) {
         response.voters.push_back(voter.name);
         if (voter.reachable) {
             response.answering.push_back(voter.name);
         }
     }
-    send({from.head.from, from.head.from_name, std::move(response)}, out);
+    send({message.header.from, message.header.from_name, std::move(response)}, out);
 }
 
-void Election::handle(TimePoint now, const Message& from, const LeaderAnswer& body,
+void Election::handle(TimePoint now, const Message& message, const LeaderAnswer& body,
                       Output& /*out*/) {
-    lookup_.on_response(now, config_, state(), view_, from.head, body);
+    lookup_.on_response(now, config_, state(), hints_, message.header, body);
 }
 
 // Only a leader with a valid lease can confirm that a token is the newest, because what any other
 // node knows may be stale (F18). A token is old only if a higher term has had a leader.
 TokenVerdict Election::check_token(TimePoint now, Term token) const {
     if (is_leader(now)) {
-        if (token == tenure_->term()) {
+        if (token == lease_->term()) {
             return TokenVerdict::Newest;
         }
-        return token < tenure_->term() ? TokenVerdict::Old : TokenVerdict::Unknown;
+        return token < lease_->term() ? TokenVerdict::Old : TokenVerdict::Unknown;
     }
     return lookup_.newest_leader_term(config_, state()) > token ? TokenVerdict::Old
                                                                 : TokenVerdict::Unknown;
@@ -1203,9 +1212,9 @@ Bytes Election::digest(TimePoint now) const {
     digest.add(ballot_.released_term());
     write_gate_.digest_writes(digest);
     campaign_.digest(ballot_, digest);
-    digest.add(std::uint64_t{handover_.giving_up()} + 2 * std::uint64_t{resetting_});
-    if (tenure_) {
-        tenure_->digest(2 * milliseconds(state().record->asked_lease_ms()), digest);
+    digest.add(std::uint64_t{handover_.resigning()} + 2 * std::uint64_t{resetting_});
+    if (lease_) {
+        lease_->digest(2 * milliseconds(state().record->requested_lease_ms()), digest);
     }
     write_gate_.digest_queue(digest);
     digest.add(mailbox_.deferred_count());

@@ -53,7 +53,7 @@ public:
     // `loaded` is the content of the election file. If it has no slot, this is a new voter and its
     // id is drawn from `random`. `start` is the start of this process; the wait for the previous
     // run's promises counts from then.
-    Election(Config config, const Found& found, TimePoint start, Random random);
+    Election(Config config, const LoadedState& loaded, TimePoint start, Random random);
 
     // ---- Inputs ----
 
@@ -77,7 +77,7 @@ public:
     // Reports that everything `holder` started has stopped.
     void released(TimePoint now, HolderId holder, Output& out);
     // Resigns as soon as no holder is acting. Leader only.
-    std::string give_up(TimePoint now, const Departure& departure, Output& out);
+    std::string resign(TimePoint now, const Resignation& resignation, Output& out);
 
     // Requests a change of the record. The outcome is reported in Output::done. Leader only.
     std::string change(TimePoint now, RequestId request, const Change& change, Output& out);
@@ -90,22 +90,22 @@ public:
     std::string reset(TimePoint now, bool force, Output& out);
     // Asks voters who the leader is, and returns the query's sequence number. Responses show up in
     // leader(), and the leader's own response also in confirmed().
-    std::uint64_t ask_leader(TimePoint now, Asked asked, Output& out);
+    std::uint64_t query_leader(TimePoint now, QueryScope scope, Output& out);
     // Sends the same query to the voters of other clusters.
-    void ask_strangers(Output& out);
+    void query_foreign_voters(Output& out);
 
     // ---- Hints ----
 
     // These report a new or changed member that has the muster tag, this node included, and a
     // member that has been removed.
-    void saw(TimePoint now, const Seen& member, Output& out);
-    void gone(TimePoint now, BytesView name, bool forced_out, Output& out);
+    void update_member(TimePoint now, const MemberHint& member, Output& out);
+    void remove_member(TimePoint now, BytesView name, bool forced_out, Output& out);
     // Reports that this node has joined its seeds, or has none.
-    void joined(TimePoint now, Output& out);
+    void set_joined(TimePoint now, Output& out);
     // Sets the wall clock, in Unix seconds. It is used only to expire --once keys.
-    void set_wall(std::uint64_t seconds) { wall_ = seconds; }
+    void set_wall_clock(std::uint64_t seconds) { wall_clock_ = seconds; }
     // Sets whether a local client is waiting to lead.
-    void set_wants(bool wants) { wants_ = wants; }
+    void set_wants_to_lead(bool wants) { wants_to_lead_ = wants; }
     // Sets whether this node is leaving permanently.
     void set_departing(bool departing) { departing_ = departing; }
     // Sets whether the operator has drained this node, so that others should lead.
@@ -113,87 +113,87 @@ public:
 
     // ---- Accessors ----
 
-    LeaderView leader(TimePoint now) const;
+    LeaderStatus leader(TimePoint now) const;
     TokenVerdict check_token(TimePoint now, Term token) const;
-    const Confirmed& confirmed() const { return lookup_.confirmed(); }
+    const LeaderConfirmation& confirmed() const { return lookup_.confirmed(); }
     Mode mode() const;
-    bool voter() const;
+    bool is_voter() const;
     // Returns the election's part of this node's muster tag.
-    Mark mark() const;
+    CandidateTag candidate_tag() const;
 
     // Returns true if this node may act as the leader at `now`. Never cache the result.
     bool is_leader(TimePoint now) const;
     // Returns a voter that could take over from this leader, or nullopt.
-    std::optional<VoterId> replacement(TimePoint now) const;
+    std::optional<VoterId> transfer_target(TimePoint now) const;
     // Returns the term that this node was elected in, or 0 if it has stepped down or was never
     // elected. The lease is not necessarily valid.
-    Term tenure_term() const { return tenure_ ? tenure_->term() : 0; }
+    Term lease_term() const { return lease_ ? lease_->term() : 0; }
     TimePoint lease_end() const;
-    const State& state() const { return ballot_.state; }
-    const State& stored_state() const { return write_gate_.stored(); }
+    const HardState& state() const { return ballot_.state; }
+    const HardState& stored_state() const { return write_gate_.stored(); }
     const Ballot& ballot() const { return ballot_; }
     const Campaign& campaign() const { return campaign_; }
-    const std::optional<Tenure>& tenure() const { return tenure_; }
+    const std::optional<LeaderLease>& lease() const { return lease_; }
     const Handover& handover() const { return handover_; }
     // Returns true if a write is running, or if a reset has yet to be written.
     bool writing() const { return write_gate_.busy() || resetting_; }
     // Returns a fingerprint of the state, for the state explorer.
     Bytes digest(TimePoint now) const;
     // Returns true if a write has failed. The node then takes no part until it is restarted.
-    bool mute() const { return write_gate_.failed(); }
+    bool write_failed() const { return write_gate_.failed(); }
 
 private:
     // Inputs
     void catch_up(TimePoint now, Output& out);
     void dispatch(TimePoint now, const Message& message, Output& out);
-    void settle(TimePoint now, Output& out);
-    void drain(TimePoint now, Output& out);
-    bool meant_for_us(const Message& message) const;
-    void note_stranger(TimePoint now, const Message& message, Output& out);
-    void note_marks(const Seen& member, Output& out);
+    void persist(TimePoint now, Output& out);
+    void handle_queued(TimePoint now, Output& out);
+    bool is_for_this_node(const Message& message) const;
+    void on_foreign_message(TimePoint now, const Message& message, Output& out);
+    void update_clusters(const MemberHint& member, Output& out);
 
     // Sending
-    void send(const Letter& letter, Output& out) const;
-    void send_all(const std::vector<Letter>& envelopes, Output& out) const;
-    void post(const Letter& letter, Output& out);
-    void enqueue_all(const std::vector<Letter>& envelopes, Output& out);
-    void reply(const Message& to, Body body, Output& out);
-    void report(Event::Kind kind, Term term, BytesView leader, Output& out) const;
+    void send(const Envelope& envelope, Output& out) const;
+    void send_all(const std::vector<Envelope>& envelopes, Output& out) const;
+    void enqueue(const Envelope& envelope, Output& out);
+    void enqueue_all(const std::vector<Envelope>& envelopes, Output& out);
+    void reply(const Message& request, Body body, Output& out);
+    void emit_event(Event::Kind kind, Term term, BytesView leader, Output& out) const;
 
     // As a voter
-    void handle(TimePoint now, const Message& from, const PreVote& body, Output& out);
-    void handle(TimePoint now, const Message& from, const Vote& body, Output& out);
-    void handle(TimePoint now, const Message& from, const Append& body, Output& out);
-    void handle(TimePoint now, const Message& from, const Release& body, Output& out);
-    void handle(TimePoint now, const Message& from, const TransferNow& body, Output& out);
-    void heard_leader(TimePoint now, const Message& from, const Append& body, Output& out);
-    void term_rose(TimePoint now, Term before, Output& out);
+    void handle(TimePoint now, const Message& message, const PreVote& body, Output& out);
+    void handle(TimePoint now, const Message& message, const Vote& body, Output& out);
+    void handle(TimePoint now, const Message& message, const Append& body, Output& out);
+    void handle(TimePoint now, const Message& message, const Release& body, Output& out);
+    void handle(TimePoint now, const Message& message, const TransferNow& body, Output& out);
+    void on_leader_append(TimePoint now, const Message& message, const Append& body, Output& out);
+    void on_term_change(TimePoint now, Term before, Output& out);
 
     // As a candidate
-    void attempt(TimePoint now, Output& out);
-    void stand(TimePoint now);
-    void ask_votes(TimePoint now, Output& out);
-    void handle(TimePoint now, const Message& from, const PreVoteAnswer& body, Output& out);
-    void handle(TimePoint now, const Message& from, const VoteAnswer& body, Output& out);
-    void refused(TimePoint now, const Message& from, const std::optional<Record>& record,
-                 Output& out);
-    void note_quorum(bool there, Output& out);
-    void prefer();
+    void start_pre_vote(TimePoint now, Output& out);
+    void vote_for_self(TimePoint now);
+    void request_votes(TimePoint now, Output& out);
+    void handle(TimePoint now, const Message& message, const PreVoteAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const VoteAnswer& body, Output& out);
+    void on_vote_rejected(TimePoint now, const Message& message,
+                          const std::optional<Record>& record, Output& out);
+    void set_quorum_reachable(bool reachable, Output& out);
+    void update_priority_delay();
 
     // As the leader
-    void lead(TimePoint now);
+    void become_leader(TimePoint now);
     void propose(Record record);
     void renew(TimePoint now, Output& out);
-    void ask(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out);
-    void handle(TimePoint now, const Message& from, const AppendAnswer& body, Output& out);
+    void send_append(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out);
+    void handle(TimePoint now, const Message& message, const AppendAnswer& body, Output& out);
     void advance(TimePoint now, Output& out);
-    void step_down(TimePoint now, const char* why, Output& out);
-    void finish_giving_up(TimePoint now, Output& out);
+    void step_down(TimePoint now, const char* reason, Output& out);
+    void finish_resigning(TimePoint now, Output& out);
     TimePoint renewal_due() const;
     TimePoint acquisition_due() const;
 
     // Reconfiguration
-    Standing leader_context() const;
+    LeaderContext leader_context() const;
     void consider_changes(TimePoint now, Output& out);
     void propose_and_send(TimePoint now, Record record, Output& out);
     void consider_transfer(TimePoint now, Output& out);
@@ -207,20 +207,20 @@ private:
     void cancel_attempt(TimePoint now, Output& out);
     void adopt_decision(TimePoint now, const Lock& lock, const Record& record);
     void forget_cluster(TimePoint now);
-    void handle(TimePoint now, const Message& from, const LockRequest& body, Output& out);
-    void handle(TimePoint now, const Message& from, const LockAnswer& body, Output& out);
-    void handle(TimePoint now, const Message& from, const Founded& body, Output& out);
-    void handle(TimePoint now, const Message& from, const FoundedAnswer& body, Output& out);
-    void handle(TimePoint now, const Message& from, const Cancel& body, Output& out);
-    void handle(TimePoint now, const Message& from, const LockAsk& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LockRequest& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LockAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const Founded& body, Output& out);
+    void handle(TimePoint now, const Message& message, const FoundedAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const Cancel& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LockAsk& body, Output& out);
 
     // Leader status and queries
-    void fill_voter_status(TimePoint now, LeaderView& status) const;
-    void handle(TimePoint now, const Message& from, const LeaderAsk& body, Output& out);
-    void handle(TimePoint now, const Message& from, const LeaderAnswer& body, Output& out);
+    void fill_voter_status(TimePoint now, LeaderStatus& status) const;
+    void handle(TimePoint now, const Message& message, const LeaderAsk& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LeaderAnswer& body, Output& out);
 
     // A voter takes no part in elections after a failed write, or while locked to a recovery.
-    bool voting() const { return !write_gate_.failed() && !(state().lock && state().record); }
+    bool can_vote() const { return !write_gate_.failed() && !(state().lock && state().record); }
     Duration spread() const { return std::chrono::milliseconds(config_.timing.spread_ms); }
 
     Config config_;
@@ -229,17 +229,17 @@ private:
     WriteGate write_gate_;
     Mailbox mailbox_;
     Campaign campaign_;
-    std::optional<Tenure> tenure_;  // set from winning an election until stepping down
+    std::optional<LeaderLease> lease_;  // set from winning an election until stepping down
     Handover handover_;
     Reconfigurator reconfigurator_;
     Bootstrap bootstrap_;
     LeaderLookup lookup_;
-    View view_;
-    bool wants_ = false;
+    GossipHints hints_;
+    bool wants_to_lead_ = false;
     bool departing_ = false;
     bool resetting_ = false;
-    bool quorum_there_ = true;
-    std::uint64_t wall_ = 0;
+    bool quorum_reachable_ = true;
+    std::uint64_t wall_clock_ = 0;
     Term greatest_foreign_term_ = 0;  // becomes part of the term floor on a reset
 };
 

@@ -63,7 +63,7 @@ void FieldReader::read(BytesView map) {
             return fail("", "cut off");
         }
         entry.value = map.substr(middle, reader.consumed() - middle);
-        entry.both = map.substr(begin, reader.consumed() - begin);
+        entry.key_and_value = map.substr(begin, reader.consumed() - begin);
         for (std::size_t other = 0; other < size_; ++other) {
             if (entries_[other].key == entry.key) {
                 return fail("", "a key stands twice");
@@ -98,7 +98,7 @@ bool FieldReader::has(const char* key) const {
 void FieldReader::rest(Bytes& entries, std::uint8_t& count) const {
     for (std::size_t i = 0; i < size_; ++i) {
         if (!entries_[i].taken) {
-            entries += entries_[i].both;
+            entries += entries_[i].key_and_value;
             ++count;
         }
     }

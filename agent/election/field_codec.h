@@ -145,7 +145,7 @@ private:
     struct Entry {
         BytesView key;
         BytesView value;
-        BytesView both;
+        BytesView key_and_value;
         bool taken = false;
     };
     void read(BytesView map);

@@ -18,59 +18,59 @@ namespace muster::election {
 
 // The election's part of the reserved tag `muster`, which every musterd has. It is "1", followed
 // for a candidate by its voter id, cluster id, expected number of voters and priority.
-struct Mark {
+struct CandidateTag {
     bool candidate = false;
     VoterId id = no_voter;
     ClusterId cluster = no_cluster;
     std::uint8_t expect = 0;
     std::uint8_t priority = 100;
-    bool operator==(const Mark&) const = default;
+    bool operator==(const CandidateTag&) const = default;
 };
 // Returns "1", or "1v<id>c<cluster>n3p100" with 16 hex digits per id. At most 50 bytes.
-Bytes encode(const Mark& mark);
-std::optional<Mark> decode_mark(BytesView text);
+Bytes encode(const CandidateTag& tag);
+std::optional<CandidateTag> decode_candidate_tag(BytesView text);
 // Returns the longest possible value, so that room can be reserved next to a member's own tags.
-Bytes longest_mark(bool candidate);
+Bytes longest_candidate_tag(bool candidate);
 
-struct Seen {
+struct MemberHint {
     Bytes name;
-    Mark mark;
+    CandidateTag tag;
     bool alive = true;  // alive or suspect
     bool leaving = false;
     bool held_out = false;
     bool forced_out = false;  // the operator has forced it to leave
     bool drained = false;     // it still votes, but should not lead
     Bytes zone;
-    bool operator==(const Seen&) const = default;
+    bool operator==(const MemberHint&) const = default;
 };
 
-class View {
+class GossipHints {
 public:
     // These add, update or remove a member. They return true if anything changed.
-    bool saw(const Seen& member);
-    bool gone(BytesView name);
+    bool update(const MemberHint& member);
+    bool remove(BytesView name);
 
-    const Seen* find(BytesView name) const;
-    const std::map<Bytes, Seen, std::less<>>& members() const { return members_; }
+    const MemberHint* find(BytesView name) const;
+    const std::map<Bytes, MemberHint, std::less<>>& members() const { return members_; }
     // Returns true if any member is a candidate, even a failed one. View mode must then not be used
     // (F20).
-    bool any_voters() const;
+    bool any_candidates() const;
     bool is_last_candidate(BytesView name) const;
     // Returns the leader in view mode, or null: the member with the highest priority, then the
     // lowest name, among those that are alive, not leaving and not held out. A drained member wins
     // only if all of them are drained.
-    const Seen* bully() const;
+    const MemberHint* bully_leader() const;
 
     // Returns the clusters that appear in the tags of live members, with the number of such
     // members.
     const std::map<ClusterId, std::size_t>& clusters() const { return clusters_; }
-    bool sees_another(ClusterId cluster) const;
+    bool has_other_cluster(ClusterId cluster) const;
 
 private:
-    void count(const Seen& member);
-    void discount(const Seen& member);
+    void add_to_counts(const MemberHint& member);
+    void remove_from_counts(const MemberHint& member);
 
-    std::map<Bytes, Seen, std::less<>> members_;
+    std::map<Bytes, MemberHint, std::less<>> members_;
     std::map<ClusterId, std::size_t> clusters_;
 };
 

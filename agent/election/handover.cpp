@@ -6,7 +6,7 @@ namespace muster::election {
 
 void Handover::begin_term() {
     holders_.clear();
-    departure_.reset();
+    resignation_.reset();
 }
 
 bool Handover::hold(HolderId holder, BytesView name, TimePoint lease_end) {
@@ -27,7 +27,7 @@ bool Handover::hold(HolderId holder, BytesView name, TimePoint lease_end) {
     return true;
 }
 
-void Handover::keep(TimePoint now, TimePoint lease_end) {
+void Handover::extend_active(TimePoint now, TimePoint lease_end) {
     for (auto& [id, holder] : holders_) {
         if (now < holder.end) {
             holder.end = std::max(holder.end, lease_end);
@@ -39,7 +39,7 @@ void Handover::released(HolderId holder) {
     holders_.erase(holder);
 }
 
-bool Handover::anybody(TimePoint now) const {
+bool Handover::any_active(TimePoint now) const {
     return std::any_of(holders_.begin(), holders_.end(),
                        [now](const auto& each) { return now < each.second.end; });
 }
@@ -63,7 +63,7 @@ std::vector<HolderId> Handover::holders() const {
     return all;
 }
 
-TimePoint Handover::ends() const {
+TimePoint Handover::last_end() const {
     TimePoint last = TimePoint::min();
     for (const auto& [id, holder] : holders_) {
         last = std::max(last, holder.end);

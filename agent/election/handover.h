@@ -22,7 +22,7 @@
 namespace muster::election {
 
 // A request to resign.
-struct Departure {
+struct Resignation {
     std::optional<RequestId> request;
     VoterId target = no_voter;  // the voter to transfer to; no_voter for an ordinary election
     Duration hold_off{};        // do not campaign again for at least this long
@@ -34,30 +34,30 @@ public:
     void begin_term();
     // Call when this node steps down. Remaining holders stop at their own end, and are not waited
     // for.
-    void end_term() { departure_.reset(); }
+    void end_term() { resignation_.reset(); }
     // Gives `name` to the holder until `lease_end`, or extends its hold. Returns false if another
     // holder has the name or vanished with it, if this holder has another name, or if there are too
     // many holders.
     bool hold(HolderId holder, BytesView name, TimePoint lease_end);
     // Extends all active holds to `lease_end`. Used while a holder waits for another response and
     // cannot renew its hold.
-    void keep(TimePoint now, TimePoint lease_end);
+    void extend_active(TimePoint now, TimePoint lease_end);
     // Removes a holder that has stopped everything it started.
     void released(HolderId holder);
-    bool anybody(TimePoint now) const;
+    bool any_active(TimePoint now) const;
     // Returns true if no holder is active and at least one has vanished. Only a new term frees its
     // name.
-    bool deserted(TimePoint now) const { return !holders_.empty() && !anybody(now); }
+    bool all_vanished(TimePoint now) const { return !holders_.empty() && !any_active(now); }
     bool holding(HolderId holder, TimePoint now) const;
     // Returns true if the hold on `name` has expired without being released.
     bool vanished(BytesView name, TimePoint now) const;
     std::vector<HolderId> holders() const;
 
-    void give_up(const Departure& departure) { departure_ = departure; }
-    bool giving_up() const { return departure_.has_value(); }
-    const std::optional<Departure>& departure() const { return departure_; }
+    void resign(const Resignation& resignation) { resignation_ = resignation; }
+    bool resigning() const { return resignation_.has_value(); }
+    const std::optional<Resignation>& resignation() const { return resignation_; }
     // Returns when the last hold expires.
-    TimePoint ends() const;
+    TimePoint last_end() const;
 
 private:
     struct Holder {
@@ -67,7 +67,7 @@ private:
     static constexpr std::size_t max_holders = 256;
 
     std::map<HolderId, Holder> holders_;  // of this term, except those that have released
-    std::optional<Departure> departure_;
+    std::optional<Resignation> resignation_;
 };
 
 }  // namespace muster::election

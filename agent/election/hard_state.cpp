@@ -48,8 +48,8 @@ void read_record(FieldReader& reader, const char* key, Record& record) {
     }
 }
 
-template <class Fields, class Given>
-void describe_state(Fields& field, Given& state) {
+template <class Fields, class Value>
+void describe_state(Fields& field, Value& state) {
     field("name", state.name);
     field("id", state.id);
     field("term", state.term);
@@ -60,15 +60,15 @@ void describe_state(Fields& field, Given& state) {
     field("forsaken", state.forsaken);
 }
 
-template <class Fields, class Given>
-void describe_lock(Fields& field, Given& lock) {
+template <class Fields, class Value>
+void describe_lock(Fields& field, Value& lock) {
     field("attempt", lock.attempt);
     field("recover", lock.recover);
     field("founder", lock.founder);
     field("founder_name", lock.founder_name);
 }
 
-Bytes encode_state(const State& state) {
+Bytes encode_state(const HardState& state) {
     FieldWriter writer;
     describe_state(writer, state);
     if (state.record) {
@@ -87,9 +87,9 @@ Bytes encode_state(const State& state) {
     return out;
 }
 
-Result<State> decode_state(BytesView bytes) {
+Result<HardState> decode_state(BytesView bytes) {
     FieldReader reader(bytes);
-    State state;
+    HardState state;
     if (reader.error().empty()) {
         describe_state(reader, state);
     }
@@ -119,7 +119,7 @@ bool blank(BytesView slot) {
 
 }  // namespace
 
-Bytes encode_slot(const State& state, std::uint64_t counter) {
+Bytes encode_slot(const HardState& state, std::uint64_t counter) {
     const Bytes payload = encode_state(state);
     MUSTER_ASSERT(payload_at + payload.size() <= checksum_at);
     Bytes slot(slot_size, '\0');
@@ -158,47 +158,47 @@ Result<Slot> decode_slot(BytesView bytes) {
     if (length > checksum_at - payload_at) {
         return Error{"its length is wrong"};
     }
-    Result<State> state = decode_state(bytes.substr(payload_at, length));
+    Result<HardState> state = decode_state(bytes.substr(payload_at, length));
     if (!state) {
         return state.error();
     }
     return Slot{std::move(*state), get<std::uint64_t>(bytes, counter_at)};
 }
 
-Found choose(BytesView first, BytesView second, BytesView node_name) {
-    Found found;
+LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name) {
+    LoadedState loaded;
     std::string damage;
     const BytesView slots[] = {first, second};
     for (std::size_t i = 0; i < 2; ++i) {
         if (blank(slots[i])) {
             continue;
         }
-        if (const auto its = version_of(slots[i]); its && *its > slot_version) {
-            Found refused;
-            refused.newer = its;
+        if (const auto version = version_of(slots[i]); version && *version > slot_version) {
+            LoadedState refused;
+            refused.newer_version = version;
             return refused;
         }
         Result<Slot> slot = decode_slot(slots[i]);
         if (!slot) {
             damage = slot.error().text;
-        } else if (!found.slot || slot->counter > found.slot->counter) {
-            found.slot = std::move(*slot);
-            found.worse = 1 - i;
+        } else if (!loaded.slot || slot->counter > loaded.slot->counter) {
+            loaded.slot = std::move(*slot);
+            loaded.stale_slot = 1 - i;
         }
     }
-    found.twice = first == second;
-    if (found.slot && found.slot->state.name != node_name) {
-        found.complaint = "the election state is that of the node \"" + found.slot->state.name +
-                          "\": this one is another voter, with a new id";
-        found.slot.reset();
-    } else if (!found.slot && !damage.empty()) {
-        found.complaint = "the election state is lost (" + damage +
-                          "): this is another voter, with a new id, until it is added to the set";
+    loaded.in_both_slots = first == second;
+    if (loaded.slot && loaded.slot->state.name != node_name) {
+        loaded.problem = "the election state is that of the node \"" + loaded.slot->state.name +
+                         "\": this one is another voter, with a new id";
+        loaded.slot.reset();
+    } else if (!loaded.slot && !damage.empty()) {
+        loaded.problem = "the election state is lost (" + damage +
+                         "): this is another voter, with a new id, until it is added to the set";
     } else if (!damage.empty()) {
-        found.complaint =
+        loaded.problem =
             "one copy of the election state was damaged (" + damage + "); the other one is whole";
     }
-    return found;
+    return loaded;
 }
 
 }  // namespace muster::election

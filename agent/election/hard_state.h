@@ -30,7 +30,7 @@ struct Lock {
     bool operator==(const Lock&) const = default;
 };
 
-struct State {
+struct HardState {
     Bytes name;  // the node that this state belongs to
     VoterId id = no_voter;
     Term term = 0;
@@ -41,39 +41,39 @@ struct State {
     Term term_floor = 0;                   // a new cluster's first term must be higher than this
     ClusterId decided = no_cluster;        // the last attempt that this node saw decided
     std::optional<ClusterId> forsaken;     // the cluster that this node was last reset out of
-    bool operator==(const State&) const = default;
+    bool operator==(const HardState&) const = default;
 
     Key key() const { return record ? record->key : Key{}; }
     // Returns true if other nodes rely on this one, because it is in its record or is locked.
-    bool is_bound() const { return lock || (record && record->counts(id)); }
+    bool is_bound() const { return lock || (record && record->in_electorate(id)); }
 };
 
 inline constexpr std::size_t slot_size = 4096;
 
 // Returns exactly slot_size bytes. REQUIRES: the record and the plan satisfy fits().
-Bytes encode_slot(const State& state, std::uint64_t counter);
+Bytes encode_slot(const HardState& state, std::uint64_t counter);
 
 struct Slot {
-    State state;
+    HardState state;
     std::uint64_t counter = 0;
 };
 // Decodes one slot. The error says which part is damaged.
 Result<Slot> decode_slot(BytesView bytes);
 
 // The content of the election file at startup.
-struct Found {
+struct LoadedState {
     std::optional<Slot> slot;
     // Both slots are identical. Otherwise the next torn write could destroy the only copy, so the
     // state is written to both slots again before any message that depends on it is sent.
-    bool twice = false;
-    std::size_t worse = 0;  // the slot to write first
-    std::string complaint;  // describes any damage, for the log; empty if there is none
+    bool in_both_slots = false;
+    std::size_t stale_slot = 0;  // the slot to write first
+    std::string problem;         // describes any damage, for the log; empty if there is none
     // Set if an intact slot has a newer format version. `slot` is then empty, and only the musterd
     // that wrote the file may vote with it.
-    std::optional<unsigned> newer;
+    std::optional<unsigned> newer_version;
 };
 // Picks the state from the two slots as they were read. A slot is short or empty if the file is
 // truncated or missing. A slot of zeros has never been written.
-Found choose(BytesView first, BytesView second, BytesView node_name);
+LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name);
 
 }  // namespace muster::election

@@ -9,80 +9,83 @@ namespace muster::election {
 
 using std::chrono::milliseconds;
 
-void Tenure::digest(Duration horizon, Digest& digest) const {
+void LeaderLease::digest(Duration horizon, Digest& digest) const {
     digest.add(term_);
     digest.add(seq_);
     digest.add(committed);
     digest.add(std::uint64_t{acquired});
-    digest.add_moment(began_, 4 * horizon);
-    digest.add_moment(last_round_, horizon);
-    digest.add_moment(own_.sent, horizon);
+    digest.add_past_time(began_, 4 * horizon);
+    digest.add_past_time(last_round_, horizon);
+    digest.add_past_time(own_.sent, horizon);
     for (const Round& round : rounds_) {
         if (round.seq != 0) {
-            digest.add_moment(round.sent, horizon);
+            digest.add_past_time(round.sent, horizon);
         }
     }
     for (const auto& [id, peer] : peers_) {
         digest.add(id);
-        digest.add_moment(peer.sent, horizon);
-        digest.add(peer.answered);
+        digest.add_past_time(peer.sent, horizon);
+        digest.add(peer.acked_seq);
         digest.add(peer.key);
     }
 }
 
-std::uint64_t Tenure::begin_round(TimePoint now, const Record& record) {
+std::uint64_t LeaderLease::begin_round(TimePoint now, const Record& record) {
     ++seq_;
     last_round_ = now;
-    rounds_[seq_ % rounds_kept] = {seq_, now, record.asked_lease_ms()};
+    rounds_[seq_ % rounds_kept] = {seq_, now, record.requested_lease_ms()};
     return seq_;
 }
 
-void Tenure::promised_self() {
+void LeaderLease::promised_self() {
     own_ = rounds_[seq_ % rounds_kept];
 }
 
-void Tenure::asked(VoterId id, TimePoint now) {
+void LeaderLease::on_sent(VoterId id, TimePoint now) {
     const auto known = peers_.find(id);
     if (known == peers_.end() && peers_.size() >= max_peers) {
-        peers_.erase(std::min_element(
-            peers_.begin(), peers_.end(),
-            [](const auto& a, const auto& b) { return a.second.asked_at < b.second.asked_at; }));
+        peers_.erase(
+            std::min_element(peers_.begin(), peers_.end(), [](const auto& a, const auto& b) {
+                return a.second.last_sent_at < b.second.last_sent_at;
+            }));
     }
     Peer& peer = known == peers_.end() ? peers_[id] : known->second;
-    if (peer.asked != 0 && peer.answered < peer.asked) {
+    if (peer.sent_seq != 0 && peer.acked_seq < peer.sent_seq) {
         peer.steady_since = never;
     }
-    peer.asked = seq_;
-    peer.asked_at = now;
+    peer.sent_seq = seq_;
+    peer.last_sent_at = now;
 }
 
-void Tenure::answered(TimePoint now, VoterId id, const AppendAnswer& answer) {
+void LeaderLease::on_response(TimePoint now, VoterId id, const AppendAnswer& response) {
     const auto known = peers_.find(id);
-    const Round& round = rounds_[answer.seq % rounds_kept];
-    if (known == peers_.end() || round.seq != answer.seq || answer.seq > known->second.asked) {
+    const Round& round = rounds_[response.seq % rounds_kept];
+    if (known == peers_.end() || round.seq != response.seq ||
+        response.seq > known->second.sent_seq) {
         return;
     }
     Peer& peer = known->second;
-    peer.heard = now;
-    peer.key = std::max(peer.key, answer.key);
-    if (answer.seq < peer.answered) {
+    peer.responded_at = now;
+    peer.key = std::max(peer.key, response.key);
+    if (response.seq < peer.acked_seq) {
         return;
     }
-    peer.answered = answer.seq;
-    peer.ready = answer.ready;
-    peer.wants = answer.wants;
-    peer.departing = answer.departing;
-    peer.wall = answer.wall;
+    peer.acked_seq = response.seq;
+    peer.ready = response.ready;
+    peer.wants = response.wants;
+    peer.departing = response.departing;
+    peer.wall = response.wall;
     if (peer.steady_since == never) {
         peer.steady_since = now;
     }
-    if (answer.promised && round.sent >= peer.sent) {
+    if (response.promised && round.sent >= peer.sent) {
         peer.sent = round.sent;
         peer.lease_ms = round.lease_ms;
     }
 }
 
-TimePoint Tenure::end_of(const std::vector<Voter>& set, const Record& record, VoterId self) const {
+TimePoint LeaderLease::end_for_set(const std::vector<Voter>& set, const Record& record,
+                                   VoterId self) const {
     std::vector<TimePoint> ends;
     const auto end = [&record](TimePoint sent, std::uint32_t lease_ms) {
         const auto counted = milliseconds(std::min(lease_ms, record.counted_lease_ms()));
@@ -96,41 +99,45 @@ TimePoint Tenure::end_of(const std::vector<Voter>& set, const Record& record, Vo
             ends.push_back(known == nullptr ? TimePoint::min() : end(known->sent, known->lease_ms));
         }
     }
-    const auto decides = ends.begin() + static_cast<std::ptrdiff_t>(set.size() / 2);
-    std::nth_element(ends.begin(), decides, ends.end(), std::greater<>());
-    return *decides;
+    const auto quorum_end = ends.begin() + static_cast<std::ptrdiff_t>(set.size() / 2);
+    std::nth_element(ends.begin(), quorum_end, ends.end(), std::greater<>());
+    return *quorum_end;
 }
 
-TimePoint Tenure::lease_end(const Record& record, VoterId self) const {
-    const TimePoint end = end_of(record.voters, record, self);
-    return record.in_flight() ? std::min(end, end_of(record.before(), record, self)) : end;
+TimePoint LeaderLease::lease_end(const Record& record, VoterId self) const {
+    const TimePoint end = end_for_set(record.voters, record, self);
+    return record.in_flight() ? std::min(end, end_for_set(record.previous_voters(), record, self))
+                              : end;
 }
 
-bool Tenure::accepted(const Record& record, VoterId self, Key durable) const {
+bool LeaderLease::accepted(const Record& record, VoterId self, Key durable) const {
     return record.key.term == term_ && durable == record.key && majority(record, [&](VoterId id) {
                const Peer* known = peer(id);
                return id == self || (known != nullptr && known->key == record.key);
            });
 }
 
-const Tenure::Peer* Tenure::peer(VoterId id) const {
+const LeaderLease::Peer* LeaderLease::peer(VoterId id) const {
     const auto found = peers_.find(id);
     return found == peers_.end() ? nullptr : &found->second;
 }
 
-bool Tenure::hears(VoterId id, TimePoint now, Duration within) const {
+bool LeaderLease::responded_within(VoterId id, TimePoint now, Duration within) const {
     const Peer* known = peer(id);
-    return known != nullptr && known->heard != TimePoint::min() && now - known->heard <= within;
+    return known != nullptr && known->responded_at != TimePoint::min() &&
+           now - known->responded_at <= within;
 }
 
-std::vector<VoterId> Tenure::answering(const Record& record, VoterId self, TimePoint now) const {
-    std::vector<VoterId> found;
+std::vector<VoterId> LeaderLease::answering(const Record& record, VoterId self,
+                                            TimePoint now) const {
+    std::vector<VoterId> ids;
     for (const Voter& voter : record.voters) {
-        if (voter.id == self || hears(voter.id, now, 2 * renewal(record.counted_lease_ms()))) {
-            found.push_back(voter.id);
+        if (voter.id == self ||
+            responded_within(voter.id, now, 2 * renewal_interval(record.counted_lease_ms()))) {
+            ids.push_back(voter.id);
         }
     }
-    return found;
+    return ids;
 }
 
 }  // namespace muster::election

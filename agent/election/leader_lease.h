@@ -28,17 +28,17 @@
 
 namespace muster::election {
 
-class Tenure {
+class LeaderLease {
 public:
     // What the leader knows about one voter or spare.
     struct Peer {
-        TimePoint sent = TimePoint::min();      // s: send time of the newest Append it promised on
-        std::uint32_t lease_ms = 0;             // the lease that this Append requested
-        std::uint64_t answered = 0;             // seq of the newest Append it responded to
-        std::uint64_t asked = 0;                // seq of the last Append sent to it
-        TimePoint asked_at = TimePoint::min();  // when that was sent
-        TimePoint heard = TimePoint::min();     // its last response, with or without a promise
-        TimePoint steady_since = never;         // it has responded to every Append since then
+        TimePoint sent = TimePoint::min();  // s: send time of the newest Append it promised on
+        std::uint32_t lease_ms = 0;         // the lease that this Append requested
+        std::uint64_t acked_seq = 0;        // seq of the newest Append it responded to
+        std::uint64_t sent_seq = 0;         // seq of the last Append sent to it
+        TimePoint last_sent_at = TimePoint::min();  // when that was sent
+        TimePoint responded_at = TimePoint::min();  // its last response, with or without a promise
+        TimePoint steady_since = never;             // it has responded to every Append since then
         Key key;  // the newest record it has acknowledged in this term
         bool ready = false;
         bool wants = false;
@@ -46,7 +46,7 @@ public:
         std::uint64_t wall = 0;
     };
 
-    Tenure(Term term, TimePoint began) : term_(term), began_(began) {}
+    LeaderLease(Term term, TimePoint began) : term_(term), began_(began) {}
 
     Term term() const { return term_; }
     TimePoint began() const { return began_; }
@@ -62,9 +62,9 @@ public:
     void promised_self();
     // Records that the current round was sent to this peer. If too many peers are known, evicts the
     // one that was last sent to longest ago, which is typically a host that has been replaced.
-    void asked(VoterId id, TimePoint now);
+    void on_sent(VoterId id, TimePoint now);
     // Records a response. REQUIRES: it belongs to this term.
-    void answered(TimePoint now, VoterId id, const AppendAnswer& answer);
+    void on_response(TimePoint now, VoterId id, const AppendAnswer& response);
     TimePoint last_round() const { return last_round_; }
 
     // ---- Lease and commit ----
@@ -82,7 +82,7 @@ public:
 
     const Peer* peer(VoterId id) const;
     // Returns true if the peer has responded within the given duration.
-    bool hears(VoterId id, TimePoint now, Duration within) const;
+    bool responded_within(VoterId id, TimePoint now, Duration within) const;
     // Returns the voters that currently respond to renewals, including `self`.
     std::vector<VoterId> answering(const Record& record, VoterId self, TimePoint now) const;
 
@@ -95,7 +95,7 @@ private:
     static constexpr std::size_t rounds_kept = 64;  // far more than are sent during one lease
     static constexpr std::size_t max_peers = 64;
 
-    TimePoint end_of(const std::vector<Voter>& set, const Record& record, VoterId self) const;
+    TimePoint end_for_set(const std::vector<Voter>& set, const Record& record, VoterId self) const;
 
     Term term_;
     TimePoint began_;

@@ -26,10 +26,10 @@ struct NamedVoter {
 };
 
 // Returns the candidates, except `self`, whose tag names a cluster other than `excluded`.
-std::vector<NamedVoter> tagged_voters(const View& hints, VoterId self, ClusterId excluded) {
+std::vector<NamedVoter> tagged_voters(const GossipHints& hints, VoterId self, ClusterId excluded) {
     std::vector<NamedVoter> voters;
     for (const auto& [name, member] : hints.members()) {
-        const Mark& tag = member.mark;
+        const CandidateTag& tag = member.tag;
         if (tag.candidate && tag.cluster != no_cluster && tag.cluster != excluded &&
             tag.id != self) {
             voters.push_back({tag.id, name});
@@ -38,8 +38,8 @@ std::vector<NamedVoter> tagged_voters(const View& hints, VoterId self, ClusterId
     return voters;
 }
 
-bool is_alive(const View& hints, BytesView name) {
-    const Seen* member = hints.find(name);
+bool is_alive(const GossipHints& hints, BytesView name) {
+    const MemberHint* member = hints.find(name);
     return member != nullptr && member->alive;
 }
 
@@ -50,7 +50,7 @@ bool contains_name(const std::vector<Bytes>& names, const Bytes& name) {
 // Reduces `voters` to three at random, preferring live members that are known to vote. Spares carry
 // the tag too, but do not respond. A known voter may have become a spare, so the third pick is one
 // of the others. REQUIRES: there are more than three.
-void pick_three(const View& hints, const KnownLeader* known, Random& random,
+void pick_three(const GossipHints& hints, const KnownLeader* known, Random& random,
                 std::vector<NamedVoter>& voters) {
     random.shuffle(voters);
     const auto others =
@@ -65,20 +65,20 @@ void pick_three(const View& hints, const KnownLeader* known, Random& random,
 }
 
 // Fills in `status` when no response has listed the voters.
-void fill_status_from_gossip(const Config& config, const State& state, const View& hints,
-                             LeaderView& status) {
+void fill_status_from_gossip(const Config& config, const HardState& state, const GossipHints& hints,
+                             LeaderStatus& status) {
     const std::string blocked = Bootstrap::blocked_reason(config, state, hints);
-    status.unfounded = !blocked.empty() && status.conflict.empty();
-    status.reason = status.conflict.size() > 1 ? "two clusters of voters are seen"
-                    : status.unfounded         ? "not founded yet: " + blocked
-                                               : "no voter answers";
+    status.awaiting_bootstrap = !blocked.empty() && status.conflict.empty();
+    status.reason = status.conflict.size() > 1  ? "two clusters of voters are seen"
+                    : status.awaiting_bootstrap ? "not founded yet: " + blocked
+                                                : "no voter answers";
     // The voters are among the candidates that belong to a cluster. If all of those are down,
     // report them all as missing.
     const std::vector<NamedVoter> voters = tagged_voters(hints, state.id, no_cluster);
     const bool any_alive = std::any_of(voters.begin(), voters.end(), [&](const NamedVoter& each) {
         return is_alive(hints, each.name);
     });
-    if (status.unfounded || any_alive) {
+    if (status.awaiting_bootstrap || any_alive) {
         return;
     }
     for (const NamedVoter& voter : voters) {
@@ -88,17 +88,17 @@ void fill_status_from_gossip(const Config& config, const State& state, const Vie
     status.needed = static_cast<std::uint8_t>(voters.empty() ? 0 : voters.size() / 2 + 1);
 }
 
-void fill_status_from_responses(TimePoint now, const KnownLeader& known, const View& hints,
-                                LeaderView& status) {
+void fill_status_from_responses(TimePoint now, const KnownLeader& known, const GossipHints& hints,
+                                LeaderStatus& status) {
     for (const Bytes& name : known.voters) {
         const bool reachable = contains_name(known.answering, name);
-        const Seen* member = hints.find(name);
-        status.voters.push_back({name, reachable, member != nullptr ? member->mark.id : no_voter});
+        const MemberHint* member = hints.find(name);
+        status.voters.push_back({name, reachable, member != nullptr ? member->tag.id : no_voter});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
     }
     status.needed = static_cast<std::uint8_t>(known.voters.size() / 2 + 1);
     if (hints.find(known.leader) != nullptr) {
-        status.last_leader = LeaderView::Last{known.leader, known.term};
+        status.last_leader = LeaderStatus::Last{known.leader, known.term};
     }
     const auto is_fresh = [now](TimePoint at) {
         return at != TimePoint::min() && now - at <= response_ttl;
@@ -138,7 +138,7 @@ std::uint32_t age_in_ms(TimePoint now, TimePoint then) {
 
 // ---- The observed leader ----
 
-bool LeaderLookup::on_append(TimePoint now, const Head& header, const Append& append) {
+bool LeaderLookup::on_append(TimePoint now, const Header& header, const Append& append) {
     if (observed_.term != header.term) {
         observed_ = {header.term, header.from, header.from_name, now, false, {}};
     }
@@ -162,12 +162,13 @@ void LeaderLookup::on_step_down(TimePoint now, std::vector<VoterId> answering) {
 
 // ---- Queries ----
 
-Letter LeaderLookup::query(VoterId id, const Bytes& name) {
+Envelope LeaderLookup::query(VoterId id, const Bytes& name) {
     return {id, name, LeaderAsk{++query_seq_}};
 }
 
-std::vector<Letter> LeaderLookup::query_voters(const Config& config, const State& state,
-                                               const View& hints, Asked scope, Random& random) {
+std::vector<Envelope> LeaderLookup::query_voters(const Config& config, const HardState& state,
+                                                 const GossipHints& hints, QueryScope scope,
+                                                 Random& random) {
     std::vector<NamedVoter> voters;
     if (state.record) {
         for (const Voter& voter : state.record->voters) {
@@ -178,11 +179,11 @@ std::vector<Letter> LeaderLookup::query_voters(const Config& config, const State
     } else {
         voters = tagged_voters(hints, state.id, no_cluster);
     }
-    if (scope == Asked::Three && voters.size() > 3) {
+    if (scope == QueryScope::Three && voters.size() > 3) {
         pick_three(hints, find(config.cluster), random, voters);
     }
     ++query_seq_;
-    std::vector<Letter> queries;
+    std::vector<Envelope> queries;
     queries.reserve(voters.size());
     for (const NamedVoter& voter : voters) {
         queries.push_back({voter.id, voter.name, LeaderAsk{query_seq_}});
@@ -190,8 +191,9 @@ std::vector<Letter> LeaderLookup::query_voters(const Config& config, const State
     return queries;
 }
 
-std::vector<Letter> LeaderLookup::query_foreign_voters(const State& state, const View& hints) {
-    std::vector<Letter> queries;
+std::vector<Envelope> LeaderLookup::query_foreign_voters(const HardState& state,
+                                                         const GossipHints& hints) {
+    std::vector<Envelope> queries;
     if (state.record) {
         for (const NamedVoter& voter : tagged_voters(hints, state.id, state.record->cluster)) {
             queries.push_back(query(voter.id, voter.name));
@@ -200,12 +202,12 @@ std::vector<Letter> LeaderLookup::query_foreign_voters(const State& state, const
     return queries;
 }
 
-void LeaderLookup::on_response(TimePoint now, const Config& config, const State& state,
-                               const View& hints, const Head& header,
+void LeaderLookup::on_response(TimePoint now, const Config& config, const HardState& state,
+                               const GossipHints& hints, const Header& header,
                                const LeaderAnswer& response) {
-    const Seen* member = hints.find(header.from_name);
-    const bool known_sender = (member != nullptr && member->mark.id == header.from) ||
-                              (state.record && state.record->counts(header.from));
+    const MemberHint* member = hints.find(header.from_name);
+    const bool known_sender = (member != nullptr && member->tag.id == header.from) ||
+                              (state.record && state.record->in_electorate(header.from));
     if (!known_sender) {
         return;
     }
@@ -213,7 +215,7 @@ void LeaderLookup::on_response(TimePoint now, const Config& config, const State&
     const KnownLeader* own = find_own(config, state);
     const bool from_own_cluster = own != nullptr && own->cluster == header.cluster;
     if (response.self && from_own_cluster && response.seq <= query_seq_ &&
-        response.seq > confirmed_.question) {
+        response.seq > confirmed_.query_seq) {
         confirmed_ = {response.seq, response.leader_term};
     }
 }
@@ -244,7 +246,7 @@ void LeaderLookup::merge_response(TimePoint now, ClusterId cluster, const Leader
 // ---- Known clusters ----
 
 bool LeaderLookup::on_foreign_message(TimePoint now, const Message& message) {
-    const Head& header = message.head;
+    const Header& header = message.header;
     const bool is_new = clusters_.count(header.cluster) == 0;
     KnownLeader* known = find_or_add(header.cluster);
     if (known == nullptr) {
@@ -260,7 +262,7 @@ bool LeaderLookup::on_foreign_message(TimePoint now, const Message& message) {
     return is_new;
 }
 
-std::vector<ClusterId> LeaderLookup::update_clusters(const View& hints) {
+std::vector<ClusterId> LeaderLookup::update_clusters(const GossipHints& hints) {
     for (auto& [cluster, known] : clusters_) {
         const bool was_tagged = std::exchange(known.tagged, hints.clusters().count(cluster) != 0);
         if (was_tagged && !known.tagged) {
@@ -305,7 +307,7 @@ const KnownLeader* LeaderLookup::find(std::optional<ClusterId> cluster) const {
     return clusters_.size() == 1 ? &clusters_.begin()->second : nullptr;
 }
 
-const KnownLeader* LeaderLookup::find_own(const Config& config, const State& state) const {
+const KnownLeader* LeaderLookup::find_own(const Config& config, const HardState& state) const {
     return find(state.record ? state.record->cluster : config.cluster);
 }
 
@@ -330,8 +332,9 @@ KnownLeader* LeaderLookup::find_or_add(ClusterId cluster) {
 
 // ---- Results ----
 
-void LeaderLookup::fill_non_voter_status(TimePoint now, const Config& config, const State& state,
-                                         const View& hints, LeaderView& status) const {
+void LeaderLookup::fill_non_voter_status(TimePoint now, const Config& config,
+                                         const HardState& state, const GossipHints& hints,
+                                         LeaderStatus& status) const {
     std::optional<ClusterId> cluster = config.cluster;
     if (!cluster && state.record) {
         cluster = state.record->cluster;
@@ -351,7 +354,7 @@ void LeaderLookup::fill_non_voter_status(TimePoint now, const Config& config, co
                   [&](const KnownLeader& each) { return each.cluster == status.cluster; });
 }
 
-Term LeaderLookup::newest_leader_term(const Config& config, const State& state) const {
+Term LeaderLookup::newest_leader_term(const Config& config, const HardState& state) const {
     const Term observed_term = observed_.acquired ? observed_.term : 0;
     const KnownLeader* own = find_own(config, state);
     return own == nullptr ? observed_term : std::max(observed_term, own->term);

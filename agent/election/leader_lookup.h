@@ -45,7 +45,7 @@ public:
     const ObservedLeader& observed() const { return observed_; }
     // Records an Append from the current leader. Returns true if it is the first one to show that
     // the leader has committed a record in its term.
-    bool on_append(TimePoint now, const Head& header, const Append& append);
+    bool on_append(TimePoint now, const Header& header, const Append& append);
     // Records that this node has acquired the lease, or has stepped down.
     void on_acquired(TimePoint now, Term term, VoterId self, const Bytes& name);
     void on_step_down(TimePoint now, std::vector<VoterId> answering);
@@ -54,25 +54,25 @@ public:
     // ---- Queries ----
 
     // Returns a query for one voter, with a new sequence number.
-    Letter query(VoterId id, const Bytes& name);
+    Envelope query(VoterId id, const Bytes& name);
     // Returns queries for the voters in the record or, without a record, for those that gossip
     // shows. They share one new sequence number, which last_query_seq() then returns.
-    std::vector<Letter> query_voters(const Config& config, const State& state, const View& hints,
-                                     Asked scope, Random& random);
+    std::vector<Envelope> query_voters(const Config& config, const HardState& state,
+                                       const GossipHints& hints, QueryScope scope, Random& random);
     // Returns queries for the voters that gossip shows in other clusters.
-    std::vector<Letter> query_foreign_voters(const State& state, const View& hints);
+    std::vector<Envelope> query_foreign_voters(const HardState& state, const GossipHints& hints);
     std::uint64_t last_query_seq() const { return query_seq_; }
     // Records the response to a query. Ignores a sender that neither gossip nor the record knows.
-    void on_response(TimePoint now, const Config& config, const State& state, const View& hints,
-                     const Head& header, const LeaderAnswer& response);
-    const Confirmed& confirmed() const { return confirmed_; }
+    void on_response(TimePoint now, const Config& config, const HardState& state,
+                     const GossipHints& hints, const Header& header, const LeaderAnswer& response);
+    const LeaderConfirmation& confirmed() const { return confirmed_; }
 
     // ---- Known clusters ----
 
     // Records a message from another cluster. Returns true if that cluster was not known.
     bool on_foreign_message(TimePoint now, const Message& message);
     // Records which clusters appear in the tags of live members. Returns those that were not known.
-    std::vector<ClusterId> update_clusters(const View& hints);
+    std::vector<ClusterId> update_clusters(const GossipHints& hints);
     // Returns the clusters, except `ours`, that appear in a tag or sent a message in the last
     // minute.
     std::vector<KnownLeader> other_clusters(TimePoint now, ClusterId ours) const;
@@ -80,10 +80,10 @@ public:
     // ---- Results ----
 
     // Fills in `status` for a non-voter. REQUIRES: `status.conflict` is already set.
-    void fill_non_voter_status(TimePoint now, const Config& config, const State& state,
-                               const View& hints, LeaderView& status) const;
+    void fill_non_voter_status(TimePoint now, const Config& config, const HardState& state,
+                               const GossipHints& hints, LeaderStatus& status) const;
     // Returns the highest term of this node's cluster that is known to have had a leader, or 0.
-    Term newest_leader_term(const Config& config, const State& state) const;
+    Term newest_leader_term(const Config& config, const HardState& state) const;
 
 private:
     static constexpr std::size_t max_clusters = 8;
@@ -92,7 +92,7 @@ private:
     // a tag, or else the only one that is known. Returns null if there is none, or more than one.
     const KnownLeader* find(std::optional<ClusterId> cluster) const;
     // Returns the entry for this node's own cluster, or null.
-    const KnownLeader* find_own(const Config& config, const State& state) const;
+    const KnownLeader* find_own(const Config& config, const HardState& state) const;
     // Returns the entry for `cluster`, and adds it if necessary. A full table first evicts the
     // clusters that appear in no tag. Returns null for no_cluster, or if the table is still full.
     KnownLeader* find_or_add(ClusterId cluster);
@@ -101,7 +101,7 @@ private:
     ObservedLeader observed_;
     std::map<ClusterId, KnownLeader> clusters_;
     std::uint64_t query_seq_ = 0;
-    Confirmed confirmed_;
+    LeaderConfirmation confirmed_;
 };
 
 }  // namespace muster::election

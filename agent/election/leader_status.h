@@ -18,12 +18,12 @@
 namespace muster::election {
 
 // Which voters a leader query goes to: three at random, or all that are known.
-enum class Asked : std::uint8_t { Three, All };
+enum class QueryScope : std::uint8_t { Three, All };
 
 // The newest query that the leader itself responded to while its lease was valid. It proves that
 // `term` had a leader at some time after the query was sent.
-struct Confirmed {
-    std::uint64_t question = 0;
+struct LeaderConfirmation {
+    std::uint64_t query_seq = 0;
     Term term = 0;
 };
 
@@ -39,8 +39,8 @@ struct KnownLeader {
     bool tagged = false;           // the cluster appears in the tag of a live member
 };
 
-struct LeaderView {
-    struct VoterSeen {
+struct LeaderStatus {
+    struct VoterStatus {
         Bytes name;
         bool reachable = false;
         VoterId id = no_voter;  // no_voter if this node does not know it
@@ -55,12 +55,12 @@ struct LeaderView {
     std::uint32_t age_ms = 0;
     std::uint8_t needed = 0;
     std::uint8_t reachable = 0;
-    std::vector<VoterSeen> voters;
+    std::vector<VoterStatus> voters;
     ClusterId cluster = no_cluster;
-    std::uint64_t version = 0;  // of the voter set: the record's index; 0 if unknown
-    std::uint8_t target = 0;    // desired number of voters; 0 if unknown
-    std::string reason;         // why there is no leader
-    bool unfounded = false;     // there is no leader because no cluster exists yet
+    std::uint64_t version = 0;        // of the voter set: the record's index; 0 if unknown
+    std::uint8_t target = 0;          // desired number of voters; 0 if unknown
+    std::string reason;               // why there is no leader
+    bool awaiting_bootstrap = false;  // there is no leader because no cluster exists yet
     // The missing voters, if so many are missing that no leader can be elected. A non-voter bases
     // this on gossip.
     std::vector<Bytes> missing;

@@ -11,13 +11,13 @@ constexpr Duration address_ttl = std::chrono::seconds(5);
 
 }  // namespace
 
-void Mailbox::send(const State& state, const Letter& envelope, Output& out) const {
+void Mailbox::send(const HardState& state, const Envelope& envelope, Output& out) const {
     Message message;
-    message.head.cluster = state.record ? state.record->cluster : no_cluster;
-    message.head.from = state.id;
-    message.head.from_name = node_name_;
-    message.head.to = envelope.to;
-    message.head.term = state.term;
+    message.header.cluster = state.record ? state.record->cluster : no_cluster;
+    message.header.from = state.id;
+    message.header.from_name = node_name_;
+    message.header.to = envelope.to;
+    message.header.term = state.term;
     message.body = envelope.body;
     Outgoing outgoing{envelope.to, envelope.to_name, {}, encode(message)};
     const auto known = addresses_.find(envelope.to);
@@ -27,9 +27,9 @@ void Mailbox::send(const State& state, const Letter& envelope, Output& out) cons
     out.messages.push_back(std::move(outgoing));
 }
 
-void Mailbox::send_deferred(const State& state, Output& out) {
-    const std::vector<Letter> due = std::exchange(deferred_, {});
-    for (const Letter& envelope : due) {
+void Mailbox::send_deferred(const HardState& state, Output& out) {
+    const std::vector<Envelope> due = std::exchange(deferred_, {});
+    for (const Envelope& envelope : due) {
         send(state, envelope, out);
     }
 }

@@ -20,12 +20,12 @@ public:
     explicit Mailbox(Bytes node_name) : node_name_(std::move(node_name)) {}
 
     // Appends the message to `out`. Its header takes the cluster, sender and term from `state`.
-    void send(const State& state, const Letter& envelope, Output& out) const;
+    void send(const HardState& state, const Envelope& envelope, Output& out) const;
 
     // Keeps a message until send_deferred() or drop_deferred() is called.
-    void defer(const Letter& envelope) { deferred_.push_back(envelope); }
+    void defer(const Envelope& envelope) { deferred_.push_back(envelope); }
     // Sends all deferred messages, oldest first.
-    void send_deferred(const State& state, Output& out);
+    void send_deferred(const HardState& state, Output& out);
     void drop_deferred() { deferred_.clear(); }
     std::size_t deferred_count() const { return deferred_.size(); }
 
@@ -41,7 +41,7 @@ private:
     };
 
     Bytes node_name_;
-    std::vector<Letter> deferred_;
+    std::vector<Envelope> deferred_;
     std::map<VoterId, Address> addresses_;
 };
 

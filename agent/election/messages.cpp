@@ -87,7 +87,7 @@ void describe_append(Fields& field, M& body) {
 }
 
 template <class Fields, class M>
-void describe_founding(Fields& field, M& body) {
+void describe_bootstrap_and_query(Fields& field, M& body) {
     if constexpr (is<M, LockRequest> || is<M, LockAnswer> || is<M, Founded> ||
                   is<M, FoundedAnswer> || is<M, Cancel> || is<M, LockAsk>) {
         field("attempt", body.attempt);
@@ -120,15 +120,15 @@ void describe_founding(Fields& field, M& body) {
 }
 
 template <class Fields, class H, class M>
-void describe(Fields& field, H& head, M& body) {
-    field("c", head.cluster);
-    field("f", head.from);
-    field("n", head.from_name);
-    field("t", head.to);
-    field("T", head.term);
+void describe(Fields& field, H& header, M& body) {
+    field("c", header.cluster);
+    field("f", header.from);
+    field("n", header.from_name);
+    field("t", header.to);
+    field("T", header.term);
     describe_vote(field, body);
     describe_append(field, body);
-    describe_founding(field, body);
+    describe_bootstrap_and_query(field, body);
 }
 
 constexpr std::array<const char*, 17> kind_names = {
@@ -145,8 +145,8 @@ bool make_body(std::uint8_t kind, Body& body, std::index_sequence<I...> /*all*/)
             ...);
 }
 
-std::string range_flaw(const Message& message) {
-    if (message.head.from_name.size() > max_name) {
+std::string validate_ranges(const Message& message) {
+    if (message.header.from_name.size() > max_name) {
         return "the sender's name is too long";
     }
     if (const auto* append = std::get_if<Append>(&message.body)) {
@@ -167,7 +167,7 @@ const char* to_string(const Body& body) {
 }
 
 Term greatest_term(const Message& message) {
-    Term greatest = message.head.term;
+    Term greatest = message.header.term;
     const auto note = [&greatest](Term term) { greatest = std::max(greatest, term); };
     std::visit(
         [&](const auto& body) {
@@ -197,7 +197,7 @@ Bytes encode(const Message& message) {
     std::visit(
         [&](const auto& body) {
             kind = body.kind;
-            describe(writer, message.head, body);
+            describe(writer, message.header, body);
         },
         message.body);
     Bytes out{message_type, static_cast<char>(message_version), static_cast<char>(kind)};
@@ -223,14 +223,14 @@ Result<Message> decode_message(BytesView bytes) {
     }
     MessageReader reader(bytes.substr(3));
     if (reader.error().empty()) {
-        std::visit([&](auto& body) { describe(reader, message.head, body); }, message.body);
+        std::visit([&](auto& body) { describe(reader, message.header, body); }, message.body);
     }
-    std::string wrong = reader.error();
-    if (wrong.empty()) {
-        wrong = range_flaw(message);
+    std::string error = reader.error();
+    if (error.empty()) {
+        error = validate_ranges(message);
     }
-    if (!wrong.empty()) {
-        return Error{std::string("election message ") + to_string(message.body) + ": " + wrong};
+    if (!error.empty()) {
+        return Error{std::string("election message ") + to_string(message.body) + ": " + error};
     }
     return message;
 }

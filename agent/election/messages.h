@@ -132,7 +132,7 @@ using Body = std::variant<PreVote, PreVoteAnswer, Vote, VoteAnswer, Append, Appe
                           TransferNow, LockRequest, LockAnswer, Founded, FoundedAnswer, Cancel,
                           LockAsk, LeaderAsk, LeaderAnswer>;
 
-struct Head {
+struct Header {
     ClusterId cluster = no_cluster;
     VoterId from = no_voter;
     Bytes from_name;
@@ -141,12 +141,12 @@ struct Head {
 };
 
 struct Message {
-    Head head;
+    Header header;
     Body body;
 };
 
 // An outgoing message before it gets its header and is encoded.
-struct Letter {
+struct Envelope {
     VoterId to = no_voter;
     Bytes to_name;
     Body body;

@@ -14,12 +14,12 @@ std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters
     return walls[needed - 1];
 }
 
-std::uint64_t middle_wall(std::vector<std::uint64_t> walls) {
+std::uint64_t median_wall(std::vector<std::uint64_t> walls) {
     std::sort(walls.begin(), walls.end(), std::greater<>());
     return walls.empty() ? 0 : walls[(walls.size() - 1) / 2];
 }
 
-std::string use_once(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table) {
+std::string add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table) {
     std::erase_if(table, [wall](const OnceKey& each) { return each.expiry < wall; });
     if (std::any_of(table.begin(), table.end(),
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {

@@ -18,10 +18,10 @@ namespace muster::election {
 std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters);
 // Returns the median of the known clocks (the later one of two), or 0 if there are none. It is
 // correct as long as fewer than half of them are wrong.
-std::uint64_t middle_wall(std::vector<std::uint64_t> walls);
+std::uint64_t median_wall(std::vector<std::uint64_t> walls);
 
 // Removes the keys that have expired at `wall`, then adds `key`. Returns an error message, or an
 // empty string on success.
-std::string use_once(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table);
+std::string add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table);
 
 }  // namespace muster::election

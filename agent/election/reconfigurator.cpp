@@ -22,13 +22,13 @@ void finish_request(RequestId request, std::string error, Output& out) {
 }
 
 // Returns the wall clocks of this node and of the voters that have responded in this term.
-std::vector<std::uint64_t> known_wall_clocks(const Standing& context, std::uint64_t own_wall) {
+std::vector<std::uint64_t> known_wall_clocks(const LeaderContext& context, std::uint64_t own_wall) {
     std::vector<std::uint64_t> walls;
     for (const Voter& voter : context.record.voters) {
-        const Tenure::Peer* peer = context.tenure.peer(voter.id);
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
         if (voter.id == context.self) {
             walls.push_back(own_wall);
-        } else if (peer != nullptr && peer->heard != TimePoint::min()) {
+        } else if (peer != nullptr && peer->responded_at != TimePoint::min()) {
             walls.push_back(peer->wall);
         }
     }
@@ -52,12 +52,12 @@ void Reconfigurator::end_term(Output& out) {
 
 // ---- Requests ----
 
-std::string Reconfigurator::request_change(TimePoint now, const Standing& context,
+std::string Reconfigurator::request_change(TimePoint now, const LeaderContext& context,
                                            RequestId request, const Change& change) {
     if (pending_change_) {
         return "another change is waiting or in flight";
     }
-    if (std::string error = objection(context.record, change, context.self); !error.empty()) {
+    if (std::string error = validate_change(context.record, change, context.self); !error.empty()) {
         return error;
     }
     pending_change_ = PendingChange{request, change, now + change_timeout, {}};
@@ -97,10 +97,10 @@ void Reconfigurator::finish_change(std::string error, Output& out) {
 
 Record Reconfigurator::complete_change(TimePoint now, const Record& record) {
     last_change_ = now;
-    return completed(record);
+    return with_change_completed(record);
 }
 
-std::optional<Record> Reconfigurator::next_record(TimePoint now, const Standing& context,
+std::optional<Record> Reconfigurator::next_record(TimePoint now, const LeaderContext& context,
                                                   std::uint64_t own_wall, Output& out) {
     if (std::optional<Record> record = next_once_record(context, own_wall, out)) {
         return record;
@@ -108,21 +108,21 @@ std::optional<Record> Reconfigurator::next_record(TimePoint now, const Standing&
     return next_change_record(now, context, out);
 }
 
-std::optional<Record> Reconfigurator::next_once_record(const Standing& context,
+std::optional<Record> Reconfigurator::next_once_record(const LeaderContext& context,
                                                        std::uint64_t own_wall, Output& out) {
     while (!pending_once_.empty()) {
         Record next = context.record;
         ++next.key.index;
-        next.key.term = context.tenure.term();
+        next.key.term = context.lease.term();
         std::vector<std::uint64_t> walls = known_wall_clocks(context, own_wall);
         const std::uint64_t wall = majority_wall(walls, next.voters.size());
         // The requested expiry is based on this host's clock, which is often wrong soon after a
         // boot. Other hosts will evaluate it, so rebase it on the median of the voters' clocks.
         OnceKey key = pending_once_.front().key;
-        const std::uint64_t median = middle_wall(std::move(walls));
+        const std::uint64_t median = median_wall(std::move(walls));
         const std::uint64_t lifetime = key.expiry - std::min(key.expiry, own_wall);
         key.expiry = median + std::min(lifetime, UINT64_MAX - median);
-        std::string error = use_once(key, wall, next.once);
+        std::string error = add_once_key(key, wall, next.once);
         if (error.empty() && !fits(next)) {
             error = "the record would be too large: fewer keys, or shorter names of voters";
         }
@@ -136,21 +136,23 @@ std::optional<Record> Reconfigurator::next_once_record(const Standing& context,
     return std::nullopt;
 }
 
-std::optional<Record> Reconfigurator::next_change_record(TimePoint now, const Standing& context,
+std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
+                                                         const LeaderContext& context,
                                                          Output& out) {
     pending_voter_.reset();
     std::optional<Change> next;
     const bool requested = pending_change_ && pending_change_->proposed == Key{};
     if (requested) {
         next = pending_change_->change;
-        if (std::string error = objection(context.record, *next, context.self); !error.empty()) {
+        if (std::string error = validate_change(context.record, *next, context.self);
+            !error.empty()) {
             finish_change(std::move(error), out);
             return std::nullopt;
         }
     } else {
-        next = duty(now, context);
+        next = automatic_change(now, context);
     }
-    if (!next || !objection(context.record, *next, context.self).empty()) {
+    if (!next || !validate_change(context.record, *next, context.self).empty()) {
         return std::nullopt;
     }
     pending_voter_ = next->add;
@@ -162,7 +164,7 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now, const St
         }
         return std::nullopt;
     }
-    Record record = changed(context.record, *next, context.tenure.term());
+    Record record = with_change(context.record, *next, context.lease.term());
     if (requested) {
         pending_change_->proposed = record.key;
     }
@@ -174,9 +176,9 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now, const St
 
 // ---- Renewals and transfers ----
 
-std::vector<Voter> Reconfigurator::spares_to_renew(TimePoint now, const Standing& context) {
+std::vector<Voter> Reconfigurator::spares_to_renew(TimePoint now, const LeaderContext& context) {
     std::vector<Voter> targets;
-    if (pending_voter_ && !context.record.counts(pending_voter_->id)) {
+    if (pending_voter_ && !context.record.in_electorate(pending_voter_->id)) {
         targets.push_back(*pending_voter_);
     }
     if (spares_renewed_at_ == TimePoint::min() ||
@@ -193,7 +195,8 @@ std::vector<Voter> Reconfigurator::spares_to_renew(TimePoint now, const Standing
 
 // Transfers back off from 30 s to 10 min, so that two nodes that both want to lead alternate
 // slowly. The back-off starts over after a quiet period.
-std::optional<VoterId> Reconfigurator::consider_transfer(TimePoint now, const Standing& context,
+std::optional<VoterId> Reconfigurator::consider_transfer(TimePoint now,
+                                                         const LeaderContext& context,
                                                          Usage usage) {
     if (usage.held || unused_since_ == never) {
         unused_since_ = now;
@@ -202,7 +205,7 @@ std::optional<VoterId> Reconfigurator::consider_transfer(TimePoint now, const St
         return std::nullopt;
     }
     const std::optional<VoterId> target =
-        successor(now, context, usage.wanted, now - unused_since_);
+        preferred_successor(now, context, usage.wanted, now - unused_since_);
     if (target) {
         const bool was_quiet = now >= next_transfer_ + max_transfer_backoff;
         transfer_backoff_ = was_quiet ? min_transfer_backoff

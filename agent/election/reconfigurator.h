@@ -29,7 +29,7 @@ public:
     // ---- Requests ----
 
     // These queue a request. They return an error message, or an empty string if it was queued.
-    std::string request_change(TimePoint now, const Standing& context, RequestId request,
+    std::string request_change(TimePoint now, const LeaderContext& context, RequestId request,
                                const Change& change);
     std::string request_once(RequestId request, const OnceKey& key);
     bool has_pending_once() const { return !pending_once_.empty(); }
@@ -45,14 +45,14 @@ public:
     // Returns the next record, or nullopt if there is nothing to propose yet. --once keys come
     // first, then a requested change, then automatic changes. Fails the requests that are invalid
     // or have timed out. `own_wall` is this node's wall clock. REQUIRES: no change is in flight.
-    std::optional<Record> next_record(TimePoint now, const Standing& context,
+    std::optional<Record> next_record(TimePoint now, const LeaderContext& context,
                                       std::uint64_t own_wall, Output& out);
 
     // ---- Renewals and transfers ----
 
     // Returns the non-voters to include in the renewal round that begins now: the pending voter in
     // every round, and the other spares every 2 s.
-    std::vector<Voter> spares_to_renew(TimePoint now, const Standing& context);
+    std::vector<Voter> spares_to_renew(TimePoint now, const LeaderContext& context);
 
     struct Usage {
         bool is_leader = false;  // the lease is valid and the leader is not resigning
@@ -60,7 +60,8 @@ public:
         bool wanted = false;     // a local client is waiting to lead
     };
     // Returns the voter to transfer leadership to now, or nullopt. Call on every tick as leader.
-    std::optional<VoterId> consider_transfer(TimePoint now, const Standing& context, Usage usage);
+    std::optional<VoterId> consider_transfer(TimePoint now, const LeaderContext& context,
+                                             Usage usage);
 
 private:
     // In both structs, `proposed` is the key of the record that carries the request, or zero if
@@ -77,9 +78,10 @@ private:
         Key proposed;
     };
 
-    std::optional<Record> next_once_record(const Standing& context, std::uint64_t own_wall,
+    std::optional<Record> next_once_record(const LeaderContext& context, std::uint64_t own_wall,
                                            Output& out);
-    std::optional<Record> next_change_record(TimePoint now, const Standing& context, Output& out);
+    std::optional<Record> next_change_record(TimePoint now, const LeaderContext& context,
+                                             Output& out);
     void finish_change(std::string error, Output& out);
 
     std::optional<PendingChange> pending_change_;

@@ -38,7 +38,7 @@ void describe_record(Fields& field, Rec& rec) {
     field.rest(rec.unknown, rec.unknown_entries);
 }
 
-std::string flaw_of_voters(const Record& record) {
+std::string validate_voters(const Record& record) {
     if (record.voters.empty() || record.voters.size() > max_voters) {
         return "1 to 9 voters are needed";
     }
@@ -66,15 +66,15 @@ std::uint32_t Record::counted_lease_ms() const {
     return lease_before == 0 ? lease_ms : std::min(lease_ms, lease_before);
 }
 
-std::uint32_t Record::asked_lease_ms() const {
+std::uint32_t Record::requested_lease_ms() const {
     return std::max(lease_ms, lease_before);
 }
 
-std::uint32_t Record::asked_promise_ms() const {
-    return promise_ms(asked_lease_ms(), drift_ppm);
+std::uint32_t Record::requested_promise_ms() const {
+    return promise_ms(requested_lease_ms(), drift_ppm);
 }
 
-std::vector<Voter> Record::before() const {
+std::vector<Voter> Record::previous_voters() const {
     std::vector<Voter> set;
     for (const Voter& voter : voters) {
         if (!added || voter.id != added->id) {
@@ -97,7 +97,7 @@ const Voter* Record::voter_named(BytesView name) const {
     return found == voters.end() ? nullptr : &*found;
 }
 
-bool Record::counts(VoterId id) const {
+bool Record::in_electorate(VoterId id) const {
     return voter(id) != nullptr || (removed && removed->id == id);
 }
 
@@ -109,7 +109,7 @@ std::vector<Voter> Record::electorate() const {
     return all;
 }
 
-std::string flaw(const Record& record) {
+std::string validate(const Record& record) {
     if (record.key.term == 0 || record.key.index == 0 || record.cluster == no_cluster) {
         return "no key or cluster";
     }
@@ -123,8 +123,8 @@ std::string flaw(const Record& record) {
     if (record.target == 0 || record.target > max_voters || record.once.size() > max_once) {
         return "target or once keys out of range";
     }
-    if (std::string wrong = flaw_of_voters(record); !wrong.empty()) {
-        return wrong;
+    if (std::string error = validate_voters(record); !error.empty()) {
+        return error;
     }
     if (record.added && (find(record.voters, record.added->id) == nullptr)) {
         return "the added voter is not in the set";
@@ -197,8 +197,8 @@ Result<Record> decode_record(BytesView bytes) {
     if (!reader.error().empty()) {
         return Error{"record: " + reader.error()};
     }
-    if (std::string wrong = flaw(record); !wrong.empty()) {
-        return Error{"record: " + wrong};
+    if (std::string error = validate(record); !error.empty()) {
+        return Error{"record: " + error};
     }
     return record;
 }

@@ -68,22 +68,22 @@ struct Record {
     // While the lease is being changed, the leader counts on the shorter one and requests promises
     // for the longer one.
     std::uint32_t counted_lease_ms() const;
-    std::uint32_t asked_lease_ms() const;
-    std::uint32_t asked_promise_ms() const;
+    std::uint32_t requested_lease_ms() const;
+    std::uint32_t requested_promise_ms() const;
 
     // Returns the previous voter set: voters - added + removed.
-    std::vector<Voter> before() const;
+    std::vector<Voter> previous_voters() const;
     const Voter* voter(VoterId id) const;
     const Voter* voter_named(BytesView name) const;
     // Returns true if `id` is in the current or the previous voter set.
-    bool counts(VoterId id) const;
+    bool in_electorate(VoterId id) const;
     // Returns the union of the current and the previous voter set.
     std::vector<Voter> electorate() const;
 };
 
 // Returns true if more than half of `set` satisfy `has(id)`.
 template <class Has>
-bool most_of(const std::vector<Voter>& set, Has has) {
+bool more_than_half(const std::vector<Voter>& set, Has has) {
     const auto agreed =
         std::count_if(set.begin(), set.end(), [&](const Voter& each) { return has(each.id); });
     return 2 * static_cast<std::size_t>(agreed) > set.size();
@@ -93,11 +93,12 @@ bool most_of(const std::vector<Voter>& set, Has has) {
 // change is in flight, of the previous set too.
 template <class Has>
 bool majority(const Record& record, Has has) {
-    return most_of(record.voters, has) && (!record.in_flight() || most_of(record.before(), has));
+    return more_than_half(record.voters, has) &&
+           (!record.in_flight() || more_than_half(record.previous_voters(), has));
 }
 
 // Returns why the record is invalid, or an empty string if it is valid.
-std::string flaw(const Record& record);
+std::string validate(const Record& record);
 
 // REQUIRES: fits(record)
 void encode(const Record& record, Bytes& out);

@@ -16,14 +16,14 @@ namespace muster::election {
 
 // Completes when Node::leader() is as current as this node can make it. That is immediate, or
 // within leader_query_timeout if voters must be queried.
-struct AskLeader {};
-inline constexpr Duration ask_patience = std::chrono::milliseconds(200);
+struct QueryLeader {};
+inline constexpr Duration leader_query_timeout = std::chrono::milliseconds(200);
 
 // Completes with a verdict within token_check_timeout.
 struct CheckToken {
     Term token = 0;
 };
-inline constexpr Duration check_patience = std::chrono::seconds(1);
+inline constexpr Duration token_check_timeout = std::chrono::seconds(1);
 
 // Begins or continues to act under this node's lease as `name`. Reply::lease_ms says for how
 // long, counted from before the request was sent. Fails if this node is not the leader or is
@@ -43,7 +43,7 @@ struct Released {
 };
 
 // Leader only. Completes when the leader has resigned. Reply::term is the term that ended.
-struct GiveUp {
+struct Resign {
     Bytes target;  // the voter to transfer to; empty for an ordinary election
     Duration hold_off{};
 };
@@ -75,10 +75,10 @@ struct Reset {
     bool force = false;
 };
 
-using Request = std::variant<AskLeader, CheckToken, Hold, Released, GiveUp, ChangeVoters, UseOnce,
+using Request = std::variant<QueryLeader, CheckToken, Hold, Released, Resign, ChangeVoters, UseOnce,
                              Recover, Reset>;
 
-struct Answer {
+struct Reply {
     std::uint64_t request = 0;
     std::string error;               // empty on success
     bool not_leader = false;         // the error is that this node is not the leader

@@ -8,7 +8,7 @@ namespace muster::election {
 
 struct Setup {
     Config config;  // `name` is set to the node's name
-    Found found;
+    LoadedState loaded;
 };
 
 }  // namespace muster::election

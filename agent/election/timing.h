@@ -43,7 +43,7 @@ constexpr std::uint32_t promise_ms(std::uint32_t lease_ms, std::uint32_t drift_p
 inline constexpr std::uint32_t max_promise_ms = promise_ms(max_lease_ms, max_drift_ppm);
 
 // Returns H, the interval at which a leader renews its lease.
-constexpr Duration renewal(std::uint32_t lease_ms) {
+constexpr Duration renewal_interval(std::uint32_t lease_ms) {
     return std::chrono::milliseconds(lease_ms) / 8;
 }
 

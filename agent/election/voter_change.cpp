@@ -8,63 +8,63 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration steady_for = std::chrono::seconds(30);
-constexpr Duration unwanted_for = std::chrono::seconds(2);
+constexpr Duration min_steady_time = std::chrono::seconds(30);
+constexpr Duration min_unused_time = std::chrono::seconds(2);
 
-std::vector<Voter> ready_spares(TimePoint now, const Standing& standing) {
-    std::vector<Voter> found;
-    for (const Voter& spare : spares(standing)) {
-        if (ready(now, standing, spare, /*settled=*/true)) {
-            found.push_back(spare);
+std::vector<Voter> ready_spares(TimePoint now, const LeaderContext& context) {
+    std::vector<Voter> candidates;
+    for (const Voter& spare : spares(context)) {
+        if (is_ready_spare(now, context, spare, /*settled=*/true)) {
+            candidates.push_back(spare);
         }
     }
-    return found;
+    return candidates;
 }
 
-BytesView zone_of(const Standing& standing, BytesView name) {
-    const Seen* seen = standing.view.find(name);
-    return seen == nullptr ? BytesView{} : BytesView(seen->zone);
+BytesView zone_of(const LeaderContext& context, BytesView name) {
+    const MemberHint* hint = context.hints.find(name);
+    return hint == nullptr ? BytesView{} : BytesView(hint->zone);
 }
 
 // Returns false for a witness, and for a drained voter, which would resign again at once.
-bool may_lead(const Standing& standing, const Voter& voter) {
-    const Seen* seen = standing.view.find(voter.name);
-    return voter.priority > 0 && (seen == nullptr || !seen->drained);
+bool may_lead(const LeaderContext& context, const Voter& voter) {
+    const MemberHint* hint = context.hints.find(voter.name);
+    return voter.priority > 0 && (hint == nullptr || !hint->drained);
 }
 
 // Returns a ready spare, preferably from a zone that has no other voter.
-std::optional<Voter> pick_spare(TimePoint now, const Standing& standing, VoterId leaving) {
-    const std::vector<Voter> found = ready_spares(now, standing);
-    const auto fresh = std::find_if(found.begin(), found.end(), [&](const Voter& spare) {
-        return std::none_of(
-            standing.record.voters.begin(), standing.record.voters.end(), [&](const Voter& voter) {
-                return voter.id != leaving &&
-                       zone_of(standing, voter.name) == zone_of(standing, spare.name);
-            });
+std::optional<Voter> pick_spare(TimePoint now, const LeaderContext& context, VoterId leaving) {
+    const std::vector<Voter> candidates = ready_spares(now, context);
+    const auto fresh = std::find_if(candidates.begin(), candidates.end(), [&](const Voter& spare) {
+        return std::none_of(context.record.voters.begin(), context.record.voters.end(),
+                            [&](const Voter& voter) {
+                                return voter.id != leaving &&
+                                       zone_of(context, voter.name) == zone_of(context, spare.name);
+                            });
     });
-    if (fresh != found.end()) {
+    if (fresh != candidates.end()) {
         return *fresh;
     }
-    return found.empty() ? std::nullopt : std::optional(found.front());
+    return candidates.empty() ? std::nullopt : std::optional(candidates.front());
 }
 
 // Replaces a voter whose name has reappeared with a new id, because it lost its data directory.
-std::optional<Change> swap_wiped(TimePoint now, const Standing& standing) {
-    for (const Voter& spare : spares(standing)) {
-        const Voter* former = standing.record.voter_named(spare.name);
-        if (former != nullptr && former->id != standing.self &&
-            ready(now, standing, spare, /*settled=*/false)) {
+std::optional<Change> swap_wiped(TimePoint now, const LeaderContext& context) {
+    for (const Voter& spare : spares(context)) {
+        const Voter* former = context.record.voter_named(spare.name);
+        if (former != nullptr && former->id != context.self &&
+            is_ready_spare(now, context, spare, /*settled=*/false)) {
             return Change{spare, former->id};
         }
     }
     return std::nullopt;
 }
 
-std::optional<Change> swap_departing(TimePoint now, const Standing& standing) {
-    for (const Voter& voter : standing.record.voters) {
-        const Tenure::Peer* peer = standing.tenure.peer(voter.id);
+std::optional<Change> swap_departing(TimePoint now, const LeaderContext& context) {
+    for (const Voter& voter : context.record.voters) {
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
         if (peer != nullptr && peer->departing) {
-            if (const auto spare = pick_spare(now, standing, voter.id)) {
+            if (const auto spare = pick_spare(now, context, voter.id)) {
                 return Change{spare, voter.id};
             }
         }
@@ -72,25 +72,25 @@ std::optional<Change> swap_departing(TimePoint now, const Standing& standing) {
     return std::nullopt;
 }
 
-bool silent(TimePoint now, const Standing& standing, const Voter& voter) {
-    const Tenure::Peer* peer = standing.tenure.peer(voter.id);
-    const TimePoint heard =
-        std::max(standing.tenure.began(), peer == nullptr ? TimePoint::min() : peer->heard);
-    const Seen* seen = standing.view.find(voter.name);
-    if (seen != nullptr && seen->alive) {
+bool is_silent(TimePoint now, const LeaderContext& context, const Voter& voter) {
+    const LeaderLease::Peer* peer = context.lease.peer(voter.id);
+    const TimePoint responded_at =
+        std::max(context.lease.began(), peer == nullptr ? TimePoint::min() : peer->responded_at);
+    const MemberHint* hint = context.hints.find(voter.name);
+    if (hint != nullptr && hint->alive) {
         return false;
     }
-    const Duration promise = milliseconds(standing.record.asked_promise_ms());
-    if (seen != nullptr && seen->forced_out && now - heard >= promise) {
+    const Duration promise = milliseconds(context.record.requested_promise_ms());
+    if (hint != nullptr && hint->forced_out && now - responded_at >= promise) {
         return true;
     }
-    return standing.config.replace_after && now - heard >= *standing.config.replace_after;
+    return context.config.replace_after && now - responded_at >= *context.config.replace_after;
 }
 
-std::optional<Change> swap_silent(TimePoint now, const Standing& standing) {
-    for (const Voter& voter : standing.record.voters) {
-        if (voter.id != standing.self && silent(now, standing, voter)) {
-            if (const auto spare = pick_spare(now, standing, voter.id)) {
+std::optional<Change> swap_silent(TimePoint now, const LeaderContext& context) {
+    for (const Voter& voter : context.record.voters) {
+        if (voter.id != context.self && is_silent(now, context, voter)) {
+            if (const auto spare = pick_spare(now, context, voter.id)) {
                 return Change{spare, voter.id};
             }
         }
@@ -101,24 +101,24 @@ std::optional<Change> swap_silent(TimePoint now, const Standing& standing) {
 // Adds a spare if there are fewer voters than the target. An even set tolerates no more failures
 // than the odd set below it. An odd set therefore grows only if the target is even, or if a second
 // spare is ready to follow.
-std::optional<Change> add_missing(TimePoint now, const Standing& standing) {
-    const Record& record = standing.record;
+std::optional<Change> add_missing(TimePoint now, const LeaderContext& context) {
+    const Record& record = context.record;
     if (record.voters.size() >= record.target) {
         return std::nullopt;
     }
-    const std::vector<Voter> found = ready_spares(now, standing);
+    const std::vector<Voter> candidates = ready_spares(now, context);
     const bool to_even = record.voters.size() % 2 == 1;
     const std::size_t needed = to_even && record.target % 2 == 1 ? 2 : 1;
-    return found.size() < needed ? std::nullopt : std::optional(Change{found.front()});
+    return candidates.size() < needed ? std::nullopt : std::optional(Change{candidates.front()});
 }
 
-std::optional<Change> follow_priorities(TimePoint /*now*/, const Standing& standing) {
+std::optional<Change> follow_priorities(TimePoint /*now*/, const LeaderContext& context) {
     Change change;
-    for (const Voter& voter : standing.record.voters) {
-        const Seen* seen = standing.view.find(voter.name);
-        if (seen != nullptr && seen->alive && seen->mark.candidate && seen->mark.id == voter.id &&
-            seen->mark.priority != voter.priority) {
-            change.priorities.push_back({voter.name, voter.id, seen->mark.priority});
+    for (const Voter& voter : context.record.voters) {
+        const MemberHint* hint = context.hints.find(voter.name);
+        if (hint != nullptr && hint->alive && hint->tag.candidate && hint->tag.id == voter.id &&
+            hint->tag.priority != voter.priority) {
+            change.priorities.push_back({voter.name, voter.id, hint->tag.priority});
         }
     }
     return change.priorities.empty() ? std::nullopt : std::optional(change);
@@ -126,7 +126,7 @@ std::optional<Change> follow_priorities(TimePoint /*now*/, const Standing& stand
 
 }  // namespace
 
-Record changed(const Record& record, const Change& change, Term term) {
+Record with_change(const Record& record, const Change& change, Term term) {
     Record next = record;
     next.key = {term, record.key.index + 1};
     if (const Voter* leaving = record.voter(change.remove)) {
@@ -152,7 +152,7 @@ Record changed(const Record& record, const Change& change, Term term) {
     return next;
 }
 
-Record completed(const Record& record) {
+Record with_change_completed(const Record& record) {
     Record next = record;
     ++next.key.index;
     next.added.reset();
@@ -161,77 +161,77 @@ Record completed(const Record& record) {
     return next;
 }
 
-std::string objection(const Record& record, const Change& change, VoterId self) {
+std::string validate_change(const Record& record, const Change& change, VoterId self) {
     if (change.remove != no_voter && record.voter(change.remove) == nullptr) {
         return "it is not a voter";
     }
     if (change.remove == self) {
         return "it leads: transfer the leadership first";
     }
-    const Record next = changed(record, change, record.key.term);
-    if (std::string wrong = flaw(next); !wrong.empty()) {
-        return wrong;
+    const Record next = with_change(record, change, record.key.term);
+    if (std::string error = validate(next); !error.empty()) {
+        return error;
     }
     return fits(next) ? "" : "the record would be too large: shorter names or fewer voters";
 }
 
-bool safe_to_begin(TimePoint now, const Standing& standing, const Change& change) {
-    const Record& record = standing.record;
-    if (record.in_flight() || !standing.tenure.acquired ||
-        standing.tenure.committed != record.key) {
+bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change) {
+    const Record& record = context.record;
+    if (record.in_flight() || !context.lease.acquired || context.lease.committed != record.key) {
         return false;
     }
     const Duration lease = milliseconds(record.counted_lease_ms());
-    if (change.add && !standing.tenure.hears(change.add->id, now, lease / 4)) {
+    if (change.add && !context.lease.responded_within(change.add->id, now, lease / 4)) {
         return false;
     }
-    const Record next = changed(record, change, record.key.term);
-    const Duration then = milliseconds(next.counted_lease_ms());
-    return standing.tenure.lease_end(record, standing.self) >= now + lease / 2 &&
-           standing.tenure.lease_end(next, standing.self) >= now + then / 2;
+    const Record next = with_change(record, change, record.key.term);
+    const Duration next_lease = milliseconds(next.counted_lease_ms());
+    return context.lease.lease_end(record, context.self) >= now + lease / 2 &&
+           context.lease.lease_end(next, context.self) >= now + next_lease / 2;
 }
 
-std::vector<Voter> spares(const Standing& standing) {
-    std::vector<Voter> found;
-    for (const auto& [name, seen] : standing.view.members()) {
-        const Mark& mark = seen.mark;
-        const bool ours = mark.cluster == no_cluster || mark.cluster == standing.record.cluster;
-        if (mark.candidate && ours && seen.alive && !seen.leaving &&
-            !standing.record.counts(mark.id) && found.size() < 2 * max_voters) {
-            found.push_back({name, mark.id, mark.priority});
+std::vector<Voter> spares(const LeaderContext& context) {
+    std::vector<Voter> candidates;
+    for (const auto& [name, hint] : context.hints.members()) {
+        const CandidateTag& tag = hint.tag;
+        const bool ours = tag.cluster == no_cluster || tag.cluster == context.record.cluster;
+        if (tag.candidate && ours && hint.alive && !hint.leaving &&
+            !context.record.in_electorate(tag.id) && candidates.size() < 2 * max_voters) {
+            candidates.push_back({name, tag.id, tag.priority});
         }
     }
-    return found;
+    return candidates;
 }
 
-bool ready(TimePoint now, const Standing& standing, const Voter& spare, bool settled) {
-    const Tenure::Peer* peer = standing.tenure.peer(spare.id);
-    if (peer == nullptr || !peer->ready || peer->departing || peer->key != standing.record.key ||
+bool is_ready_spare(TimePoint now, const LeaderContext& context, const Voter& spare, bool settled) {
+    const LeaderLease::Peer* peer = context.lease.peer(spare.id);
+    if (peer == nullptr || !peer->ready || peer->departing || peer->key != context.record.key ||
         peer->steady_since == never) {
         return false;
     }
-    const bool named_already = standing.record.voter_named(spare.name) != nullptr;
-    return !settled || (!named_already && now - peer->steady_since >= standing.config.settle);
+    const bool named_already = context.record.voter_named(spare.name) != nullptr;
+    return !settled || (!named_already && now - peer->steady_since >= context.config.settle);
 }
 
-std::optional<VoterId> successor(TimePoint now, const Standing& standing, bool wanted_here,
-                                 Duration quiet) {
-    const Voter* self = standing.record.voter(standing.self);
+std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& context,
+                                           bool wanted_here, Duration unused_for) {
+    const Voter* self = context.record.voter(context.self);
     VoterId best = no_voter;
     std::uint8_t priority = self == nullptr ? 0 : self->priority;
-    for (const Voter& voter : standing.record.voters) {
-        const Tenure::Peer* peer = standing.tenure.peer(voter.id);
+    for (const Voter& voter : context.record.voters) {
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
         const bool steady = peer != nullptr && peer->ready && !peer->departing &&
-                            peer->steady_since != never && now - peer->steady_since >= steady_for;
-        if (steady && voter.priority > priority && may_lead(standing, voter)) {
+                            peer->steady_since != never &&
+                            now - peer->steady_since >= min_steady_time;
+        if (steady && voter.priority > priority && may_lead(context, voter)) {
             best = voter.id;
             priority = voter.priority;
         }
     }
-    if (best == no_voter && !wanted_here && quiet >= unwanted_for) {
-        for (const Voter& voter : standing.record.voters) {
-            const Tenure::Peer* peer = standing.tenure.peer(voter.id);
-            if (peer != nullptr && peer->wants && peer->ready && may_lead(standing, voter)) {
+    if (best == no_voter && !wanted_here && unused_for >= min_unused_time) {
+        for (const Voter& voter : context.record.voters) {
+            const LeaderLease::Peer* peer = context.lease.peer(voter.id);
+            if (peer != nullptr && peer->wants && peer->ready && may_lead(context, voter)) {
                 best = voter.id;
             }
         }
@@ -239,25 +239,25 @@ std::optional<VoterId> successor(TimePoint now, const Standing& standing, bool w
     return best == no_voter ? std::nullopt : std::optional(best);
 }
 
-std::optional<VoterId> replacement(TimePoint now, const Standing& standing) {
-    const Duration lately = milliseconds(standing.record.counted_lease_ms()) / 2;
+std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& context) {
+    const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
     const Voter* best = nullptr;
-    for (const Voter& voter : standing.record.voters) {
-        const Tenure::Peer* peer = standing.tenure.peer(voter.id);
-        const bool fit = voter.id != standing.self && peer != nullptr && peer->ready &&
-                         !peer->departing && may_lead(standing, voter) &&
-                         standing.tenure.hears(voter.id, now, lately);
-        if (fit && (best == nullptr || voter.priority > best->priority)) {
+    for (const Voter& voter : context.record.voters) {
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
+        const bool suitable = voter.id != context.self && peer != nullptr && peer->ready &&
+                              !peer->departing && may_lead(context, voter) &&
+                              context.lease.responded_within(voter.id, now, window);
+        if (suitable && (best == nullptr || voter.priority > best->priority)) {
             best = &voter;
         }
     }
     return best == nullptr ? std::nullopt : std::optional(best->id);
 }
 
-std::optional<Change> duty(TimePoint now, const Standing& standing) {
+std::optional<Change> automatic_change(TimePoint now, const LeaderContext& context) {
     for (const auto rule :
          {swap_wiped, swap_departing, swap_silent, add_missing, follow_priorities}) {
-        if (auto change = rule(now, standing)) {
+        if (auto change = rule(now, context)) {
             return change;
         }
     }

@@ -32,45 +32,45 @@ struct Change {
 
 // The leader's state, as an argument for the functions below. It holds references, so do not keep
 // it.
-struct Standing {
+struct LeaderContext {
     const Config& config;
     const Record& record;
-    const Tenure& tenure;
-    const View& view;
+    const LeaderLease& lease;
+    const GossipHints& hints;
     VoterId self;
 };
 
 // Returns the record that begins the change, with the next key.
-Record changed(const Record& record, const Change& change, Term term);
+Record with_change(const Record& record, const Change& change, Term term);
 // Returns the record that marks the change in flight as complete.
-Record completed(const Record& record);
+Record with_change_completed(const Record& record);
 
 // Returns why the change cannot be applied to `record`, or an empty string if it can.
-std::string objection(const Record& record, const Change& change, VoterId self);
+std::string validate_change(const Record& record, const Change& change, VoterId self);
 // Returns true if the change may begin now. The voter to be added must be responding, and at least
 // half of the lease must remain under both the old and the new set. The change then cannot cost the
 // leader its quorum.
-bool safe_to_begin(TimePoint now, const Standing& standing, const Change& change);
+bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change);
 
 // Returns the live candidates that are not voters. The leader keeps them up to date.
-std::vector<Voter> spares(const Standing& standing);
+std::vector<Voter> spares(const LeaderContext& context);
 // Returns true if the spare may become a voter. With `settled`, it must also have responded to
 // every Append for Config::settle.
-bool ready(TimePoint now, const Standing& standing, const Voter& spare, bool settled);
+bool is_ready_spare(TimePoint now, const LeaderContext& context, const Voter& spare, bool settled);
 
 // Returns the voter that an idle leader should transfer to, or nullopt. The first choice is a voter
 // with a higher priority that has responded steadily for 30 s. The second is a voter with a waiting
 // client, if no local client is waiting (`wanted_here`) and the lease has been unused
 // (`unused_for`) for 2 s.
-std::optional<VoterId> successor(TimePoint now, const Standing& standing, bool wanted_here,
-                                 Duration quiet);
+std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& context,
+                                           bool wanted_here, Duration unused_for);
 
 // Returns a responding voter that could take over from the leader, or nullopt.
-std::optional<VoterId> replacement(TimePoint now, const Standing& standing);
+std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& context);
 
 // Returns the most urgent automatic change, or nullopt. In order: replace a voter that came back
 // with a new id, one that is leaving permanently, or one that is silent; add a missing voter; apply
 // changed priorities.
-std::optional<Change> duty(TimePoint now, const Standing& standing);
+std::optional<Change> automatic_change(TimePoint now, const LeaderContext& context);
 
 }  // namespace muster::election

@@ -13,17 +13,17 @@ constexpr Duration write_timeout = std::chrono::seconds(10);
 
 }  // namespace
 
-WriteGate::WriteGate(const Found& loaded)
-    : stored_(loaded.slot ? loaded.slot->state : State{}),
+WriteGate::WriteGate(const LoadedState& loaded)
+    : stored_(loaded.slot ? loaded.slot->state : HardState{}),
       counter_(loaded.slot ? loaded.slot->counter : 0),
-      stale_slot_(loaded.worse),
-      in_both_slots_(loaded.slot && loaded.twice) {}
+      stale_slot_(loaded.stale_slot),
+      in_both_slots_(loaded.slot && loaded.in_both_slots) {}
 
 bool WriteGate::stalled(TimePoint now) const {
     return busy() && now - write_began_ >= write_timeout;
 }
 
-Write WriteGate::begin_write(TimePoint now, const State& state) {
+Write WriteGate::begin_write(TimePoint now, const HardState& state) {
     MUSTER_ASSERT(!busy() && !failed_);
     in_flight_ = state;
     ++counter_;
@@ -58,7 +58,7 @@ void WriteGate::queue(const Message& message) {
     queued_.push_back(message);
 }
 
-std::optional<Message> WriteGate::dequeue(const State& state) {
+std::optional<Message> WriteGate::dequeue(const HardState& state) {
     if (queued_.empty() || !is_durable(state)) {
         return std::nullopt;
     }

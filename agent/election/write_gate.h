@@ -20,21 +20,21 @@ namespace muster::election {
 
 class WriteGate {
 public:
-    explicit WriteGate(const Found& loaded);
+    explicit WriteGate(const LoadedState& loaded);
 
     bool busy() const { return in_flight_.has_value(); }
     bool failed() const { return failed_; }
     // Returns true if the current write has been running for 10 s or more.
     bool stalled(TimePoint now) const;
     // Returns the last state that was written, or else the one that was loaded at startup.
-    const State& stored() const { return stored_; }
+    const HardState& stored() const { return stored_; }
     // Returns true if both slots contain `state` and no write is running.
-    bool is_durable(const State& state) const {
+    bool is_durable(const HardState& state) const {
         return in_both_slots_ && !busy() && stored_ == state;
     }
 
     // Returns the write that the caller must perform. REQUIRES: !busy() && !failed()
-    Write begin_write(TimePoint now, const State& state);
+    Write begin_write(TimePoint now, const HardState& state);
     // These record the outcome of the current write. They return false, and do nothing, if `ticket`
     // belongs to another write. A failure also drops the queued messages.
     bool complete_write(std::uint64_t ticket);
@@ -44,15 +44,15 @@ public:
     void queue(const Message& message);
     // Removes and returns the oldest queued message. Returns nullopt if there is none, or if
     // `state` has to be written first.
-    std::optional<Message> dequeue(const State& state);
+    std::optional<Message> dequeue(const HardState& state);
     void drop_queued() { queued_.clear(); }
 
     void digest_writes(Digest& digest) const;
     void digest_queue(Digest& digest) const;
 
 private:
-    State stored_;
-    std::optional<State> in_flight_;
+    HardState stored_;
+    std::optional<HardState> in_flight_;
     std::uint64_t counter_;   // of the last write that was begun; also its ticket
     std::size_t stale_slot_;  // the slot that was older or damaged at startup
     bool in_both_slots_;      // both slots contain `stored_`

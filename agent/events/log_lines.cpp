@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster {
+namespace muster::events {
 
 namespace {
 
@@ -13,15 +13,15 @@ bool is_plain(char c) {
     return octet(c) > ' ' && c != '\'' && c != ',' && octet(c) != 0x7f;
 }
 
-std::string in_list(const std::vector<Bytes>& names) {
+std::string quote_names(const std::vector<Bytes>& names) {
     std::string text;
     for (const Bytes& name : names)
-        text += (text.empty() ? "" : ", ") + in_words(name);
+        text += (text.empty() ? "" : ", ") + quote_name(name);
     return text;
 }
 
-std::string who(BytesView name, BytesView self) {
-    return in_words(name.empty() ? self : name);
+std::string name_or_self(BytesView name, BytesView self) {
+    return quote_name(name.empty() ? self : name);
 }
 
 // Returns a description of `cause`, or an empty string if it needs none.
@@ -29,18 +29,18 @@ std::string reason(const Cause& cause, BytesView self) {
     switch (cause.kind) {
         case CauseKind::ProbeFailed:
         case CauseKind::TimedOut: {
-            std::string text = "no answer to probes from " + who(cause.by, self);
+            std::string text = "no answer to probes from " + name_or_self(cause.by, self);
             if (!cause.others.empty())
-                text += ", confirmed by " + in_list(cause.others);
+                text += ", confirmed by " + quote_names(cause.others);
             return text;
         }
         case CauseKind::Accused:
-            return "accused by " + who(cause.by, self);
+            return "accused by " + name_or_self(cause.by, self);
         case CauseKind::DeclaredDead:
-            return "declared dead by " + who(cause.by, self);
+            return "declared dead by " + name_or_self(cause.by, self);
         case CauseKind::PushPull:
             return cause.by.empty() ? "learned in an exchange of everything known"
-                                    : "learned from " + in_words(cause.by);
+                                    : "learned from " + quote_name(cause.by);
         case CauseKind::Refuted:
             return "it says itself that it is alive";
         case CauseKind::Relapsing:
@@ -55,20 +55,20 @@ std::string reason(const Cause& cause, BytesView self) {
     return {};
 }
 
-std::string with(const std::string& text, const std::string& why) {
+std::string with_reason(const std::string& text, const std::string& why) {
     return why.empty() ? text : text + ": " + why;
 }
 
 }  // namespace
 
-std::string in_words(BytesView name) {
+std::string quote_name(BytesView name) {
     if (!name.empty() && std::all_of(name.begin(), name.end(), is_plain))
         return std::string(name);
     return "'" + std::string(name) + "'";
 }
 
 std::string describe(const MemberEvent& event, BytesView self) {
-    std::string member = "member " + in_words(event.name);
+    std::string member = "member " + quote_name(event.name);
     const std::string why = reason(event.cause, self);
     const std::string incarnation = " (incarnation " + std::to_string(event.incarnation) + ")";
     switch (event.kind) {
@@ -76,27 +76,27 @@ std::string describe(const MemberEvent& event, BytesView self) {
             if (event.from == cluster::Status::None)
                 return member + " joined at " + event.endpoint.to_string();
             return member + " is back at " + event.endpoint.to_string() + ", it was " +
-                   to_string(event.from);
+                   cluster::to_string(event.from);
         case MemberEvent::Kind::Leave:
             if (event.from == cluster::Status::Failed)
                 return member + " left: it was failed, and a leave was heard for it";
             return member + " left";
         case MemberEvent::Kind::Failed:
-            return with(member + " failed", why);
+            return with_reason(member + " failed", why);
         case MemberEvent::Kind::Update:
             return member + " changed its tags or its address";
         case MemberEvent::Kind::Reap:
-            return member + " is forgotten, it was " + to_string(event.from);
+            return member + " is forgotten, it was " + cluster::to_string(event.from);
         case MemberEvent::Kind::Suspect:
-            return with(member + " is suspected", why);
+            return with_reason(member + " is suspected", why);
         case MemberEvent::Kind::Cleared:
-            return with(member + " is no longer suspected", why) + incarnation;
+            return with_reason(member + " is no longer suspected", why) + incarnation;
     }
     return member;
 }
 
 std::string describe(const NameConflict& conflict, BytesView self) {
-    const std::string name = in_words(conflict.name);
+    const std::string name = quote_name(conflict.name);
     if (conflict.name == self) {
         return "another host calls itself " + name + " too: it is at " +
                conflict.other.to_string() + ", we are at " + conflict.ours.to_string() +
@@ -108,12 +108,12 @@ std::string describe(const NameConflict& conflict, BytesView self) {
            "force-leave the first if it has moved)";
 }
 
-LogFields fields_of(const history::Change& change) {
+LogFields log_fields_of(const history::Change& change) {
     using history::Kind;
     LogFields fields;
     fields.event = history::to_string(change.kind);
     fields.member = change.subject;
-    if (history::is_of_member(change.kind)) {
+    if (history::is_member_event(change.kind)) {
         fields.from = history::to_string(change.from);
         fields.to = history::to_string(change.to);
     } else if (change.kind != Kind::Conflict && change.number != 0) {
@@ -122,4 +122,4 @@ LogFields fields_of(const history::Change& change) {
     return fields;
 }
 
-}  // namespace muster
+}  // namespace muster::events

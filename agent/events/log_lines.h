@@ -10,7 +10,7 @@
 #include "agent/history/change.h"
 #include "swim/base/notice.h"
 
-namespace muster {
+namespace muster::events {
 
 // Returns a line such as "member n2 failed: no answer to probes from n1, confirmed by n3". `self`
 // is the local node's name.
@@ -21,9 +21,9 @@ std::string describe(const NameConflict& conflict, BytesView self);
 
 // Returns the structured log fields of a member, leader or conflict change. The result refers to
 // `change` and must not outlive it.
-LogFields fields_of(const history::Change& change);
+LogFields log_fields_of(const history::Change& change);
 
 // Returns `name`, in quotes if it is empty or contains a space, quote, comma or control character.
-std::string in_words(BytesView name);
+std::string quote_name(BytesView name);
 
-}  // namespace muster
+}  // namespace muster::events

@@ -4,17 +4,17 @@
 
 #include <cstddef>
 
-namespace muster::api {
+namespace muster::events {
 
-struct Turnout {
+struct Reachability {
     std::size_t alive = 0;
     std::size_t known = 0;
 
     bool fewer_than_half() const { return 2 * alive < known; }
 };
 // Returns the event name used in streams and in the history.
-inline const char* event_name(const Turnout& turnout) {
-    return turnout.fewer_than_half() ? "members-missing" : "members-back";
+inline const char* event_name(const Reachability& reachability) {
+    return reachability.fewer_than_half() ? "members-missing" : "members-back";
 }
 
-}  // namespace muster::api
+}  // namespace muster::events

@@ -29,15 +29,15 @@ public:
     virtual ~Subscriber() = default;
 
     virtual void on_member_event(const MemberEvent& event) = 0;
-    virtual void on_user_event(const cluster::HeardEvent& event) = 0;
+    virtual void on_user_event(const cluster::IncomingEvent& event) = 0;
     // The subscriber may respond to the query until its deadline.
-    virtual void on_query(const cluster::HeardQuery& query) = 0;
+    virtual void on_query(const cluster::IncomingQuery& query) = 0;
     virtual void on_leadership(const election::Event& event) = 0;
     // Computing a RingChange is expensive, so it is done only if a subscriber wants it.
     virtual bool wants_ring_changes() const { return false; }
     virtual void on_ring_change(const RingChange& /*change*/) {}
     // The number of reachable members fell below half of the known ones, or recovered.
-    virtual void on_reachability(const api::Turnout& /*reachability*/) {}
+    virtual void on_reachability(const Reachability& /*reachability*/) {}
     // The journal has been written up to the change with this sequence number.
     virtual void on_written(std::uint64_t /*newest*/) {}
     // The view's index has risen. Any events that caused this have already been delivered.

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <limits>
 
-namespace muster::api {
+namespace muster::format {
 
 namespace {
 
@@ -37,18 +37,18 @@ bool is_digit(char c) {
 
 // Parses one NUMBER UNIT pair and removes it from the front of `text`. Uses integer arithmetic to
 // avoid rounding errors.
-bool take_part(std::string_view& text, std::int64_t& nanoseconds) {
+bool parse_component(std::string_view& text, std::int64_t& nanoseconds) {
     constexpr std::int64_t max = std::numeric_limits<std::int64_t>::max();
-    std::int64_t whole = 0;
+    std::int64_t integer_part = 0;
     std::int64_t fraction = 0;
     std::int64_t fraction_scale = 1;
     std::size_t digits = 0;
     std::size_t at = 0;
     for (; at < text.size() && is_digit(text[at]); ++at, ++digits) {
         const std::int64_t digit = text[at] - '0';
-        if (whole > (max - digit) / 10)
+        if (integer_part > (max - digit) / 10)
             return false;
-        whole = whole * 10 + digit;
+        integer_part = integer_part * 10 + digit;
     }
     if (at < text.size() && text[at] == '.') {
         for (++at; at < text.size() && is_digit(text[at]); ++at, ++digits) {
@@ -62,11 +62,11 @@ bool take_part(std::string_view& text, std::int64_t& nanoseconds) {
     while (end < text.size() && text[end] >= 'a' && text[end] <= 'z')
         ++end;
     const Unit* unit = find_unit(text.substr(at, end - at));
-    if (digits == 0 || unit == nullptr || whole > max / unit->nanoseconds)
+    if (digits == 0 || unit == nullptr || integer_part > max / unit->nanoseconds)
         return false;
     const std::int64_t scaled = fraction * (unit->nanoseconds / fraction_scale) +
                                 fraction * (unit->nanoseconds % fraction_scale) / fraction_scale;
-    nanoseconds = whole * unit->nanoseconds;
+    nanoseconds = integer_part * unit->nanoseconds;
     if (nanoseconds > max - scaled)
         return false;
     nanoseconds += scaled;
@@ -86,14 +86,14 @@ Result<Duration> parse_duration(std::string_view text) {
     Duration total = Duration::zero();
     for (std::string_view rest = text; !rest.empty();) {
         std::int64_t part = 0;
-        if (!take_part(rest, part) || Duration(part) > Duration::max() - total)
+        if (!parse_component(rest, part) || Duration(part) > Duration::max() - total)
             return malformed;
         total += Duration(part);
     }
     return total;
 }
 
-std::string to_string(Duration duration) {
+std::string duration_to_string(Duration duration) {
     std::int64_t rest = duration.count();
     std::string text;
     for (const Unit& unit : units) {
@@ -106,4 +106,4 @@ std::string to_string(Duration duration) {
     return text.empty() ? "0s" : text;
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

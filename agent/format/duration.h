@@ -8,7 +8,7 @@
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 
-namespace muster::api {
+namespace muster::format {
 
 // Parses one or more NUMBER UNIT pairs. UNIT is ns, us, ms, s, m, h or d. NUMBER is non-negative
 // and may have a decimal fraction. "0" needs no unit. An error quotes the text and shows the
@@ -18,6 +18,6 @@ Result<Duration> parse_duration(std::string_view text);
 // Formats a duration without fractions, such as "1h30m", "1s500ms", "720h" or "0s".
 // parse_duration() reads the result back exactly.
 // REQUIRES: `duration` is not negative.
-std::string to_string(Duration duration);
+std::string duration_to_string(Duration duration);
 
-}  // namespace muster::api
+}  // namespace muster::format

@@ -6,7 +6,7 @@
 #include "agent/format/escape.h"
 #include "swim/base/assert.h"
 
-namespace muster::api {
+namespace muster::format {
 
 std::unique_ptr<Encoder> make_encoder(Encoding encoding, std::string& out) {
     if (encoding == Encoding::Json)
@@ -97,16 +97,16 @@ void JsonEncoder::key(std::string_view key) {
 // A list element has no key for a base64 sibling field, so its invalid bytes are only replaced.
 void JsonEncoder::text(BytesView value) {
     before_value();
-    const bool intact = append_json_string(value, *out_);
-    if (intact || depth_ == 0 || !levels_[depth_ - 1].is_map)
+    const bool valid_utf8 = append_json_string(value, *out_);
+    if (valid_utf8 || depth_ == 0 || !levels_[depth_ - 1].is_map)
         return;
-    true_bytes_key();
+    write_base64_key();
     *out_ += '"';
     append_base64(value, *out_);
     *out_ += '"';
 }
 
-void JsonEncoder::true_bytes_key() {
+void JsonEncoder::write_base64_key() {
     separate();
     append_json_string(std::string(key_).append(base64_suffix_), *out_);
     *out_ += ':';
@@ -124,24 +124,24 @@ void JsonEncoder::address(const Endpoint& endpoint) {
     text(endpoint.plain().ip_text());
 }
 
-void JsonEncoder::text_map(std::span<const Pair> pairs) {
-    bool intact = true;
+void JsonEncoder::text_map(std::span<const TextPair> pairs) {
+    bool valid_utf8 = true;
     before_value();
     *out_ += '{';
-    for (const Pair& pair : pairs) {
+    for (const TextPair& pair : pairs) {
         if (&pair != &pairs.front())
             *out_ += ',';
-        intact = append_json_string(pair.first, *out_) && intact;
+        valid_utf8 = append_json_string(pair.first, *out_) && valid_utf8;
         *out_ += ':';
-        intact = append_json_string(pair.second, *out_) && intact;
+        valid_utf8 = append_json_string(pair.second, *out_) && valid_utf8;
     }
     *out_ += '}';
-    if (!intact && depth_ > 0 && levels_[depth_ - 1].is_map)
-        true_pairs(pairs);
+    if (!valid_utf8 && depth_ > 0 && levels_[depth_ - 1].is_map)
+        write_base64_pairs(pairs);
 }
 
-void JsonEncoder::true_pairs(std::span<const Pair> pairs) {
-    true_bytes_key();
+void JsonEncoder::write_base64_pairs(std::span<const TextPair> pairs) {
+    write_base64_key();
     bool first = true;
     *out_ += '{';
     for (const auto& [name, value] : pairs) {
@@ -157,7 +157,7 @@ void JsonEncoder::true_pairs(std::span<const Pair> pairs) {
     *out_ += '}';
 }
 
-void JsonEncoder::natural(std::uint64_t value) {
+void JsonEncoder::uint(std::uint64_t value) {
     before_value();
     append_number(value, *out_);
 }
@@ -167,7 +167,7 @@ void JsonEncoder::integer(std::int64_t value) {
     append_number(value, *out_);
 }
 
-void JsonEncoder::real(double value) {
+void JsonEncoder::float64(double value) {
     before_value();
     if (std::isfinite(value))
         append_number(value, *out_);
@@ -185,4 +185,4 @@ void JsonEncoder::nil() {
     *out_ += "null";
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

@@ -18,7 +18,7 @@
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
 
-namespace muster::api {
+namespace muster::format {
 
 enum class Encoding : std::uint8_t {
     Serf,      // msgpack, with records exactly as Serf's clients expect them
@@ -33,7 +33,7 @@ struct ReplyHeader {
     std::string_view error = {};  // empty on success
 };
 
-using Pair = std::pair<BytesView, BytesView>;
+using TextPair = std::pair<BytesView, BytesView>;
 
 class Encoder {
 public:
@@ -68,10 +68,10 @@ public:
     virtual void address(const Endpoint& endpoint) = 0;
     // Writes a map from text to text. JSON repeats the pairs that are not valid UTF-8 in a sibling
     // map, with key and value in base64.
-    virtual void text_map(std::span<const Pair> pairs) = 0;
-    virtual void natural(std::uint64_t value) = 0;
+    virtual void text_map(std::span<const TextPair> pairs) = 0;
+    virtual void uint(std::uint64_t value) = 0;
     virtual void integer(std::int64_t value) = 0;
-    virtual void real(double value) = 0;
+    virtual void float64(double value) = 0;
     virtual void boolean(bool value) = 0;
     virtual void nil() = 0;
 
@@ -79,16 +79,16 @@ public:
         key(name);
         text(value);
     }
-    void texts_field(std::string_view name, std::span<const std::string> values) {
+    void text_list_field(std::string_view name, std::span<const std::string> values) {
         key(name);
         begin_list(values.size());
         for (const std::string& value : values)
             text(value);
         end_list();
     }
-    void natural_field(std::string_view name, std::uint64_t value) {
+    void uint_field(std::string_view name, std::uint64_t value) {
         key(name);
-        natural(value);
+        uint(value);
     }
     void payload_field(std::string_view name, BytesView value) {
         key(name);
@@ -98,9 +98,9 @@ public:
         key(name);
         integer(value);
     }
-    void real_field(std::string_view name, double value) {
+    void float64_field(std::string_view name, double value) {
         key(name);
-        real(value);
+        float64(value);
     }
     void boolean_field(std::string_view name, bool value) {
         key(name);
@@ -127,10 +127,10 @@ public:
     void bytes(BytesView value) override;
     void payload(BytesView value) override { value.empty() ? nil() : bytes(value); }
     void address(const Endpoint& endpoint) override { bytes(endpoint.ip()); }
-    void text_map(std::span<const Pair> pairs) override;
-    void natural(std::uint64_t value) override;
+    void text_map(std::span<const TextPair> pairs) override;
+    void uint(std::uint64_t value) override;
     void integer(std::int64_t value) override;
-    void real(double value) override;
+    void float64(double value) override;
     void boolean(bool value) override;
     void nil() override;
 
@@ -160,10 +160,10 @@ public:
     void bytes(BytesView value) override;
     void payload(BytesView value) override { value.empty() ? nil() : text(value); }
     void address(const Endpoint& endpoint) override;
-    void text_map(std::span<const Pair> pairs) override;
-    void natural(std::uint64_t value) override;
+    void text_map(std::span<const TextPair> pairs) override;
+    void uint(std::uint64_t value) override;
     void integer(std::int64_t value) override;
-    void real(double value) override;
+    void float64(double value) override;
     void boolean(bool value) override;
     void nil() override;
 
@@ -172,8 +172,8 @@ private:
     void close(char bracket);
     void separate();  // writes the comma before a list element or key, if needed
     void before_value();
-    void true_bytes_key();
-    void true_pairs(std::span<const Pair> pairs);
+    void write_base64_key();
+    void write_base64_pairs(std::span<const TextPair> pairs);
 
     struct Level {
         bool is_map = false;
@@ -188,4 +188,4 @@ private:
 
 std::unique_ptr<Encoder> make_encoder(Encoding encoding, std::string& out);
 
-}  // namespace muster::api
+}  // namespace muster::format

@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdint>
 
-namespace muster::api {
+namespace muster::format {
 
 namespace {
 
@@ -23,7 +23,7 @@ std::uint32_t code_point(BytesView bytes, std::size_t at, std::size_t length) {
 }
 
 // Returns true for control characters and for characters that can disguise text.
-bool is_treacherous(std::uint32_t c) {
+bool is_unsafe(std::uint32_t c) {
     return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0xad ||
            (c >= 0x200b && c <= 0x200f) ||  // zero width, direction marks
            (c >= 0x2028 && c <= 0x202e) ||  // line separators, direction overrides
@@ -72,7 +72,7 @@ void append_json_escape(std::uint32_t c, std::string& out) {
 // Returns true if `c` is escaped in JSON. Unsafe characters are included, because JSON may be
 // printed to a terminal.
 bool is_escaped_in_json(std::uint32_t c) {
-    return c == '"' || c == '\\' || (is_treacherous(c) && c < 0x10000);
+    return c == '"' || c == '\\' || (is_unsafe(c) && c < 0x10000);
 }
 
 // Matches printable ASCII, the fast path that covers almost all input.
@@ -126,7 +126,7 @@ void append_utf8(BytesView bytes, std::string& out) {
 }
 
 bool append_json_string(BytesView bytes, std::string& out) {
-    bool intact = true;
+    bool valid_utf8 = true;
     out += '"';
     for (std::size_t at = 0; at < bytes.size();) {
         std::size_t end = at;
@@ -143,11 +143,11 @@ bool append_json_string(BytesView bytes, std::string& out) {
             append_json_escape(code_point(bytes, at, length), out);
         else
             out += bytes.substr(at, length);
-        intact = intact && length != 0;
+        valid_utf8 = valid_utf8 && length != 0;
         at += length == 0 ? 1 : length;
     }
     out += '"';
-    return intact;
+    return valid_utf8;
 }
 
 void append_base64(BytesView bytes, std::string& out) {
@@ -195,7 +195,7 @@ std::string printable(BytesView bytes) {
     for (std::size_t at = out.size(); at < bytes.size();) {
         const std::size_t length = utf8_length(bytes, at);
         const BytesView character = bytes.substr(at, length == 0 ? 1 : length);
-        if (length == 0 || is_treacherous(code_point(bytes, at, length)))
+        if (length == 0 || is_unsafe(code_point(bytes, at, length)))
             append_hex_escapes(character, out);
         else
             out += character;
@@ -204,7 +204,7 @@ std::string printable(BytesView bytes) {
     return out;
 }
 
-std::size_t width(std::string_view text) {
+std::size_t display_width(std::string_view text) {
     std::size_t columns = 0;
     for (std::size_t at = 0; at < text.size();) {
         const std::size_t length = utf8_length(text, at);
@@ -214,8 +214,8 @@ std::size_t width(std::string_view text) {
     return columns;
 }
 
-std::string count_of(std::uint64_t number, const char* one, const char* many) {
-    return std::to_string(number) + " " + (number == 1 ? one : many);
+std::string pluralize(std::uint64_t number, const char* singular, const char* plural) {
+    return std::to_string(number) + " " + (number == 1 ? singular : plural);
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

@@ -10,7 +10,7 @@
 
 #include "swim/base/bytes.h"
 
-namespace muster::api {
+namespace muster::format {
 
 using TextMap = std::map<Bytes, Bytes, std::less<>>;  // for example, a member's tags
 
@@ -35,9 +35,9 @@ std::optional<Bytes> decode_base64(std::string_view text);
 std::string printable(BytesView bytes);
 // Returns the number of terminal columns that printable text occupies. An ideograph takes two and a
 // combining mark none. This approximates Unicode Annex 11 by whole blocks.
-std::size_t width(std::string_view text);
+std::size_t display_width(std::string_view text);
 
 // Returns a number with its singular or plural noun, such as "1 byte" or "2 bytes".
-std::string count_of(std::uint64_t number, const char* one, const char* many);
+std::string pluralize(std::uint64_t number, const char* singular, const char* plural);
 
-}  // namespace muster::api
+}  // namespace muster::format

@@ -3,7 +3,7 @@
 
 #include "agent/format/encoder.h"
 
-namespace muster::api {
+namespace muster::format {
 
 namespace {
 
@@ -16,10 +16,10 @@ struct Appender {
 };
 
 template <class Pack>
-void pack(std::string& out, Pack&& with) {
+void pack(std::string& out, Pack&& pack_value) {
     Appender appender{&out};
     msgpack::packer<Appender> packer(appender);
-    with(packer);
+    pack_value(packer);
 }
 
 std::uint32_t size32(std::size_t size) {
@@ -31,7 +31,7 @@ std::uint32_t size32(std::size_t size) {
 void MsgpackEncoder::header(const ReplyHeader& header, bool /*body_follows*/) {
     begin_map(2);
     text_field("Error", header.error);
-    natural_field("Seq", header.seq);
+    uint_field("Seq", header.seq);
 }
 
 void MsgpackEncoder::begin_map(std::size_t fields) {
@@ -56,7 +56,7 @@ void MsgpackEncoder::bytes(BytesView value) {
     });
 }
 
-void MsgpackEncoder::text_map(std::span<const Pair> pairs) {
+void MsgpackEncoder::text_map(std::span<const TextPair> pairs) {
     begin_map(pairs.size());
     for (const auto& [name, value] : pairs) {
         text(name);
@@ -64,7 +64,7 @@ void MsgpackEncoder::text_map(std::span<const Pair> pairs) {
     }
 }
 
-void MsgpackEncoder::natural(std::uint64_t value) {
+void MsgpackEncoder::uint(std::uint64_t value) {
     pack(*out_, [&](auto& packer) { packer.pack_uint64(value); });
 }
 
@@ -72,7 +72,7 @@ void MsgpackEncoder::integer(std::int64_t value) {
     pack(*out_, [&](auto& packer) { packer.pack_int64(value); });
 }
 
-void MsgpackEncoder::real(double value) {
+void MsgpackEncoder::float64(double value) {
     // Encoded by hand. msgpack-c writes whole numbers as integers, which would change the type that
     // a client decodes.
     const auto bits = std::bit_cast<std::uint64_t>(value);
@@ -89,4 +89,4 @@ void MsgpackEncoder::nil() {
     pack(*out_, [&](auto& packer) { packer.pack_nil(); });
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

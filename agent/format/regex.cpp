@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-namespace muster::cluster {
+namespace muster::format {
 
 namespace {
 
@@ -18,16 +18,16 @@ re2::StringPiece piece(BytesView bytes) {
 
 }  // namespace
 
-Expression::Expression(std::unique_ptr<re2::RE2> compiled, Matching matching)
+Regex::Regex(std::unique_ptr<re2::RE2> compiled, Matching matching)
     : compiled_(std::move(compiled)), matching_(matching) {}
-Expression::Expression(Expression&&) noexcept = default;
-Expression& Expression::operator=(Expression&&) noexcept = default;
-Expression::~Expression() = default;
+Regex::Regex(Regex&&) noexcept = default;
+Regex& Regex::operator=(Regex&&) noexcept = default;
+Regex::~Regex() = default;
 
-Result<Expression> Expression::compile(BytesView text, Matching matching) {
-    if (text.size() > max_expression_size) {
+Result<Regex> Regex::compile(BytesView text, Matching matching) {
+    if (text.size() > max_regex_size) {
         return Error{"has " + std::to_string(text.size()) + " bytes, the limit is " +
-                     std::to_string(max_expression_size)};
+                     std::to_string(max_regex_size)};
     }
     re2::RE2::Options options;
     options.set_log_errors(false);
@@ -36,7 +36,7 @@ Result<Expression> Expression::compile(BytesView text, Matching matching) {
     const std::string pattern = anchored ? "^" + std::string(text) + "$" : std::string(text);
     auto compiled = std::make_unique<re2::RE2>(pattern, options);
     const bool too_large = compiled->ok()
-                               ? compiled->ProgramSize() > max_expression_program
+                               ? compiled->ProgramSize() > max_regex_program_size
                                : compiled->error_code() == re2::RE2::ErrorPatternTooLarge;
     if (too_large) {
         return Error{"is too complex (are there large repetitions in it?)"};
@@ -44,17 +44,17 @@ Result<Expression> Expression::compile(BytesView text, Matching matching) {
     if (!compiled->ok()) {
         return Error{"is not valid: " + compiled->error()};
     }
-    return Expression(std::move(compiled), matching);
+    return Regex(std::move(compiled), matching);
 }
 
-bool Expression::matches(BytesView text) const {
-    return matching_ == Matching::Whole ? re2::RE2::FullMatch(piece(text), *compiled_)
-                                        : re2::RE2::PartialMatch(piece(text), *compiled_);
+bool Regex::matches(BytesView text) const {
+    return matching_ == Matching::FullMatch ? re2::RE2::FullMatch(piece(text), *compiled_)
+                                            : re2::RE2::PartialMatch(piece(text), *compiled_);
 }
 
-std::uint64_t Expression::cost(std::size_t text_size) const {
+std::uint64_t Regex::cost(std::size_t text_size) const {
     // In the worst case, every instruction runs for every character.
     return (text_size + 1) * static_cast<std::uint64_t>(compiled_->ProgramSize());
 }
 
-}  // namespace muster::cluster
+}  // namespace muster::format

@@ -14,22 +14,22 @@ namespace re2 {
 class RE2;
 }
 
-namespace muster::cluster {
+namespace muster::format {
 
-inline constexpr std::size_t max_expression_size = 1024;
-inline constexpr int max_expression_program = 4000;  // instructions in the compiled program
+inline constexpr std::size_t max_regex_size = 1024;
+inline constexpr int max_regex_program_size = 4000;  // instructions in the compiled program
 
-class Expression {
+class Regex {
 public:
     // Anchored wraps the pattern in `^` and `$` without grouping it, as Serf's member filters do.
-    enum class Matching : std::uint8_t { Anywhere, Anchored, Whole };
+    enum class Matching : std::uint8_t { Anywhere, Anchored, FullMatch };
 
     // Compiles a pattern. The error text is meant to follow the pattern's name, for example "is not
     // valid: missing )".
-    static Result<Expression> compile(BytesView text, Matching matching = Matching::Anywhere);
-    Expression(Expression&&) noexcept;
-    Expression& operator=(Expression&&) noexcept;
-    ~Expression();
+    static Result<Regex> compile(BytesView text, Matching matching = Matching::Anywhere);
+    Regex(Regex&&) noexcept;
+    Regex& operator=(Regex&&) noexcept;
+    ~Regex();
 
     bool matches(BytesView text) const;
     // Returns the worst-case cost of matching `text_size` bytes, in automaton steps. A step takes a
@@ -37,10 +37,10 @@ public:
     std::uint64_t cost(std::size_t text_size) const;
 
 private:
-    Expression(std::unique_ptr<re2::RE2> compiled, Matching matching);
+    Regex(std::unique_ptr<re2::RE2> compiled, Matching matching);
 
     std::unique_ptr<re2::RE2> compiled_;
     Matching matching_;
 };
 
-}  // namespace muster::cluster
+}  // namespace muster::format

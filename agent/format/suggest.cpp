@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-namespace muster::api {
+namespace muster::format {
 
-std::size_t distance(std::string_view a, std::string_view b) {
+std::size_t edit_distance(std::string_view a, std::string_view b) {
     // Entry j of row i is the distance between the first i letters of `a` and the first j letters
     // of `b`. Only the last three rows are needed.
     std::vector<std::size_t> before_last(b.size() + 1);
@@ -27,13 +27,13 @@ std::size_t distance(std::string_view a, std::string_view b) {
     return row[b.size()];
 }
 
-std::string nearest(std::string_view word, const std::vector<std::string>& words) {
+std::string closest_match(std::string_view word, const std::vector<std::string>& words) {
     // Allow edits to a third of the word, and at least one. More would produce unrelated
     // suggestions.
     std::size_t best = std::max<std::size_t>(word.size() / 3, 1) + 1;
     std::string found;
     for (const std::string& candidate : words) {
-        const std::size_t d = distance(word, candidate);
+        const std::size_t d = edit_distance(word, candidate);
         if (d < best) {
             best = d;
             found = candidate;
@@ -42,12 +42,12 @@ std::string nearest(std::string_view word, const std::vector<std::string>& words
     return found;
 }
 
-std::string missing_value(const std::vector<std::string>& arguments, const std::string& option,
-                          const std::vector<std::string>& values) {
+std::string missing_value_error(const std::vector<std::string>& arguments,
+                                const std::string& option, const std::vector<std::string>& values) {
     // Given `--option=` with nothing after the equals sign, CLI11 uses the next argument as the
     // value.
-    const auto ours = std::find(arguments.begin(), arguments.end(), "--");
-    if (!values.empty() && std::find(arguments.begin(), ours, option + "=") != ours)
+    const auto options_end = std::find(arguments.begin(), arguments.end(), "--");
+    if (!values.empty() && std::find(arguments.begin(), options_end, option + "=") != options_end)
         return option + "= has no value (is a variable empty?)";
     for (const std::string& value : values) {
         const std::array<std::string, 2> pair{option, value};
@@ -62,10 +62,11 @@ std::string missing_value(const std::vector<std::string>& arguments, const std::
     return {};
 }
 
-std::string not_whole(const std::string& text) {
-    const bool whole = !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
-    return whole ? std::string()
-                 : std::string("'").append(text).append("' is not a whole number from 0 on");
+std::string whole_number_error(const std::string& text) {
+    const bool all_digits =
+        !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
+    return all_digits ? std::string()
+                      : std::string("'").append(text).append("' is not a whole number from 0 on");
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

@@ -3,13 +3,15 @@
 #include <chrono>
 #include <cstdio>
 
-namespace muster::api {
+namespace muster::format {
 
 std::string to_rfc3339(std::int64_t wall_ns) {
-    const std::chrono::sys_time<std::chrono::nanoseconds> moment{std::chrono::nanoseconds(wall_ns)};
-    const auto day = std::chrono::floor<std::chrono::days>(moment);
+    const std::chrono::sys_time<std::chrono::nanoseconds> timestamp{
+        std::chrono::nanoseconds(wall_ns)};
+    const auto day = std::chrono::floor<std::chrono::days>(timestamp);
     const std::chrono::year_month_day date(day);
-    const std::chrono::hh_mm_ss time(std::chrono::floor<std::chrono::milliseconds>(moment - day));
+    const std::chrono::hh_mm_ss time(
+        std::chrono::floor<std::chrono::milliseconds>(timestamp - day));
     char text[64];
     const int size = std::snprintf(
         text, sizeof text, "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
@@ -19,4 +21,4 @@ std::string to_rfc3339(std::int64_t wall_ns) {
     return {text, static_cast<std::size_t>(size)};
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

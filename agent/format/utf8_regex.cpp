@@ -4,28 +4,26 @@
 
 #include "agent/format/escape.h"
 
-namespace muster::api {
+namespace muster::format {
 
-TextExpression::TextExpression(cluster::Expression expression)
-    : expression_(std::move(expression)) {}
+Utf8Regex::Utf8Regex(Regex regex) : regex_(std::move(regex)) {}
 
-Result<TextExpression> TextExpression::compile(const std::string& what, BytesView text,
-                                               Matching matching) {
-    Result<cluster::Expression> compiled = cluster::Expression::compile(text, matching);
+Result<Utf8Regex> Utf8Regex::compile(const std::string& what, BytesView text, Matching matching) {
+    Result<Regex> compiled = Regex::compile(text, matching);
     if (compiled)
-        return TextExpression(*std::move(compiled));
-    std::string said = "the expression for " + what;
+        return Utf8Regex(*std::move(compiled));
+    std::string message = "the expression for " + what;
     // Do not quote an overlong pattern, which would bury the error.
-    said += text.size() > cluster::max_expression_size ? " " : ", '" + printable(text) + "', ";
-    return Error{said + printable(compiled.error().text)};
+    message += text.size() > max_regex_size ? " " : ", '" + printable(text) + "', ";
+    return Error{message + printable(compiled.error().text)};
 }
 
-bool TextExpression::matches(BytesView text) const {
+bool Utf8Regex::matches(BytesView text) const {
     if (is_utf8(text))
-        return expression_.matches(text);
-    std::string readable;
-    append_utf8(text, readable);
-    return expression_.matches(readable);
+        return regex_.matches(text);
+    std::string sanitized;
+    append_utf8(text, sanitized);
+    return regex_.matches(sanitized);
 }
 
-}  // namespace muster::api
+}  // namespace muster::format

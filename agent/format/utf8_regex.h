@@ -12,27 +12,26 @@
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 
-namespace muster::api {
+namespace muster::format {
 
 // The maximum number of tag regexes in one filter.
-inline constexpr std::size_t max_tag_expressions = 16;
+inline constexpr std::size_t max_tag_regexes = 16;
 
-class TextExpression {
+class Utf8Regex {
 public:
-    using Matching = cluster::Expression::Matching;
+    using Matching = Regex::Matching;
 
     // Compiles a pattern. `what` names its purpose in the error message: "the expression for WHAT,
     // 'TEXT', is not valid: ...".
-    static Result<TextExpression> compile(const std::string& what, BytesView text,
-                                          Matching matching);
+    static Result<Utf8Regex> compile(const std::string& what, BytesView text, Matching matching);
 
     bool matches(BytesView text) const;
-    std::uint64_t cost(std::size_t text_size) const { return expression_.cost(text_size); }
+    std::uint64_t cost(std::size_t text_size) const { return regex_.cost(text_size); }
 
 private:
-    explicit TextExpression(cluster::Expression expression);
+    explicit Utf8Regex(Regex regex);
 
-    cluster::Expression expression_;
+    Regex regex_;
 };
 
-}  // namespace muster::api
+}  // namespace muster::format

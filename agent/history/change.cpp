@@ -48,38 +48,38 @@ const char* to_string(Kind kind) {
     return "gap";
 }
 
-const char* to_string(Standing standing) {
-    switch (standing) {
-        case Standing::None:
+const char* to_string(MemberState state) {
+    switch (state) {
+        case MemberState::None:
             return "none";
-        case Standing::Alive:
+        case MemberState::Alive:
             return "alive";
-        case Standing::Suspect:
+        case MemberState::Suspect:
             return "suspect";
-        case Standing::Left:
+        case MemberState::Left:
             return "left";
-        case Standing::Failed:
+        case MemberState::Failed:
             break;
     }
     return "failed";
 }
 
-Standing standing_of(cluster::Status status, bool suspect) {
+MemberState member_state_of(cluster::Status status, bool suspect) {
     switch (status) {
         case cluster::Status::None:
-            return Standing::None;
+            return MemberState::None;
         case cluster::Status::Alive:
         case cluster::Status::Leaving:
-            return suspect ? Standing::Suspect : Standing::Alive;
+            return suspect ? MemberState::Suspect : MemberState::Alive;
         case cluster::Status::Left:
-            return Standing::Left;
+            return MemberState::Left;
         case cluster::Status::Failed:
             break;
     }
-    return Standing::Failed;
+    return MemberState::Failed;
 }
 
-bool is_of_member(Kind kind) {
+bool is_member_event(Kind kind) {
     return kind >= Kind::MemberJoin && kind <= Kind::MemberCleared;
 }
 
@@ -90,8 +90,8 @@ Change change_of(const MemberEvent& event) {
     Change change;
     change.kind = kinds[static_cast<std::size_t>(event.kind)];
     change.subject = event.name;
-    change.from = standing_of(event.from, /*suspect=*/false);
-    change.to = standing_of(event.to, event.kind == MemberEvent::Kind::Suspect);
+    change.from = member_state_of(event.from, /*suspect=*/false);
+    change.to = member_state_of(event.to, event.kind == MemberEvent::Kind::Suspect);
     change.incarnation = event.incarnation;
     change.endpoint = event.endpoint;
     change.versions = event.versions;
@@ -111,7 +111,7 @@ Change change_of(const NameConflict& conflict) {
     return change;
 }
 
-Change change_of(const cluster::HeardEvent& event) {
+Change change_of(const cluster::IncomingEvent& event) {
     Change change;
     change.kind = Kind::UserEvent;
     change.subject = event.name;
@@ -130,12 +130,12 @@ Change change_of(const election::Event& event) {
     return change;
 }
 
-Change change_of(const ring::Adoption& adoption) {
+Change change_of(const ring::Change& ring_change) {
     Change change;
     change.kind = Kind::Ring;
-    change.subject = adoption.ring;
-    change.number_before = adoption.before->fingerprint();
-    change.number = adoption.after->fingerprint();
+    change.subject = ring_change.ring;
+    change.number_before = ring_change.before->fingerprint();
+    change.number = ring_change.after->fingerprint();
     return change;
 }
 

@@ -48,11 +48,11 @@ enum class Kind : std::uint8_t {
 inline constexpr Kind last_kind = Kind::MembersBack;
 const char* to_string(Kind kind);  // "start", "member-join", ..., "gap", "members-back"
 
-enum class Standing : std::uint8_t { None, Alive, Suspect, Left, Failed };
-inline constexpr Standing last_standing = Standing::Failed;
-const char* to_string(Standing standing);  // "none", "alive", "suspect", "left", "failed"
+enum class MemberState : std::uint8_t { None, Alive, Suspect, Left, Failed };
+inline constexpr MemberState last_member_state = MemberState::Failed;
+const char* to_string(MemberState state);  // "none", "alive", "suspect", "left", "failed"
 // Returns the state to report for a member. A leaving member counts as alive until it has left.
-Standing standing_of(cluster::Status status, bool suspect);
+MemberState member_state_of(cluster::Status status, bool suspect);
 
 struct Change {
     std::uint64_t seq = 0;      // from 1, in order of observation; 0 until it is stored
@@ -60,8 +60,8 @@ struct Change {
     std::int64_t clock_ns = 0;  // the node's clock, which wall clock steps do not affect
     Kind kind = Kind::Start;
     Bytes subject;  // name of the member, leader, ring, user event or (for a gap) hook
-    Standing from = Standing::None;
-    Standing to = Standing::None;
+    MemberState from = MemberState::None;
+    MemberState to = MemberState::None;
     std::uint32_t incarnation = 0;
     Endpoint endpoint;  // the member's address; for a conflict, the claimant's
     swim::Versions versions;
@@ -84,13 +84,13 @@ inline constexpr std::string_view cause_restart = "restart";
 inline constexpr std::string_view cause_resync = "resync";
 inline constexpr std::string_view cause_conflict = "conflict";
 
-bool is_of_member(Kind kind);  // true if the change describes a member's new state
+bool is_member_event(Kind kind);  // true if the change describes a member's new state
 
 // Convert a node's output to a Change. The caller fills in the times and `health`.
 Change change_of(const MemberEvent& event);
 Change change_of(const NameConflict& conflict);
-Change change_of(const cluster::HeardEvent& event);
+Change change_of(const cluster::IncomingEvent& event);
 Change change_of(const election::Event& event);
-Change change_of(const ring::Adoption& adoption);
+Change change_of(const ring::Change& ring_change);
 
 }  // namespace muster::history

@@ -8,14 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "agent/format/encoder.h"
 #include "agent/format/escape.h"
 #include "agent/history/change.h"
 #include "swim/base/bytes.h"
-#include "agent/format/encoder.h"
 
-namespace muster::api {
+namespace muster::history {
 
-struct ReadChange {
+struct ChangeRecord {
     std::uint64_t seq = 0;
     std::int64_t wall_ns = 0;
     Bytes event;    // "member-join", ...
@@ -29,30 +29,30 @@ struct ReadChange {
     Bytes by;
     std::vector<Bytes> others;
     std::uint64_t health = 0;
-    TextMap tags;
-    std::optional<TextMap> tags_before;  // nullopt if the tags did not change
-    std::uint64_t number = 0;            // term, Lamport time, lost changes or alive members
-    std::uint64_t number_before = 0;     // known members
+    format::TextMap tags;
+    std::optional<format::TextMap> tags_before;  // nullopt if the tags did not change
+    std::uint64_t number = 0;         // term, Lamport time, lost changes or alive members
+    std::uint64_t number_before = 0;  // known members
     Bytes fingerprint;
     Bytes fingerprint_before;
     Bytes payload;
 };
 
 // Event categories. Each category has its own JSON fields.
-bool is_of_member(const ReadChange& change);
-bool is_of_leader(const ReadChange& change);
-bool is_of_turnout(const ReadChange& change);
+bool is_member_event(const ChangeRecord& change);
+bool is_leader_event(const ChangeRecord& change);
+bool is_reachability_event(const ChangeRecord& change);
 // Returns the address of the host that claims the name in a conflict, such as "10.0.0.9:7946".
-std::string claimant(const ReadChange& change);
+std::string claimant_address(const ChangeRecord& change);
 
 // Writes the record as a JSON object.
-void write(JsonEncoder& json, const ReadChange& change);
+void write_json(format::JsonEncoder& json, const ChangeRecord& change);
 // Returns the line that `muster history --format json` prints, without the newline.
-std::string to_json(const ReadChange& change);
+std::string to_json(const ChangeRecord& change);
 
 // Converts a record back to a Change, so that `muster watch` can give its command the same input as
 // the agent gives a hook. Returns nullopt if this version does not know the event. A record lacks
 // `clock_ns`, the protocol versions and whether the address had its long form, so those are lost.
-std::optional<history::Change> change_from(const ReadChange& words);
+std::optional<Change> change_from(const ChangeRecord& record);
 
-}  // namespace muster::api
+}  // namespace muster::history

@@ -20,14 +20,14 @@ namespace muster::history {
 
 // The agent that gives the explanation, and the current time. All times in this file are
 // nanoseconds since the Unix epoch.
-struct Teller {
+struct Explainer {
     Bytes self;
     std::int64_t now_ns = 0;
 };
 
 // What the agent currently knows about the member.
-struct Live {
-    Standing standing = Standing::None;  // None if it is not a member
+struct LiveStatus {
+    MemberState state = MemberState::None;  // None if it is not a member
     bool leaving = false;
     bool self = false;  // the member is this agent
     std::int64_t since_ns = 0;
@@ -43,11 +43,11 @@ struct Live {
     std::optional<std::int64_t> streamed_ns;
     std::optional<Duration> probe_time;  // round-trip time of the last direct ack
     std::optional<Duration> distance;    // round-trip time estimated from the coordinates
-    std::uint64_t undeciphered = 0;      // packets from the member that failed to decrypt
+    std::uint64_t decrypt_failures = 0;  // packets from the member that failed to decrypt
     unsigned health = 0;                 // this agent's health score; 0 is healthy
 };
 
-struct Story {
+struct Explanation {
     Bytes member;
     std::string status;  // "alive", "suspect", "leaving", "left", "failed", or "none"
     std::int64_t since_ns = 0;
@@ -56,20 +56,20 @@ struct Story {
 };
 
 // Limits on the number of recent changes that are examined, and that are shown as evidence.
-inline constexpr std::size_t most_changes = 512;
-inline constexpr std::size_t most_evidence = 16;
+inline constexpr std::size_t max_explained_changes = 512;
+inline constexpr std::size_t max_evidence = 16;
 
 // Explains the state of `member`. Returns nullopt if nothing is known about it. `changes` are the
 // changes with that subject, oldest first. Those that concern something else with the same name,
 // such as a ring, are ignored.
-std::optional<Story> tell(BytesView member, std::span<const Change> changes, const Live& live,
-                          const Teller& teller);
+std::optional<Explanation> explain(BytesView member, std::span<const Change> changes,
+                                   const LiveStatus& live, const Explainer& explainer);
 
 // Returns how often the member recovered from suspect or failed at or after `after_ns`.
-std::size_t returns_after(std::span<const Change> changes, std::int64_t after_ns);
+std::size_t count_recoveries(std::span<const Change> changes, std::int64_t after_ns);
 
 // Format a time as "2026-01-31 03:12:07 UTC", and a duration in a single unit, as "4 min".
-std::string moment_text(std::int64_t wall_ns);
-std::string length_text(Duration length);
+std::string timestamp_text(std::int64_t wall_ns);
+std::string duration_text(Duration duration);
 
 }  // namespace muster::history

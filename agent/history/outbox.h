@@ -18,48 +18,48 @@
 #include "agent/history/change.h"
 #include "swim/base/bytes.h"
 
-namespace muster::journal {
+namespace muster::history {
 
 // The outbox's view of a hook.
-struct Route {
+struct HookRoute {
     std::string hook;       // the hook's name
     std::size_t queue = 0;  // maximum pending deliveries; any more are counted and dropped
     // Returns whether the hook should run for a change. Called on the journal's thread.
-    std::function<bool(const history::Change&)> wants;
+    std::function<bool(const Change&)> matches;
 };
-using Routes = std::vector<Route>;
+using HookRoutes = std::vector<HookRoute>;
 
-inline bool has(const Routes& routes, std::string_view hook) {
+inline bool has_route(const HookRoutes& routes, std::string_view hook) {
     return std::any_of(routes.begin(), routes.end(),
-                       [&](const Route& route) { return route.hook == hook; });
+                       [&](const HookRoute& route) { return route.hook == hook; });
 }
 
 struct Delivery {
     std::string hook;
     std::uint64_t seq = 0;
     // Copied from the change, for ordering. A hook's deliveries with the same subject run serially.
-    history::Kind kind = history::Kind::Start;
+    Kind kind = Kind::Start;
     Bytes subject;
     std::int64_t event_ns = 0;  // Unix time of the change
     unsigned attempts = 0;      // failed attempts so far
     std::int64_t next_ns = 0;   // earliest Unix time of the next attempt; 0 means immediately
     // The operator requested a replay, which overrides the hook's `only` condition. The flag does
     // not survive a restart of the agent.
-    bool asked_for = false;
+    bool is_replay = false;
 };
 
 // The outcome of a delivery. Recording it is idempotent.
-struct Outcome {
-    enum class What : std::uint8_t {
-        Done,     // remove it
-        Again,    // schedule another attempt; uses attempts and next_ns
-        Dead,     // make it a dead letter; uses attempts, status, why and output
-        Dropped,  // the operator discarded a dead or pending delivery
-        Revived,  // the operator replayed a dead letter; resets attempts and runs immediately
+struct DeliveryOutcome {
+    enum class Type : std::uint8_t {
+        Done,      // remove it
+        Retry,     // schedule another attempt; uses attempts and next_ns
+        Dead,      // make it a dead letter; uses attempts, status, why and output
+        Dropped,   // the operator discarded a dead or pending delivery
+        Replayed,  // the operator replayed a dead letter; resets attempts and runs immediately
     };
     std::string hook;
     std::uint64_t seq = 0;
-    What what = What::Done;
+    Type type = Type::Done;
     unsigned attempts = 0;
     std::int64_t next_ns = 0;
     int status = 0;        // exit status of the last attempt, as a shell reports it
@@ -76,8 +76,8 @@ struct DeadLetter {
     Bytes output;            // kept only for the newest max_outputs dead letters
     std::int64_t at_ns = 0;  // when it became a dead letter
 };
-inline constexpr std::size_t most_dead_letters = 1000;  // per hook; the oldest are deleted
-inline constexpr std::size_t most_outputs = 100;        // outputs take most of the space
+inline constexpr std::size_t max_dead_letters = 1000;  // per hook; the oldest are deleted
+inline constexpr std::size_t max_outputs = 100;        // outputs take most of the space
 
 // The number of changes that a hook lost to a full queue since it was last notified of a gap.
 struct Overflow {
@@ -86,7 +86,7 @@ struct Overflow {
 };
 
 // What one append to the journal added to the outbox.
-struct Put {
+struct AppendResult {
     std::uint64_t newest = 0;  // the last change stored so far, by this append or an earlier one
     std::vector<Delivery> deliveries;
     // The new total of each hook that lost changes in this append. An entry with a total of 0 means
@@ -94,4 +94,4 @@ struct Put {
     std::vector<Overflow> overflows;
 };
 
-}  // namespace muster::journal
+}  // namespace muster::history

@@ -10,42 +10,42 @@
 #include "agent/history/member_snapshot.h"
 #include "swim/base/bytes.h"
 
-namespace muster::journal {
+namespace muster::history {
 
-inline constexpr std::uint64_t max_page = 1000;
+inline constexpr std::uint64_t max_page_size = 1000;
 
-struct Question {
+struct Query {
     std::uint64_t from = 0;                // first sequence number; 0 means the oldest retained
     std::optional<std::int64_t> since_ns;  // excludes changes before this Unix time
     Bytes member;                          // only changes of this member; empty means all
-    std::uint64_t limit = max_page;        // maximum number of changes, at most max_page_size
+    std::uint64_t limit = max_page_size;   // maximum number of changes, at most max_page_size
     // Set by watchers, which are notified of every write. The query does not force a flush of
     // buffered changes.
-    bool follows = false;
+    bool is_watch = false;
     bool newest = false;  // if more than `limit` changes match, return the last ones
 };
 
 struct Page {
-    std::vector<history::Change> changes;  // in sequence order
-    std::uint64_t oldest = 1;              // oldest retained change; > newest if there is none
+    std::vector<Change> changes;  // in sequence order
+    std::uint64_t oldest = 1;     // oldest retained change; > newest if there is none
     std::uint64_t newest = 0;
-    std::uint64_t next = 1;    // the `from` of the next query
-    bool more = false;         // more changes are already available
-    std::string journal;       // the ID of the journal that was read
-    std::uint64_t begins = 1;  // the oldest retained change written under that ID
+    std::uint64_t next = 1;             // the `from` of the next query
+    bool more = false;                  // more changes are already available
+    std::string journal;                // the ID of the journal that was read
+    std::uint64_t oldest_under_id = 1;  // the oldest retained change written under that ID
 };
 
 // A point in the history: a sequence number if `seq` is set, otherwise a Unix time.
-struct Moment {
+struct PointInTime {
     std::optional<std::uint64_t> seq;
     std::int64_t wall_ns = 0;
 };
 
-struct PastView {
+struct PastSnapshot {
     std::uint64_t seq = 0;  // the last change that the snapshot includes
-    history::View members;
+    MemberSnapshot members;
     // Set if there is no snapshot, as for a point before the oldest retained change.
-    std::string absence = {};
+    std::string unavailable_reason = {};
 };
 
-}  // namespace muster::journal
+}  // namespace muster::history

@@ -33,7 +33,7 @@ bool is_checkpoint_due(std::uint64_t changes_since, std::uint64_t members);
 // Returns the last change to prune, or nullopt if there is nothing to prune. `expired` is the last
 // change older than Retention::keep, or 0 if there is none. Prunes at most 20,000 changes at a
 // time.
-std::optional<std::uint64_t> cut(const Extent& extent, std::uint64_t expired,
-                                 const Retention& retention);
+std::optional<std::uint64_t> last_to_prune(const Extent& extent, std::uint64_t expired,
+                                           const Retention& retention);
 
 }  // namespace muster::history

@@ -10,25 +10,25 @@
 
 namespace muster::hooks {
 
-struct Gathered {
+struct BatchItem {
     std::uint64_t seq = 0;
     history::Kind kind{};
     Bytes name;  // the member's or user event's name
 };
 
 // One hook call. All its changes have the same kind.
-struct Together {
+struct BatchedCall {
     history::Kind kind{};
-    std::vector<Gathered> items;
+    std::vector<BatchItem> items;
 };
 
 // The most changes in one call. A failed call must fit among the dead letters, and the circuit
 // breaker must stop a failing hook before they fill up.
-inline constexpr std::size_t most_together = 200;
+inline constexpr std::size_t max_batch_size = 200;
 
 // Groups all items into as few calls as possible while keeping the order for each name. An item
 // joins the first call of its kind that has room and does not precede a call with the same name.
-std::vector<Together> calls_in_order(const std::vector<Gathered>& gathered);
+std::vector<BatchedCall> batch_in_order(const std::vector<BatchItem>& items);
 
 // Coalesces member events as Serf does (docs/protocol/serf.md section 7.4), except that Serf's
 // repeated updates are not reproduced. Returns one call per kind, in order of first appearance.
@@ -39,8 +39,8 @@ std::vector<Together> calls_in_order(const std::vector<Gathered>& gathered);
 //
 // Updates `last_delivered`, the kind last delivered per member. Appends the sequence numbers of
 // dropped items to `skipped`.
-std::vector<Together> calls_as_serf(const std::vector<Gathered>& gathered,
-                                    std::map<Bytes, history::Kind>& told,
-                                    std::vector<std::uint64_t>& left_out);
+std::vector<BatchedCall> coalesce_like_serf(const std::vector<BatchItem>& items,
+                                            std::map<Bytes, history::Kind>& last_delivered,
+                                            std::vector<std::uint64_t>& skipped);
 
 }  // namespace muster::hooks

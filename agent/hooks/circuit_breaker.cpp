@@ -5,40 +5,41 @@
 
 namespace muster::hooks {
 
-Breaker::State Breaker::state(TimePoint now) const {
+CircuitBreaker::State CircuitBreaker::state(TimePoint now) const {
     if (closed_)
         return State::Closed;
-    return now < until_ ? State::Open : State::HalfOpen;
+    return now < open_until_ ? State::Open : State::HalfOpen;
 }
 
-void Breaker::succeeded() {
+void CircuitBreaker::record_success() {
     closed_ = true;
     pause_ = {};
-    failed_.clear();
+    recent_failures_.clear();
 }
 
-void Breaker::failed(TimePoint now, std::uint64_t delivery) {
-    if (failed_.size() == failures_to_open)
-        failed_.erase(failed_.begin());
-    failed_.push_back(delivery);
+void CircuitBreaker::record_failure(TimePoint now, std::uint64_t delivery) {
+    if (recent_failures_.size() == failures_to_open)
+        recent_failures_.erase(recent_failures_.begin());
+    recent_failures_.push_back(delivery);
     const bool enough =
-        failed_.size() == failures_to_open &&
-        std::set<std::uint64_t>(failed_.begin(), failed_.end()).size() >= deliveries_to_open;
+        recent_failures_.size() == failures_to_open &&
+        std::set<std::uint64_t>(recent_failures_.begin(), recent_failures_.end()).size() >=
+            deliveries_to_open;
     // A failure while the breaker is open comes from a run that started earlier, so it is ignored.
-    if (closed_ ? !enough : now < until_)
+    if (closed_ ? !enough : now < open_until_)
         return;
     closed_ = false;
-    pause_ = std::clamp(2 * pause_, first_pause, last_pause);
-    until_ = now + pause_;
+    pause_ = std::clamp(2 * pause_, min_pause, max_pause);
+    open_until_ = now + pause_;
 }
 
-const char* to_string(Breaker::State state) {
+const char* to_string(CircuitBreaker::State state) {
     switch (state) {
-        case Breaker::State::Closed:
+        case CircuitBreaker::State::Closed:
             return "closed";
-        case Breaker::State::Open:
+        case CircuitBreaker::State::Open:
             return "open";
-        case Breaker::State::HalfOpen:
+        case CircuitBreaker::State::HalfOpen:
             break;
     }
     return "half-open";

@@ -14,28 +14,28 @@
 
 namespace muster::hooks {
 
-class Breaker {
+class CircuitBreaker {
 public:
     static constexpr std::size_t failures_to_open = 5;
     static constexpr std::size_t deliveries_to_open = 3;
-    static constexpr Duration first_pause = std::chrono::seconds(30);
-    static constexpr Duration last_pause = std::chrono::minutes(10);
+    static constexpr Duration min_pause = std::chrono::seconds(30);
+    static constexpr Duration max_pause = std::chrono::minutes(10);
 
     enum class State : std::uint8_t { Closed, Open, HalfOpen };
     State state(TimePoint now) const;
     // Returns when the next trial is allowed. Meaningful only while the breaker is open.
-    TimePoint opens_until() const { return until_; }
+    TimePoint open_until() const { return open_until_; }
 
-    void succeeded();
-    void failed(TimePoint now, std::uint64_t delivery);
+    void record_success();
+    void record_failure(TimePoint now, std::uint64_t delivery);
 
 private:
     bool closed_ = true;
-    TimePoint until_{};
+    TimePoint open_until_{};
     Duration pause_{};
-    std::vector<std::uint64_t> failed_;  // delivery of each recent consecutive failure
+    std::vector<std::uint64_t> recent_failures_;  // delivery of each recent consecutive failure
 };
 
-const char* to_string(Breaker::State state);  // "closed", "open", "half-open"
+const char* to_string(CircuitBreaker::State state);  // "closed", "open", "half-open"
 
 }  // namespace muster::hooks

@@ -9,12 +9,12 @@ namespace muster::hooks {
 namespace {
 
 // The limit on `last_delivered_`. It is larger than any cluster.
-constexpr std::size_t most_told = 16384;
+constexpr std::size_t max_tracked_members = 16384;
 
 // Returns the subject by which deliveries are ordered. A prefix keeps members, user events and
 // rings with the same name apart.
 Bytes subject_of(history::Kind kind, BytesView name) {
-    const char group = history::is_of_member(kind)        ? 'm'
+    const char group = history::is_member_event(kind)     ? 'm'
                        : kind == history::Kind::UserEvent ? 'u'
                        : kind == history::Kind::Ring      ? 'r'
                        : kind == history::Kind::Conflict  ? 'c'
@@ -27,19 +27,19 @@ Bytes subject_of(history::Kind kind, BytesView name) {
 
 }  // namespace
 
-void Lane::add(TimePoint now, const journal::Delivery& delivery, Duration delay,
-               std::vector<std::uint64_t>& replaced) {
+void DeliveryQueue::add(TimePoint now, const history::Delivery& delivery, Duration delay,
+                        std::vector<std::uint64_t>& replaced) {
     if (groups_.count(delivery.seq) != 0)
         return;
-    const bool member = history::is_of_member(delivery.kind);
+    const bool member = history::is_member_event(delivery.kind);
     const bool batches = spec_->batch > Duration::zero();
-    const bool gathers =
+    const bool joins_batch =
         member ? batches || spec_->serf : batches && delivery.kind == history::Kind::UserEvent;
-    if (gathers && delivery.attempts == 0 && delay == Duration::zero() && !delivery.asked_for) {
-        if (gathered_.empty())
-            gathered_first_ = now;
-        gathered_last_ = now;
-        gathered_.push_back({delivery.seq, delivery.kind, delivery.subject});
+    if (joins_batch && delivery.attempts == 0 && delay == Duration::zero() && !delivery.is_replay) {
+        if (batch_.empty())
+            batch_first_at_ = now;
+        batch_last_at_ = now;
+        batch_.push_back({delivery.seq, delivery.kind, delivery.subject});
         ++deliveries_;
         return;
     }
@@ -49,20 +49,20 @@ void Lane::add(TimePoint now, const journal::Delivery& delivery, Duration delay,
                 .attempts = delivery.attempts,
                 .added = now,
                 .due = now + delay,
-                .asked_for = delivery.asked_for};
+                .is_replay = delivery.is_replay};
     if (member && spec_->debounce > Duration::zero()) {
         group.due = std::max(group.due, now + spec_->debounce);
-        const auto line = lines_.find(group.subjects.front());
-        if (line != lines_.end() && !line->second.empty()) {
-            const GroupId id = line->second.back();
-            const Group& before = groups_.at(id);
-            if (!before.running && id > delivery.seq) {  // a replay, superseded by a newer event
+        const auto queue = by_subject_.find(group.subjects.front());
+        if (queue != by_subject_.end() && !queue->second.empty()) {
+            const GroupId id = queue->second.back();
+            const Group& previous = groups_.at(id);
+            if (!previous.running && id > delivery.seq) {  // a replay, superseded by a newer event
                 replaced.push_back(delivery.seq);
                 return;
             }
             // A group batched before a reload may cover other members, so it is not replaced.
-            if (!before.running && before.subjects.size() == 1) {
-                replaced.insert(replaced.end(), before.seqs.begin(), before.seqs.end());
+            if (!previous.running && previous.subjects.size() == 1) {
+                replaced.insert(replaced.end(), previous.seqs.begin(), previous.seqs.end());
                 finish(id);
             }
         }
@@ -70,32 +70,33 @@ void Lane::add(TimePoint now, const journal::Delivery& delivery, Duration delay,
     enqueue(std::move(group));
 }
 
-TimePoint Lane::gathers_until() const {
-    if (gathered_.empty())
+TimePoint DeliveryQueue::batch_deadline() const {
+    if (batch_.empty())
         return never;
-    if (hurried_)
+    if (batching_stopped_)
         return TimePoint::min();
     if (spec_->serf) {
-        return std::min(gathered_first_ + serf_coalesce_period,
-                        gathered_last_ + serf_quiescent_period);
+        return std::min(batch_first_at_ + serf_coalesce_period,
+                        batch_last_at_ + serf_quiescent_period);
     }
-    return gathered_first_ + spec_->batch;
+    return batch_first_at_ + spec_->batch;
 }
 
-void Lane::gather(TimePoint now, std::vector<std::uint64_t>& left_out) {
-    if (now < gathers_until())
+void DeliveryQueue::close_batch(TimePoint now, std::vector<std::uint64_t>& skipped) {
+    if (now < batch_deadline())
         return;
-    const std::vector<Gathered> gathered = std::exchange(gathered_, {});
-    deliveries_ -= gathered.size();
+    const std::vector<BatchItem> batched = std::exchange(batch_, {});
+    deliveries_ -= batched.size();
     // A hook that does not receive reaps never removes entries, so the map needs a limit. Clearing
     // it can only cause a repeated event.
-    if (told_.size() > most_told)
-        told_.clear();
-    const std::vector<Together> calls =
-        spec_->serf ? calls_as_serf(gathered, told_, left_out) : calls_in_order(gathered);
-    for (const Together& call : calls) {
-        Group group{.kind = call.kind, .added = gathered_first_, .due = now};
-        for (const Gathered& item : call.items) {
+    if (last_delivered_.size() > max_tracked_members)
+        last_delivered_.clear();
+    const std::vector<BatchedCall> calls =
+        spec_->serf ? coalesce_like_serf(batched, last_delivered_, skipped)
+                    : batch_in_order(batched);
+    for (const BatchedCall& call : calls) {
+        Group group{.kind = call.kind, .added = batch_first_at_, .due = now};
+        for (const BatchItem& item : call.items) {
             group.seqs.push_back(item.seq);
             group.subjects.push_back(subject_of(item.kind, item.name));
         }
@@ -106,51 +107,51 @@ void Lane::gather(TimePoint now, std::vector<std::uint64_t>& left_out) {
     }
 }
 
-void Lane::enqueue(Group group) {
+void DeliveryQueue::enqueue(Group group) {
     const GroupId id = group.seqs.front();
     deliveries_ += group.seqs.size();
     for (const Bytes& subject : group.subjects) {
-        std::vector<GroupId>& line = lines_[subject];
-        auto place = line.end();
+        std::vector<GroupId>& queue = by_subject_[subject];
+        auto position = queue.end();
         // A replayed delivery goes after the running group but before newer ones.
-        if (group.asked_for)
-            place = std::find_if(line.begin(), line.end(), [&](GroupId other) {
+        if (group.is_replay)
+            position = std::find_if(queue.begin(), queue.end(), [&](GroupId other) {
                 return !groups_.at(other).running && groups_.at(other).seqs.back() > id;
             });
-        if (place == line.begin() && place != line.end())
-            take_back(*place);
-        line.insert(place, id);
+        if (position == queue.begin() && position != queue.end())
+            unschedule(*position);
+        queue.insert(position, id);
     }
-    const Group& placed = groups_.insert_or_assign(id, std::move(group)).first->second;
-    if (is_first(placed, id))
-        startable_.emplace(placed.due, id);
+    const Group& inserted = groups_.insert_or_assign(id, std::move(group)).first->second;
+    if (is_first(inserted, id))
+        startable_.emplace(inserted.due, id);
 }
 
-void Lane::take_back(GroupId id) {
+void DeliveryQueue::unschedule(GroupId id) {
     startable_.erase({TimePoint::min(), id});
     startable_.erase({groups_.at(id).due, id});
 }
 
-void Lane::set_spec(const Spec& spec) {
+void DeliveryQueue::set_spec(const Spec& spec) {
     spec_ = std::make_shared<Spec>(spec);
     for (auto& [id, group] : groups_) {
         if (group.running)
             continue;
-        const Duration rest = group.attempts == 0 ? Duration(spec.debounce) : Duration::zero();
+        const Duration delay = group.attempts == 0 ? Duration(spec.debounce) : Duration::zero();
         const bool may_start = startable_.erase({group.due, id}) > 0;
-        group.due = std::min(group.due, group.added + rest);
+        group.due = std::min(group.due, group.added + delay);
         if (may_start)
             startable_.emplace(group.due, id);
     }
 }
 
-bool Lane::is_first(const Group& group, GroupId id) const {
+bool DeliveryQueue::is_first(const Group& group, GroupId id) const {
     return std::all_of(group.subjects.begin(), group.subjects.end(),
-                       [&](const Bytes& subject) { return lines_.at(subject).front() == id; });
+                       [&](const Bytes& subject) { return by_subject_.at(subject).front() == id; });
 }
 
 // Re-keying with TimePoint::min() sorts due groups first, by sequence number.
-void Lane::call_due(TimePoint now) {
+void DeliveryQueue::promote_due(TimePoint now) {
     for (auto it = startable_.lower_bound({TimePoint::min() + Duration(1), 0});
          it != startable_.end() && it->first <= now;) {
         startable_.emplace(TimePoint::min(), it->second);
@@ -158,7 +159,7 @@ void Lane::call_due(TimePoint now) {
     }
 }
 
-std::optional<Lane::GroupId> Lane::next(GroupId after) const {
+std::optional<DeliveryQueue::GroupId> DeliveryQueue::next(GroupId after) const {
     const auto found = startable_.lower_bound({TimePoint::min(), after + 1});
     if (found != startable_.end() && found->first == TimePoint::min())
         return found->second;
@@ -167,7 +168,7 @@ std::optional<Lane::GroupId> Lane::next(GroupId after) const {
     return std::nullopt;
 }
 
-void Lane::begin(GroupId id) {
+void DeliveryQueue::mark_running(GroupId id) {
     Group& group = groups_.at(id);
     MUSTER_ASSERT(!group.running);
     startable_.erase({TimePoint::min(), id});
@@ -175,7 +176,7 @@ void Lane::begin(GroupId id) {
     ++running_;
 }
 
-void Lane::postpone(GroupId id, TimePoint due, unsigned attempts) {
+void DeliveryQueue::postpone(GroupId id, TimePoint due, unsigned attempts) {
     Group& group = groups_.at(id);
     MUSTER_ASSERT(group.running);
     group.running = false;
@@ -185,7 +186,7 @@ void Lane::postpone(GroupId id, TimePoint due, unsigned attempts) {
     startable_.emplace(due, id);
 }
 
-void Lane::finish(GroupId id) {
+void DeliveryQueue::finish(GroupId id) {
     const auto found = groups_.find(id);
     Group& group = found->second;
     if (group.running)
@@ -196,31 +197,31 @@ void Lane::finish(GroupId id) {
     const std::vector<Bytes> subjects = std::move(group.subjects);
     groups_.erase(found);
     for (const Bytes& subject : subjects) {
-        const auto line = lines_.find(subject);
-        std::erase(line->second, id);
-        if (line->second.empty())
-            lines_.erase(line);
+        const auto queue = by_subject_.find(subject);
+        std::erase(queue->second, id);
+        if (queue->second.empty())
+            by_subject_.erase(queue);
     }
-    look_at_fronts(subjects);
+    schedule_fronts(subjects);
 }
 
-void Lane::look_at_fronts(const std::vector<Bytes>& subjects) {
+void DeliveryQueue::schedule_fronts(const std::vector<Bytes>& subjects) {
     for (const Bytes& subject : subjects) {
-        const auto line = lines_.find(subject);
-        if (line == lines_.end())
+        const auto queue = by_subject_.find(subject);
+        if (queue == by_subject_.end())
             continue;
-        const GroupId id = line->second.front();
+        const GroupId id = queue->second.front();
         const Group& group = groups_.at(id);
         if (!group.running && is_first(group, id) && startable_.count({TimePoint::min(), id}) == 0)
             startable_.emplace(group.due, id);
     }
 }
 
-bool Lane::drop(std::uint64_t seq) {
-    const auto gathered = std::find_if(gathered_.begin(), gathered_.end(),
-                                       [&](const Gathered& item) { return item.seq == seq; });
-    if (gathered != gathered_.end()) {
-        gathered_.erase(gathered);
+bool DeliveryQueue::drop(std::uint64_t seq) {
+    const auto batched = std::find_if(batch_.begin(), batch_.end(),
+                                      [&](const BatchItem& item) { return item.seq == seq; });
+    if (batched != batch_.end()) {
+        batch_.erase(batched);
         --deliveries_;
         return true;
     }
@@ -242,15 +243,15 @@ bool Lane::drop(std::uint64_t seq) {
     return false;
 }
 
-TimePoint Lane::next_deadline() const {
+TimePoint DeliveryQueue::next_deadline() const {
     const auto later = startable_.lower_bound({TimePoint::min() + Duration(1), 0});
-    return later == startable_.end() ? gathers_until() : std::min(gathers_until(), later->first);
+    return later == startable_.end() ? batch_deadline() : std::min(batch_deadline(), later->first);
 }
 
-std::optional<TimePoint> Lane::oldest() const {
+std::optional<TimePoint> DeliveryQueue::oldest() const {
     std::optional<TimePoint> oldest;
-    if (!gathered_.empty())
-        oldest = gathered_first_;
+    if (!batch_.empty())
+        oldest = batch_first_at_;
     if (!groups_.empty() && (!oldest || groups_.begin()->second.added < *oldest))
         oldest = groups_.begin()->second.added;
     return oldest;

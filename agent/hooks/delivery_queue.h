@@ -22,7 +22,7 @@
 
 namespace muster::hooks {
 
-class Lane {
+class DeliveryQueue {
 public:
     using GroupId = std::uint64_t;  // sequence number of the group's first delivery
     struct Group {
@@ -33,10 +33,10 @@ public:
         TimePoint added{};
         TimePoint due{};
         bool running = false;
-        bool asked_for = false;  // the operator replayed it from the dead letters
+        bool is_replay = false;  // the operator replayed it from the dead letters
     };
 
-    explicit Lane(const Spec& spec) : spec_(std::make_shared<Spec>(spec)) {}
+    explicit DeliveryQueue(const Spec& spec) : spec_(std::make_shared<Spec>(spec)) {}
 
     const Spec& spec() const { return *spec_; }
     std::shared_ptr<const Spec> shared_spec() const { return spec_; }
@@ -46,21 +46,21 @@ public:
 
     // Adds a delivery that may run after `delay`. Appends the sequence numbers of deliveries
     // superseded by Spec::debounce to `replaced`.
-    void add(TimePoint now, const journal::Delivery& delivery, Duration delay,
+    void add(TimePoint now, const history::Delivery& delivery, Duration delay,
              std::vector<std::uint64_t>& replaced);
     // Makes the current batch and all later ones close without waiting.
-    void hurry() { hurried_ = true; }
+    void stop_batching() { batching_stopped_ = true; }
     // Turns the current batch into groups if its window has ended. Appends the sequence numbers of
     // deliveries that were coalesced away to `skipped`.
-    void gather(TimePoint now, std::vector<std::uint64_t>& left_out);
+    void close_batch(TimePoint now, std::vector<std::uint64_t>& skipped);
 
     // Makes the groups that are due available to next().
-    void call_due(TimePoint now);
+    void promote_due(TimePoint now);
     // Returns the lowest runnable group above `after`, or else the lowest runnable group, or
     // nullopt. The group stays runnable until mark_running() is called.
     std::optional<GroupId> next(GroupId after = 0) const;
     const Group& group(GroupId id) const { return groups_.at(id); }
-    void begin(GroupId id);
+    void mark_running(GroupId id);
     // Removes a group and unblocks the groups that wait behind it.
     void finish(GroupId id);
     // Schedules a retry at `due` for a running group that has failed.
@@ -78,23 +78,23 @@ public:
 
 private:
     void enqueue(Group group);
-    void look_at_fronts(const std::vector<Bytes>& subjects);
-    void take_back(GroupId id);
+    void schedule_fronts(const std::vector<Bytes>& subjects);
+    void unschedule(GroupId id);
     bool is_first(const Group& group, GroupId id) const;
-    TimePoint gathers_until() const;
+    TimePoint batch_deadline() const;
 
     std::shared_ptr<const Spec> spec_;
     std::map<GroupId, Group> groups_;
     // The groups of each subject, in order. Only the first may run.
-    std::map<Bytes, std::vector<GroupId>> lines_;
+    std::map<Bytes, std::vector<GroupId>> by_subject_;
     // Idle groups that are first for all their subjects, by due time. TimePoint::min() marks those
     // that promote_due() has made runnable.
     std::set<std::pair<TimePoint, GroupId>> startable_;
-    std::vector<Gathered> gathered_;
-    TimePoint gathered_first_{};
-    TimePoint gathered_last_{};
-    bool hurried_ = false;
-    std::map<Bytes, history::Kind> told_;  // per member; only for Serf handlers
+    std::vector<BatchItem> batch_;
+    TimePoint batch_first_at_{};
+    TimePoint batch_last_at_{};
+    bool batching_stopped_ = false;
+    std::map<Bytes, history::Kind> last_delivered_;  // per member; only for Serf handlers
     std::size_t deliveries_ = 0;
     std::size_t running_ = 0;
 };

@@ -21,9 +21,9 @@ constexpr std::uint32_t bit(Kind kind) {
 }
 
 // The kinds that Serf's `*` covers, apart from user events and queries.
-constexpr std::uint32_t kinds_of_serf = bit(Kind::MemberJoin) | bit(Kind::MemberLeave) |
-                                        bit(Kind::MemberFailed) | bit(Kind::MemberUpdate) |
-                                        bit(Kind::MemberReap);
+constexpr std::uint32_t serf_kinds = bit(Kind::MemberJoin) | bit(Kind::MemberLeave) |
+                                     bit(Kind::MemberFailed) | bit(Kind::MemberUpdate) |
+                                     bit(Kind::MemberReap);
 
 constexpr std::uint32_t all_kinds() {
     std::uint32_t bits = 0;
@@ -40,43 +40,43 @@ std::string_view trimmed(std::string_view text) {
 }
 
 // Returns every filter that takes no name, wildcards first.
-std::vector<std::string> known_words() {
-    std::vector<std::string> words{"*", "all"};
+std::vector<std::string> known_filters() {
+    std::vector<std::string> known{"*", "all"};
     for (unsigned kind = first_kind; kind <= last_kind; ++kind)
-        words.emplace_back(history::to_string(static_cast<Kind>(kind)));
-    words.emplace_back("query");
-    return words;
+        known.emplace_back(history::to_string(static_cast<Kind>(kind)));
+    known.emplace_back("query");
+    return known;
 }
 
-Error unknown(std::string_view filter) {
-    const std::vector<std::string> words = known_words();
-    std::string text = "'" + api::printable(filter) + "' is not an event (";
-    if (const std::string meant = api::nearest(filter, words); !meant.empty())
-        text += "did you mean '" + meant + "'? ";
+Error unknown_event_error(std::string_view filter) {
+    const std::vector<std::string> known = known_filters();
+    std::string text = "'" + format::printable(filter) + "' is not an event (";
+    if (const std::string suggestion = format::closest_match(filter, known); !suggestion.empty())
+        text += "did you mean '" + suggestion + "'? ";
     text += "It may be ";
-    for (const std::string& word : words)
-        text += word + ", ";
+    for (const std::string& name : known)
+        text += name + ", ";
     return Error{text + "user:NAME or query:NAME)"};
 }
 
 }  // namespace
 
-void Interest::Names::add(std::string_view name) {
+void EventSet::Names::add(std::string_view name) {
     if (name.empty()) {
         all = true;
-        some.clear();
+        listed.clear();
         return;
     }
-    const auto place = std::lower_bound(some.begin(), some.end(), name);
-    if (!all && (place == some.end() || *place != name))
-        some.emplace(place, name);
+    const auto position = std::lower_bound(listed.begin(), listed.end(), name);
+    if (!all && (position == listed.end() || *position != name))
+        listed.emplace(position, name);
 }
 
-bool Interest::Names::match(BytesView name) const {
-    return all || std::binary_search(some.begin(), some.end(), name);
+bool EventSet::Names::contains(BytesView name) const {
+    return all || std::binary_search(listed.begin(), listed.end(), name);
 }
 
-std::vector<std::string> Interest::split(std::string_view text) {
+std::vector<std::string> EventSet::split(std::string_view text) {
     std::vector<std::string> filters;
     for (;;) {
         const std::size_t comma = text.find(',');
@@ -87,35 +87,35 @@ std::vector<std::string> Interest::split(std::string_view text) {
     }
 }
 
-Result<Interest> Interest::parse(std::string_view text) {
+Result<EventSet> EventSet::parse(std::string_view text) {
     return parse(split(text));
 }
 
-Result<Interest> Interest::parse(const std::vector<std::string>& filters) {
+Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
     if (filters.empty())
         return Error{"no event is named (name some, or write * for Serf's and all for every one)"};
     if (filters.size() > max_filters)
         return Error{std::to_string(filters.size()) + " events are named, at most " +
                      std::to_string(max_filters) + " are possible (write all for every one)"};
-    Interest interest;
+    EventSet events;
     for (const std::string& filter : filters) {
-        if (!interest.add(filter))
-            return unknown(filter);
+        if (!events.add(filter))
+            return unknown_event_error(filter);
     }
-    return interest;
+    return events;
 }
 
-bool Interest::add(std::string_view filter) {
+bool EventSet::add(std::string_view filter) {
     if (filter == "*" || filter == "all") {
-        kinds_ |= filter == "*" ? kinds_of_serf : all_kinds();
+        kinds_ |= filter == "*" ? serf_kinds : all_kinds();
         user_events_.add({});
         queries_.add({});
         return true;
     }
-    for (auto& [word, names] : {std::pair(std::string_view("user"), &user_events_),
-                                std::pair(std::string_view("query"), &queries_)}) {
-        if (filter == word || (filter.starts_with(word) && filter[word.size()] == ':')) {
-            names->add(filter.substr(std::min(word.size() + 1, filter.size())));
+    for (auto& [prefix, names] : {std::pair(std::string_view("user"), &user_events_),
+                                  std::pair(std::string_view("query"), &queries_)}) {
+        if (filter == prefix || (filter.starts_with(prefix) && filter[prefix.size()] == ':')) {
+            names->add(filter.substr(std::min(prefix.size() + 1, filter.size())));
             return true;
         }
     }
@@ -128,13 +128,13 @@ bool Interest::add(std::string_view filter) {
     return false;
 }
 
-bool Interest::wants(history::Kind kind, BytesView subject) const {
+bool EventSet::contains(history::Kind kind, BytesView subject) const {
     if (kind == Kind::UserEvent)
-        return user_events_.match(subject);
+        return user_events_.contains(subject);
     return (kinds_ & bit(kind)) != 0;
 }
 
-std::optional<Kind> Interest::a_kind() const {
+std::optional<Kind> EventSet::sample_kind() const {
     for (unsigned kind = first_kind; kind <= last_kind; ++kind) {
         if ((kinds_ & bit(static_cast<Kind>(kind))) != 0)
             return static_cast<Kind>(kind);
@@ -142,18 +142,18 @@ std::optional<Kind> Interest::a_kind() const {
     return std::nullopt;
 }
 
-std::optional<Bytes> Interest::Names::one(BytesView any) const {
+std::optional<Bytes> EventSet::Names::sample(BytesView fallback) const {
     if (all)
-        return Bytes(any);
-    return some.empty() ? std::nullopt : std::optional(some.front());
+        return Bytes(fallback);
+    return listed.empty() ? std::nullopt : std::optional(listed.front());
 }
 
-bool Interest::wants_query(BytesView name) const {
-    return queries_.match(name);
+bool EventSet::contains_query(BytesView name) const {
+    return queries_.contains(name);
 }
 
-bool Interest::wants_any_query() const {
-    return queries_.all || !queries_.some.empty();
+bool EventSet::has_queries() const {
+    return queries_.all || !queries_.listed.empty();
 }
 
 }  // namespace muster::hooks

@@ -21,7 +21,7 @@
 
 namespace muster::hooks {
 
-class Interest {
+class EventSet {
 public:
     static constexpr std::size_t max_filters = 64;
 
@@ -29,27 +29,31 @@ public:
     static std::vector<std::string> split(std::string_view text);
     // Parses comma-separated text, or a list in which each element is one filter and may contain
     // commas. For an unknown filter, the error lists the valid ones and suggests the closest.
-    static Result<Interest> parse(std::string_view text);
-    static Result<Interest> parse(const std::vector<std::string>& filters);
+    static Result<EventSet> parse(std::string_view text);
+    static Result<EventSet> parse(const std::vector<std::string>& filters);
 
-    bool wants(history::Kind kind, BytesView subject) const;
-    bool wants_query(BytesView name) const;
-    bool wants_any_query() const;
+    bool contains(history::Kind kind, BytesView subject) const;
+    bool contains_query(BytesView name) const;
+    bool has_queries() const;
     // Returns a kind in the set other than UserEvent, or nullopt if there is none.
-    std::optional<history::Kind> a_kind() const;
+    std::optional<history::Kind> sample_kind() const;
     // These return the first listed name, `fallback` if all names match, or nullopt if none does.
-    std::optional<Bytes> a_user_event(BytesView any) const { return user_events_.one(any); }
-    std::optional<Bytes> a_query(BytesView any) const { return queries_.one(any); }
-    bool operator==(const Interest&) const = default;
+    std::optional<Bytes> sample_user_event(BytesView fallback) const {
+        return user_events_.sample(fallback);
+    }
+    std::optional<Bytes> sample_query(BytesView fallback) const {
+        return queries_.sample(fallback);
+    }
+    bool operator==(const EventSet&) const = default;
 
 private:
     struct Names {
         bool all = false;
-        std::vector<Bytes> some;  // sorted; empty if `all` is set
+        std::vector<Bytes> listed;  // sorted; empty if `all` is set
 
         void add(std::string_view name);  // an empty name adds all names
-        bool match(BytesView name) const;
-        std::optional<Bytes> one(BytesView any) const;
+        bool contains(BytesView name) const;
+        std::optional<Bytes> sample(BytesView fallback) const;
         bool operator==(const Names&) const = default;
     };
     bool add(std::string_view filter);  // returns false for an unknown filter

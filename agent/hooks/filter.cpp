@@ -13,7 +13,7 @@ namespace muster::hooks {
 
 namespace {
 
-using api::TextExpression;
+using format::Utf8Regex;
 using history::Change;
 using history::Kind;
 
@@ -21,25 +21,27 @@ using history::Kind;
 
 struct Filter::Expressions {
     std::string hook;
-    Interest on;
+    EventSet on;
     Spec::Whose whose = Spec::Whose::Anybody;
     Bytes self;
-    std::optional<TextExpression> member;  // nullopt matches any name
-    std::vector<std::pair<Bytes, TextExpression>> tags;
+    std::optional<Utf8Regex> member;  // nullopt matches any name
+    std::vector<std::pair<Bytes, Utf8Regex>> tags;
 
-    bool want_name(BytesView name) const {
+    bool matches_name(BytesView name) const {
         if (whose != Spec::Whose::Anybody && (name == self) != (whose == Spec::Whose::Self))
             return false;
         return !member || member->matches(name);
     }
 
-    bool want_tags(BytesView encoded) const {
+    bool matches_tags(BytesView encoded) const {
         if (tags.empty())
             return true;
-        const cluster::Tags its = encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
-        return std::all_of(tags.begin(), tags.end(), [&](const auto& wanted) {
-            const auto tag = its.find(wanted.first);
-            return wanted.second.matches(tag != its.end() ? BytesView(tag->second) : BytesView());
+        const cluster::Tags member_tags =
+            encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
+        return std::all_of(tags.begin(), tags.end(), [&](const auto& rule) {
+            const auto tag = member_tags.find(rule.first);
+            return rule.second.matches(tag != member_tags.end() ? BytesView(tag->second)
+                                                                : BytesView());
         });
     }
 };
@@ -48,24 +50,24 @@ Filter::Filter(std::shared_ptr<const Expressions> expressions)
     : expressions_(std::move(expressions)) {}
 
 Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
-    constexpr auto whole = TextExpression::Matching::Whole;
-    if (spec.tags.size() > api::max_tag_expressions)
+    constexpr auto full_match = Utf8Regex::Matching::FullMatch;
+    if (spec.tags.size() > format::max_tag_regexes)
         return Error{"tags: expressions for " + std::to_string(spec.tags.size()) +
-                     " tags, the limit is " + std::to_string(api::max_tag_expressions)};
+                     " tags, the limit is " + std::to_string(format::max_tag_regexes)};
     auto expressions = std::make_shared<Expressions>();
     expressions->hook = spec.name;
     expressions->on = spec.on;
     expressions->whose = spec.whose;
     expressions->self = std::move(self);
     if (!spec.member.empty()) {
-        Result<TextExpression> compiled = TextExpression::compile("the name", spec.member, whole);
+        Result<Utf8Regex> compiled = Utf8Regex::compile("the name", spec.member, full_match);
         if (!compiled)
             return Error{"member: " + compiled.error().text};
         expressions->member = *std::move(compiled);
     }
     for (const auto& [tag, text] : spec.tags) {
-        Result<TextExpression> compiled =
-            TextExpression::compile("tag '" + api::printable(tag) + "'", text, whole);
+        Result<Utf8Regex> compiled =
+            Utf8Regex::compile("tag '" + format::printable(tag) + "'", text, full_match);
         if (!compiled)
             return Error{"tags: " + compiled.error().text};
         expressions->tags.emplace_back(tag, *std::move(compiled));
@@ -73,21 +75,21 @@ Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
     return Filter(std::move(expressions));
 }
 
-bool Filter::wants(const Change& change) const {
-    const Expressions& wanted = *expressions_;
-    if (!wanted.on.wants(change.kind, change.subject))
+bool Filter::matches(const Change& change) const {
+    const Expressions& rules = *expressions_;
+    if (!rules.on.contains(change.kind, change.subject))
         return false;
     if (change.kind == Kind::Gap)
-        return change.subject.empty() || change.subject == wanted.hook;
+        return change.subject.empty() || change.subject == rules.hook;
     if (change.kind == Kind::Conflict)
-        return wanted.want_name(change.subject);
-    if (!history::is_of_member(change.kind))
+        return rules.matches_name(change.subject);
+    if (!history::is_member_event(change.kind))
         return true;
-    return wanted.want_name(change.subject) && wanted.want_tags(change.tags);
+    return rules.matches_name(change.subject) && rules.matches_tags(change.tags);
 }
 
-bool Filter::wants_query(BytesView name) const {
-    return expressions_->on.wants_query(name);
+bool Filter::matches_query(BytesView name) const {
+    return expressions_->on.contains_query(name);
 }
 
 }  // namespace muster::hooks

@@ -21,8 +21,8 @@ public:
     static Result<Filter> compile(const Spec& spec, Bytes self);
 
     // The member filters pass every change that is not about a member.
-    bool wants(const history::Change& change) const;
-    bool wants_query(BytesView name) const;
+    bool matches(const history::Change& change) const;
+    bool matches_query(BytesView name) const;
 
 private:
     struct Expressions;

@@ -18,7 +18,7 @@ namespace {
 
 using history::Change;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
 // Builds "NAME=VALUE" entries. Callers must not set a name twice, as shells differ on which wins.
 class Environment {
@@ -58,13 +58,13 @@ std::string tag_variable(BytesView key) {
             name += c;
         else
             name += '_';
-        at += std::max<std::size_t>(api::utf8_length(key, at), 1);
+        at += std::max<std::size_t>(format::utf8_length(key, at), 1);
     }
     return name;
 }
 
 // Sets the variables that every call has.
-void set_caller(Environment& environment, std::string_view event, const Spec& spec,
+void set_common(Environment& environment, std::string_view event, const Spec& spec,
                 const Caller& caller) {
     environment.set("SERF_EVENT", event);
     environment.set("SERF_SELF_NAME", caller.name);
@@ -87,7 +87,7 @@ void set_leader(Environment& environment, BytesView leader, std::optional<std::u
         environment.set("MUSTER_TERM", *term);
 }
 
-void set_of_spec(Environment& environment, const Spec& spec) {
+void set_configured(Environment& environment, const Spec& spec) {
     for (const auto& [name, value] : spec.environment) {
         // Configuration validation already rejects reserved names with an error.
         if (!is_reserved(name))
@@ -95,14 +95,14 @@ void set_of_spec(Environment& environment, const Spec& spec) {
     }
 }
 
-bool is_of_leader(Kind kind) {
+bool is_leader_event(Kind kind) {
     return kind == Kind::LeaderAcquired || kind == Kind::LeaderLost || kind == Kind::NewLeader ||
            kind == Kind::QuorumLost || kind == Kind::QuorumRegained;
 }
 
 // Sets the variables that describe a single change.
 void set_change(Environment& environment, const Change& change) {
-    if (history::is_of_member(change.kind)) {
+    if (history::is_member_event(change.kind)) {
         environment.set("MUSTER_MEMBER", change.subject);
         environment.set("MUSTER_ADDR", change.endpoint.to_string());
         environment.set("MUSTER_FROM", history::to_string(change.from));
@@ -131,7 +131,7 @@ void set_change(Environment& environment, const Change& change) {
 }
 
 // Escapes tabs and newlines so that `text` stays in one column. This is Serf's `eventClean`.
-void append_clean(BytesView text, Bytes& out) {
+void append_escaped(BytesView text, Bytes& out) {
     for (const char c : text) {
         if (c == '\t')
             out += "\\t";
@@ -144,19 +144,19 @@ void append_clean(BytesView text, Bytes& out) {
 
 void append_member(BytesView name, const Endpoint& endpoint, BytesView encoded, Bytes& out) {
     const cluster::Tags tags = encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
-    append_clean(name, out);
+    append_escaped(name, out);
     out += '\t';
     out += endpoint.ip_text();
     out += '\t';
-    append_clean(tag(tags, "role"), out);
+    append_escaped(tag(tags, "role"), out);
     out += '\t';
     bool is_first = true;
     for (const auto& [key, value] : tags) {
         if (!std::exchange(is_first, false))
             out += ',';
-        append_clean(key, out);
+        append_escaped(key, out);
         out += '=';
-        append_clean(value, out);
+        append_escaped(value, out);
     }
     out += '\n';
 }
@@ -167,24 +167,24 @@ void append_payload(BytesView payload, Bytes& out) {
         out += '\n';
 }
 
-Bytes lines_of_serf(const Call& call) {
+Bytes serf_lines(const Call& call) {
     Bytes out;
     for (const Change& change : call.changes) {
-        if (history::is_of_member(change.kind) || change.kind == Kind::Conflict)
+        if (history::is_member_event(change.kind) || change.kind == Kind::Conflict)
             append_member(change.subject, change.endpoint, change.tags, out);
         else if (change.kind == Kind::UserEvent)
             append_payload(change.payload, out);
     }
     if (call.members) {
         for (const auto& [name, entry] : *call.members) {
-            if (entry.standing == Standing::Alive || entry.standing == Standing::Suspect)
+            if (entry.state == MemberState::Alive || entry.state == MemberState::Suspect)
                 append_member(name, entry.endpoint, entry.tags, out);
         }
     }
     return out;
 }
 
-Bytes lines_of_json(const Call& call) {
+Bytes json_lines(const Call& call) {
     Bytes out;
     for (const Change& change : call.changes)
         out += change_json(change) + '\n';
@@ -203,113 +203,113 @@ bool is_reserved(std::string_view variable) {
 
 std::string idempotency_key(const Call& call, const std::string& hook) {
     MUSTER_ASSERT(!call.changes.empty());
-    return call.journal + ":" + hook + ":" + std::to_string(call.changes.back().seq);
+    return call.journal_id + ":" + hook + ":" + std::to_string(call.changes.back().seq);
 }
 
-Given given_for(const Call& call, const Spec& spec, const Caller& caller) {
+Invocation make_invocation(const Call& call, const Spec& spec, const Caller& caller) {
     MUSTER_ASSERT(!call.changes.empty());
     const Change& last = call.changes.back();
     const bool is_resync = last.kind == Kind::Gap && call.members;
     Environment environment;
-    set_caller(environment, is_resync ? "resync" : history::to_string(last.kind), spec, caller);
+    set_common(environment, is_resync ? "resync" : history::to_string(last.kind), spec, caller);
     if (last.kind == Kind::UserEvent) {
         environment.set("SERF_USER_EVENT", last.subject);
         environment.set("SERF_USER_LTIME", last.number);
     }
     environment.set("MUSTER_SEQ", last.seq);
-    environment.set("MUSTER_TIME", api::to_rfc3339(last.wall_ns));
+    environment.set("MUSTER_TIME", format::to_rfc3339(last.wall_ns));
     environment.set("MUSTER_KEY", idempotency_key(call, spec.name));
     environment.set("MUSTER_ATTEMPT", call.attempt);
     environment.set("MUSTER_COUNT", call.changes.size());
     // The term is a fencing token, so a leader event reports its own. The hook must not use the
     // term of a leader that was elected since.
-    if (is_of_leader(last.kind))
+    if (is_leader_event(last.kind))
         set_leader(environment, last.subject, last.number);
     else
         set_leader(environment, caller.leader, caller.term);
     if (call.changes.size() == 1)
         set_change(environment, last);
-    set_of_spec(environment, spec);
+    set_configured(environment, spec);
 
-    Given given{.environment = environment.take(), .input = {}, .second_input = {}};
-    given.input = spec.json == Json::Input ? lines_of_json(call) : lines_of_serf(call);
-    if (spec.json == Json::Descriptor)
-        given.second_input = lines_of_json(call);
-    return given;
+    Invocation invocation{.environment = environment.take(), .input = {}, .fd3_input = {}};
+    invocation.input = spec.json == Json::Stdin ? json_lines(call) : serf_lines(call);
+    if (spec.json == Json::Fd3)
+        invocation.fd3_input = json_lines(call);
+    return invocation;
 }
 
-Given given_for(const QueryCall& call, const Spec& spec, const Caller& caller) {
-    const auto left = std::chrono::floor<std::chrono::milliseconds>(call.left).count();
+Invocation make_invocation(const QueryCall& call, const Spec& spec, const Caller& caller) {
+    const auto left_ms = std::chrono::floor<std::chrono::milliseconds>(call.time_left).count();
     Environment environment;
-    set_caller(environment, "query", spec, caller);
+    set_common(environment, "query", spec, caller);
     environment.set("SERF_QUERY_NAME", call.name);
     environment.set("SERF_QUERY_LTIME", call.ltime);
     environment.set("MUSTER_QUERY_NAME", call.name);
     environment.set("MUSTER_QUERY_LTIME", call.ltime);
     environment.set("MUSTER_QUERY_FROM", call.source);
     environment.set("MUSTER_QUERY_LEFT_MS",
-                    static_cast<std::uint64_t>(std::max<std::int64_t>(left, 0)));
+                    static_cast<std::uint64_t>(std::max<std::int64_t>(left_ms, 0)));
     set_leader(environment, caller.leader, caller.term);
-    set_of_spec(environment, spec);
+    set_configured(environment, spec);
 
-    Given given{.environment = environment.take(), .input = {}, .second_input = {}};
-    append_payload(call.payload, given.input);
-    return given;
+    Invocation invocation{.environment = environment.take(), .input = {}, .fd3_input = {}};
+    append_payload(call.payload, invocation.input);
+    return invocation;
 }
 
 // ---- JSON lines ----
 
 namespace {
 
-cluster::Tags decoded(BytesView tags) {
+cluster::Tags decode_or_empty(BytesView tags) {
     return tags.empty() ? cluster::Tags() : cluster::decode_tags(tags);
 }
 
 }  // namespace
 
 std::string change_json(const history::Change& change) {
-    api::ReadChange words;
-    words.seq = change.seq;
-    words.wall_ns = change.wall_ns;
-    words.event = history::to_string(change.kind);
-    words.subject = change.subject;
-    words.from = history::to_string(change.from);
-    words.to = history::to_string(change.to);
-    words.incarnation = change.incarnation;
-    words.addr = change.endpoint.plain().ip_text();
-    words.port = change.endpoint.port();
-    words.cause = change.cause;
-    words.by = change.by;
-    words.others = change.others;
-    words.health = change.health;
-    words.tags = decoded(change.tags);
+    history::ChangeRecord record;
+    record.seq = change.seq;
+    record.wall_ns = change.wall_ns;
+    record.event = history::to_string(change.kind);
+    record.subject = change.subject;
+    record.from = history::to_string(change.from);
+    record.to = history::to_string(change.to);
+    record.incarnation = change.incarnation;
+    record.addr = change.endpoint.plain().ip_text();
+    record.port = change.endpoint.port();
+    record.cause = change.cause;
+    record.by = change.by;
+    record.others = change.others;
+    record.health = change.health;
+    record.tags = decode_or_empty(change.tags);
     if (change.tags_before)
-        words.tags_before = decoded(*change.tags_before);
-    words.payload = change.payload;
+        record.tags_before = decode_or_empty(*change.tags_before);
+    record.payload = change.payload;
     if (change.kind == history::Kind::Ring) {
-        words.fingerprint = ring::fingerprint_text(change.number);
-        words.fingerprint_before = ring::fingerprint_text(change.number_before);
+        record.fingerprint = ring::fingerprint_text(change.number);
+        record.fingerprint_before = ring::fingerprint_text(change.number_before);
     } else {
-        words.number = change.number;
-        words.number_before = change.number_before;
+        record.number = change.number;
+        record.number_before = change.number_before;
     }
-    return api::to_json(words);
+    return history::to_json(record);
 }
 
-std::string member_json(BytesView name, const history::Entry& entry) {
+std::string member_json(BytesView name, const history::MemberEntry& entry) {
     std::string text;
-    api::JsonEncoder json(text, "_base64");
+    format::JsonEncoder json(text, "_base64");
     json.begin_map(0);
     json.text_field("name", name);
     json.text_field("addr", entry.endpoint.plain().ip_text());
-    json.natural_field("port", entry.endpoint.port());
-    json.text_field("status", history::to_string(entry.standing));
-    const cluster::Tags tags = decoded(entry.tags);
-    const std::vector<api::Pair> pairs(tags.begin(), tags.end());
+    json.uint_field("port", entry.endpoint.port());
+    json.text_field("status", history::to_string(entry.state));
+    const cluster::Tags tags = decode_or_empty(entry.tags);
+    const std::vector<format::TextPair> pairs(tags.begin(), tags.end());
     json.key("tags");
     json.text_map(pairs);
-    json.natural_field("incarnation", entry.incarnation);
-    json.text_field("since", api::to_rfc3339(entry.since_ns));
+    json.uint_field("incarnation", entry.incarnation);
+    json.text_field("since", format::to_rfc3339(entry.since_ns));
     json.end_map();
     return text;
 }

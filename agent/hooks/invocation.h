@@ -24,9 +24,9 @@ namespace muster::hooks {
 struct Call {
     std::vector<history::Change> changes;
     // The full member list, for `start` and `gap`. A gap with this list is reported as `resync`.
-    std::optional<history::View> members;
+    std::optional<history::MemberSnapshot> members;
     unsigned attempt = 1;
-    std::string journal;  // part of the idempotency key
+    std::string journal_id;  // part of the idempotency key
 };
 
 // A query for the hook to answer.
@@ -35,7 +35,7 @@ struct QueryCall {
     Bytes payload;
     Bytes source;
     std::uint64_t ltime = 0;
-    Duration left{};  // until the query's deadline
+    Duration time_left{};  // until the query's deadline
 };
 
 // The state of the agent that runs the hook.
@@ -49,12 +49,12 @@ struct Caller {
 };
 
 // The environment and input of one hook process.
-struct Given {
+struct Invocation {
     // "NAME=VALUE" entries with unique names, added to the agent's own environment. The agent's
     // reserved variables are not inherited, because they may contain a cluster key.
     std::vector<std::string> environment;
     Bytes input;
-    std::optional<Bytes> second_input;  // for file descriptor 3
+    std::optional<Bytes> fd3_input;  // for file descriptor 3
 };
 
 // Returns true for SERF_* and MUSTER_*, which only muster may set.
@@ -66,13 +66,13 @@ bool is_reserved(std::string_view variable);
 std::string idempotency_key(const Call& call, const std::string& hook);
 
 // REQUIRES: `call` has at least one change, and all have the same kind.
-Given given_for(const Call& call, const Spec& spec, const Caller& caller);
+Invocation make_invocation(const Call& call, const Spec& spec, const Caller& caller);
 // Uses Serf's input format and ignores spec.json.
-Given given_for(const QueryCall& call, const Spec& spec, const Caller& caller);
+Invocation make_invocation(const QueryCall& call, const Spec& spec, const Caller& caller);
 
 // Returns the line that `muster history --format json` prints for `change`, without the newline.
 std::string change_json(const history::Change& change);
 // Returns a member as JSON, with those keys of `muster members --format json` that the history has.
-std::string member_json(BytesView name, const history::Entry& entry);
+std::string member_json(BytesView name, const history::MemberEntry& entry);
 
 }  // namespace muster::hooks

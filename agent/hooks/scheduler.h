@@ -35,12 +35,12 @@ struct HookTest {
 
 // The cluster state that Spec::only is checked against.
 struct Conditions {
-    bool leads = false;
+    bool is_leader = false;
     bool leader_known = false;
     bool quorum = false;
     bool majority = false;  // at least half of the known members are alive
     // No member has responded recently, so `majority` may be stale. It will soon be clear.
-    bool hears_nobody = false;
+    bool isolated = false;
 
     bool operator==(const Conditions&) const = default;
 };
@@ -49,7 +49,7 @@ struct Conditions {
 bool may_run(Spec::Only only, const Conditions& conditions);
 
 // The result of one run.
-struct RunEnd {
+struct RunResult {
     bool ok = false;
     // False if no process was started. With `ok`, no deliveries were left to run. Without it,
     // starting failed, which does not count against the hook.
@@ -71,20 +71,20 @@ struct HookStatus {
     // Deliveries rejected by Spec::only, superseded by a later event, or not matching after a
     // reload.
     std::uint64_t skipped = 0;
-    std::uint64_t lost = 0;    // events dropped because the queue was full
-    std::uint64_t untold = 0;  // lost events not yet reported to the hook
-    Breaker::State breaker = Breaker::State::Closed;
+    std::uint64_t lost = 0;        // events dropped because the queue was full
+    std::uint64_t unreported = 0;  // lost events not yet reported to the hook
+    CircuitBreaker::State breaker = CircuitBreaker::State::Closed;
     Duration opens_in{};   // time until an open breaker allows a trial
     Duration oldest{};     // age of the oldest pending delivery
     int last_status = 0;   // exit status of the last failed run
     std::string last_why;  // empty if no run has failed
 };
 
-class Desk {
+class Scheduler {
 public:
     using RunId = std::uint64_t;
-    struct Moment {
-        TimePoint now;
+    struct Timestamp {
+        TimePoint monotonic;
         std::int64_t wall_ns = 0;  // Unix time
     };
     // A request to run a hook for the changes in `seqs`, which all have the same kind.
@@ -95,16 +95,16 @@ public:
         std::vector<std::uint64_t> seqs;  // never empty
         unsigned attempt = 1;
     };
-    struct Turn {
+    struct Actions {
         std::vector<Start> starts;
-        std::vector<journal::Outcome> outcomes;  // to be written to the journal
-        std::vector<std::string> resync;         // hooks to notify of lost events
-        std::vector<std::string> notes;          // to be logged
+        std::vector<history::DeliveryOutcome> outcomes;  // to be written to the journal
+        std::vector<std::string> resync;                 // hooks to notify of lost events
+        std::vector<std::string> warnings;               // to be logged
     };
 
     // `seed` seeds the retry jitter.
-    explicit Desk(std::uint64_t seed);
-    ~Desk();
+    explicit Scheduler(std::uint64_t seed);
+    ~Scheduler();
 
     // Replaces the set of hooks. A hook whose name is unchanged keeps its pending deliveries. Those
     // of removed hooks are discarded. Runs in progress continue.
@@ -112,36 +112,39 @@ public:
 
     // Adds a delivery, or ignores it if the hook is unknown. Deliveries must be added in sequence
     // order. Appends an outcome to `out` for each delivery that this one supersedes.
-    void add(Moment moment, const journal::Delivery& delivery, Turn& out);
+    void add(Timestamp timestamp, const history::Delivery& delivery, Actions& out);
     // Sets how many events the hook has lost to a full queue since its last resync. The count is 0
     // once the resync has been queued.
-    void overflowed(const std::string& name, std::uint64_t lost);
+    void set_lost_count(const std::string& name, std::uint64_t lost);
     // Removes a delivery at the operator's request.
     void drop(const std::string& name, std::uint64_t seq);
 
     // Removes `seqs` from a started run and marks them as done.
-    [[nodiscard]] Turn leave_out(Moment moment, RunId run, const std::vector<std::uint64_t>& seqs);
+    [[nodiscard]] Actions skip_deliveries(Timestamp timestamp, RunId run,
+                                          const std::vector<std::uint64_t>& seqs);
 
-    [[nodiscard]] Turn turn(Moment moment, const Conditions& conditions);
-    [[nodiscard]] Turn ended(Moment moment, RunId run, const RunEnd& end);
+    [[nodiscard]] Actions tick(Timestamp timestamp, const Conditions& conditions);
+    [[nodiscard]] Actions on_run_finished(Timestamp timestamp, RunId run, const RunResult& result);
     TimePoint next_deadline(TimePoint now) const;
     // Stops waiting for batches to fill. Call when the agent is shutting down.
-    void hurry();
+    void stop_batching();
     bool is_busy() const;   // a hook is running or could start now
     bool has_work() const;  // a delivery or a resync is pending
 
     std::vector<HookStatus> status(TimePoint now) const;
-    bool knows(const std::string& hook) const;
+    bool has_hook(const std::string& hook) const;
 
 private:
-    struct Desked;
-    Desked* find(const std::string& hook) const;
-    static void skip(Desked& hook, const std::vector<std::uint64_t>& seqs, Moment moment,
-                     Turn& out);
-    void failed(Moment moment, Desked& hook, std::uint64_t id, const RunEnd& end, Turn& out);
-    void turn_one(Moment moment, const Conditions& conditions, Desked& hook, Turn& out);
+    struct HookState;
+    HookState* find(const std::string& hook) const;
+    static void skip(HookState& hook, const std::vector<std::uint64_t>& seqs, Timestamp timestamp,
+                     Actions& out);
+    void handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
+                        const RunResult& result, Actions& out);
+    void tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
+                   Actions& out);
 
-    std::vector<std::unique_ptr<Desked>> hooks_;
+    std::vector<std::unique_ptr<HookState>> hooks_;
     struct Running {
         std::string hook;
         std::uint64_t group;

@@ -14,12 +14,12 @@
 namespace muster::hooks {
 
 // Where the hook receives its events as JSON lines.
-enum class Json : std::uint8_t { None, Input, Descriptor };
+enum class Json : std::uint8_t { None, Stdin, Fd3 };
 
 struct Spec {
     std::string name;     // unique; [A-Za-z0-9._-], not starting with - or .; at most 64 bytes
     std::string on_text;  // `on` as the operator wrote it
-    Interest on;
+    EventSet on;
     std::vector<std::string> arguments;  // with `shell`: /bin/sh -c TEXT
     bool shell = false;
 
@@ -55,7 +55,7 @@ inline constexpr Duration max_wait_for_leader = std::chrono::seconds(60);
 inline constexpr std::size_t max_hooks = 64;
 inline constexpr std::size_t max_name_size = 64;
 inline constexpr Duration max_timeout = std::chrono::hours(24);
-inline constexpr Duration max_pause = std::chrono::hours(1);  // for `batch` and `debounce`
+inline constexpr Duration max_event_delay = std::chrono::hours(1);  // for `batch` and `debounce`
 inline constexpr unsigned max_retries = 100;
 inline constexpr unsigned max_concurrency = 64;
 inline constexpr std::size_t max_queue = 1'000'000;

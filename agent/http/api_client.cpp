@@ -19,54 +19,56 @@ constexpr std::size_t max_reply = std::size_t{1} << 30;
 
 }  // namespace
 
-Upstream::Upstream(event_base* base, net::Clock& clock, int descriptor)
+ApiClient::ApiClient(event_base* base, os::Clock& clock, int descriptor)
     : clock_(clock),
       socket_(bufferevent_socket_new(base, descriptor, BEV_OPT_CLOSE_ON_FREE)),
       timer_(event_new(
           base, -1, 0,
-          [](evutil_socket_t, std::int16_t, void* self) { static_cast<Upstream*>(self)->expire(); },
+          [](evutil_socket_t, std::int16_t, void* self) {
+              static_cast<ApiClient*>(self)->expire();
+          },
           this)),
       splitter_(api::Framing::Msgpack, max_reply, reply_limits) {
     bufferevent_setcb(
-        socket_, [](bufferevent*, void* self) { static_cast<Upstream*>(self)->read(); }, nullptr,
+        socket_, [](bufferevent*, void* self) { static_cast<ApiClient*>(self)->read(); }, nullptr,
         [](bufferevent*, std::int16_t, void* self) {
-            static_cast<Upstream*>(self)->close("the agent ends");
+            static_cast<ApiClient*>(self)->close("the agent ends");
         },
         this);
     bufferevent_enable(socket_, EV_READ | EV_WRITE);
     std::string body;
     encode_body(api::HandshakeRequest{.version = 1, .extended = true}, body);
-    ask(api::Command::Handshake, body, [](const Result<api::Value>&) {});
+    call(api::Command::Handshake, body, [](const Result<api::Value>&) {});
 }
 
-Upstream::~Upstream() {
+ApiClient::~ApiClient() {
     event_free(timer_);
     bufferevent_free(socket_);
 }
 
-void Upstream::ask(api::Command command, const std::string& body, Answered done) {
+void ApiClient::call(api::Command command, const std::string& body, Callback done) {
     send(command, body, 0, Duration::zero(), std::move(done));
 }
 
-void Upstream::ask_at(api::Command command, std::uint64_t min_index, Duration max_wait,
-                      Answered done) {
+void ApiClient::call_at_index(api::Command command, std::uint64_t min_index, Duration max_wait,
+                              Callback done) {
     send(command, {}, min_index, max_wait, std::move(done));
 }
 
-void Upstream::watch(const api::WatchRequest& request, Answered begun, Answered record) {
+void ApiClient::watch(const api::WatchRequest& request, Callback on_started, Callback on_record) {
     std::string body;
     encode_body(request, body);
-    record_ = std::move(record);
+    on_record_ = std::move(on_record);
     watch_seq_ = last_seq_ + 1;
-    ask(api::Command::Watch, body, [this, begun = std::move(begun)](const auto& reply) {
+    call(api::Command::Watch, body, [this, begun = std::move(on_started)](const auto& reply) {
         if (!reply)
             watch_seq_ = 0;
         begun(reply);
     });
 }
 
-void Upstream::send(api::Command command, const std::string& body, std::uint64_t min_index,
-                    Duration max_wait, Answered done) {
+void ApiClient::send(api::Command command, const std::string& body, std::uint64_t min_index,
+                     Duration max_wait, Callback done) {
     std::string request;
     api::encode_header({.command = Bytes(api::traits(command).name),
                         .seq = ++last_seq_,
@@ -74,13 +76,14 @@ void Upstream::send(api::Command command, const std::string& body, std::uint64_t
                         .max_wait = max_wait},
                        request);
     request += body;
-    pending_.push_back({last_seq_, command, clock_.now() + patience + max_wait, std::move(done)});
+    pending_.push_back(
+        {last_seq_, command, clock_.now() + request_timeout + max_wait, std::move(done)});
     if (!closed_)
         bufferevent_write(socket_, request.data(), request.size());
     arm();
 }
 
-void Upstream::read() {
+void ApiClient::read() {
     evbuffer* const input = bufferevent_get_input(socket_);
     for (;;) {
         const std::size_t size = evbuffer_get_length(input);
@@ -105,15 +108,15 @@ void Upstream::read() {
         evbuffer_drain(input, splitter_.size());
         if (!value)
             return close("the agent's reply cannot be read: " + value.error().text);
-        take(*value);
+        handle_value(*value);
         if (closed_)
             return;
     }
 }
 
-void Upstream::take(const api::Value& value) {
+void ApiClient::handle_value(const api::Value& value) {
     if (std::exchange(has_header_, false))
-        return answer(header_error_, value);
+        return complete(header_error_, value);
     const Result<api::ReadHeader> header = api::read_header(value);
     if (!header)
         return close("the agent's reply cannot be read: " + header.error().text);
@@ -123,53 +126,53 @@ void Upstream::take(const api::Value& value) {
     if (!is_reply || api::has_reply_body(pending_.front().command, /*extended=*/true))
         has_header_ = true;
     else
-        answer(header_error_, api::Value());
+        complete(header_error_, api::Value());
 }
 
-void Upstream::answer(const Bytes& error, const api::Value& body) {
+void ApiClient::complete(const Bytes& error, const api::Value& body) {
     const Result<api::Value> result = error.empty() ? Result<api::Value>(body) : Error{error};
     if (!pending_.empty() && pending_.front().seq == header_seq_) {
-        const Pending answered = std::move(pending_.front());
+        const Pending completed = std::move(pending_.front());
         pending_.pop_front();
         arm();
-        refused_ = !error.empty();
-        if (answered.done)
-            answered.done(result);
-        else if (answered.command == api::Command::Watch && error.empty())
-            stop(answered.seq);
-        refused_ = false;
-    } else if (header_seq_ == watch_seq_ && record_) {
+        rejected_ = !error.empty();
+        if (completed.done)
+            completed.done(result);
+        else if (completed.command == api::Command::Watch && error.empty())
+            stop_watch(completed.seq);
+        rejected_ = false;
+    } else if (header_seq_ == watch_seq_ && on_record_) {
         if (!error.empty())
             watch_seq_ = 0;
-        record_(result);
+        on_record_(result);
     }
 }
 
 // Cancels a watch that started after its request timed out. Otherwise it would hold one of the
 // agent's few watch slots.
-void Upstream::stop(std::uint64_t seq) {
+void ApiClient::stop_watch(std::uint64_t seq) {
     std::string body;
     encode_body(api::StopRequest{.stop = seq}, body);
-    ask(api::Command::Stop, body, [](const Result<api::Value>&) {});
+    call(api::Command::Stop, body, [](const Result<api::Value>&) {});
 }
 
-void Upstream::close(const std::string& why) {
+void ApiClient::close(const std::string& reason) {
     closed_ = true;
     bufferevent_disable(socket_, EV_READ | EV_WRITE);
     for (const Pending& each : std::exchange(pending_, {})) {
         if (each.done)
-            each.done(Error{why});
+            each.done(Error{reason});
     }
     if (std::exchange(watch_seq_, 0) != 0)
-        record_(Error{why});
+        on_record_(Error{reason});
 }
 
-void Upstream::expire() {
-    const TimePoint moment = clock_.now();
+void ApiClient::expire() {
+    const TimePoint now = clock_.now();
     // Iterate by index, because a callback may send another request.
     for (std::size_t i = 0; i < pending_.size(); ++i) {  // NOLINT(modernize-loop-convert)
-        if (pending_[i].done && (closed_ || pending_[i].deadline <= moment)) {
-            const Answered done = std::exchange(pending_[i].done, {});
+        if (pending_[i].done && (closed_ || pending_[i].deadline <= now)) {
+            const Callback done = std::exchange(pending_[i].done, {});
             done(Error{closed_ ? "the agent ends"
                                : "the agent does not answer (is it stopped, or very busy?)"});
         }
@@ -179,7 +182,7 @@ void Upstream::expire() {
     arm();
 }
 
-void Upstream::arm() {
+void ApiClient::arm() {
     TimePoint next = never;
     for (const Pending& each : pending_) {
         if (each.done)
@@ -189,10 +192,10 @@ void Upstream::arm() {
         event_del(timer_);
         return;
     }
-    const auto left = std::chrono::ceil<std::chrono::microseconds>(
+    const auto remaining = std::chrono::ceil<std::chrono::microseconds>(
         std::max(Duration::zero(), next - clock_.now()));
     constexpr std::int64_t second = 1'000'000;
-    const timeval time{left.count() / second, left.count() % second};
+    const timeval time{remaining.count() / second, remaining.count() % second};
     event_add(timer_, &time);
 }
 

@@ -20,60 +20,63 @@ namespace {
 using Type = MetricsText::Type;
 
 // A metric family with a single sample, taken from one statistic.
-struct Plain {
+struct ScalarMetric {
     std::string_view metric;
     Type type;
     std::string_view help;
     std::string_view section;
     std::string_view key;
 };
-constexpr std::array plain_metrics{
-    Plain{"muster_health_score", Type::Gauge,
-          "How badly this agent hears the others (Lifeguard's awareness); 0 is healthy.", "serf",
-          "health_score"},
-    Plain{"muster_members_returned_total", Type::Counter,
-          "Members that were failed here and came back.", "changes", "returned"},
-    Plain{"muster_members_flapped_total", Type::Counter,
-          "Members that came back, and had failed and come back within the 15 minutes before, too.",
-          "changes", "flapped"},
-    Plain{"muster_failures_refuted_total", Type::Counter,
-          "Of those that came back, who had never ended: without a new life, and to stay.",
-          "changes", "failures_refuted"},
-    Plain{"muster_view_index", Type::Gauge, "The index of the view, raised by each change of it.",
-          "index", ""},
-    Plain{"muster_refutations_total", Type::Counter,
-          "Suspicions of this agent that it has refuted.", "probing", "refutations"},
-    Plain{"muster_stalls_total", Type::Counter,
-          "Pauses of this agent that it has noticed, after which it accused nobody.", "probing",
-          "stalls"},
-    Plain{"muster_coordinate_resets_total", Type::Counter,
-          "Times that this agent's network coordinate began anew.", "serf", "coordinate_resets"},
-    Plain{"muster_events_missed_total", Type::Counter,
-          "User events that came too late to be told here.", "events", "missed"},
-    Plain{"muster_log_lines_dropped_total", Type::Counter, "Log lines that nobody read in time.",
-          "agent", "log_lines_dropped"},
-    Plain{"muster_journal_changes_total", Type::Counter, "Changes handed to the history.",
-          "journal", "recorded"},
-    Plain{"muster_journal_lost_total", Type::Counter,
-          "Changes left out of the history because it was written too slowly.", "journal", "lost"},
-    Plain{"muster_journal_failures_total", Type::Counter, "Writes of the history that failed.",
-          "journal", "failures"},
-    Plain{"muster_journal_size_bytes", Type::Gauge, "The file of the history, without its log.",
-          "journal", "bytes"},
-    Plain{"muster_state_writes_total", Type::Counter, "Writes of the state kept over restarts.",
-          "store", "writes"},
-    Plain{"muster_state_failures_total", Type::Counter, "Such writes that failed.", "store",
-          "failures"},
-    Plain{"muster_api_connections", Type::Gauge, "Clients of the local API that are connected.",
-          "api", "connections"},
-    Plain{"muster_api_requests_total", Type::Counter, "Requests of the local API.", "api",
-          "requests"},
-    Plain{"muster_api_records_dropped_total", Type::Counter,
-          "Records of streams whose client did not read them.", "api", "records_dropped"},
+constexpr std::array scalar_metrics{
+    ScalarMetric{"muster_health_score", Type::Gauge,
+                 "How badly this agent hears the others (Lifeguard's awareness); 0 is healthy.",
+                 "serf", "health_score"},
+    ScalarMetric{"muster_members_returned_total", Type::Counter,
+                 "Members that were failed here and came back.", "changes", "returned"},
+    ScalarMetric{
+        "muster_members_flapped_total", Type::Counter,
+        "Members that came back, and had failed and come back within the 15 minutes before, too.",
+        "changes", "flapped"},
+    ScalarMetric{"muster_failures_refuted_total", Type::Counter,
+                 "Of those that came back, who had never ended: without a new life, and to stay.",
+                 "changes", "failures_refuted"},
+    ScalarMetric{"muster_view_index", Type::Gauge,
+                 "The index of the view, raised by each change of it.", "index", ""},
+    ScalarMetric{"muster_refutations_total", Type::Counter,
+                 "Suspicions of this agent that it has refuted.", "probing", "refutations"},
+    ScalarMetric{"muster_stalls_total", Type::Counter,
+                 "Pauses of this agent that it has noticed, after which it accused nobody.",
+                 "probing", "stalls"},
+    ScalarMetric{"muster_coordinate_resets_total", Type::Counter,
+                 "Times that this agent's network coordinate began anew.", "serf",
+                 "coordinate_resets"},
+    ScalarMetric{"muster_events_missed_total", Type::Counter,
+                 "User events that came too late to be told here.", "events", "missed"},
+    ScalarMetric{"muster_log_lines_dropped_total", Type::Counter,
+                 "Log lines that nobody read in time.", "agent", "log_lines_dropped"},
+    ScalarMetric{"muster_journal_changes_total", Type::Counter, "Changes handed to the history.",
+                 "journal", "recorded"},
+    ScalarMetric{"muster_journal_lost_total", Type::Counter,
+                 "Changes left out of the history because it was written too slowly.", "journal",
+                 "lost"},
+    ScalarMetric{"muster_journal_failures_total", Type::Counter,
+                 "Writes of the history that failed.", "journal", "failures"},
+    ScalarMetric{"muster_journal_size_bytes", Type::Gauge,
+                 "The file of the history, without its log.", "journal", "bytes"},
+    ScalarMetric{"muster_state_writes_total", Type::Counter,
+                 "Writes of the state kept over restarts.", "store", "writes"},
+    ScalarMetric{"muster_state_failures_total", Type::Counter, "Such writes that failed.", "store",
+                 "failures"},
+    ScalarMetric{"muster_api_connections", Type::Gauge,
+                 "Clients of the local API that are connected.", "api", "connections"},
+    ScalarMetric{"muster_api_requests_total", Type::Counter, "Requests of the local API.", "api",
+                 "requests"},
+    ScalarMetric{"muster_api_records_dropped_total", Type::Counter,
+                 "Records of streams whose client did not read them.", "api", "records_dropped"},
 };
 
 // A metric family whose samples are several statistics, distinguished by one label.
-struct Labelled {
+struct LabelledMetric {
     std::string_view metric;
     Type type;
     std::string_view help;
@@ -86,57 +89,57 @@ struct Labelled {
     std::array<Part, 7> parts;
 };
 constexpr std::array labelled_metrics{
-    Labelled{"muster_member_changes_total",
-             Type::Counter,
-             "Changes of members that this agent has reported.",
-             "change",
-             {{{"join", "changes", "member_join"},
-               {"leave", "changes", "member_leave"},
-               {"failed", "changes", "member_failed"},
-               {"update", "changes", "member_update"},
-               {"reap", "changes", "member_reap"},
-               {"suspect", "changes", "member_suspect"},
-               {"cleared", "changes", "member_cleared"}}}},
-    Labelled{"muster_lamport_time",
-             Type::Gauge,
-             "Serf's clocks as this agent has them: who has heard all shows the highest.",
-             "clock",
-             {{{"member", "serf", "member_time"},
-               {"event", "serf", "event_time"},
-               {"query", "serf", "query_time"}}}},
-    Labelled{"muster_packets_total",
-             Type::Counter,
-             "Datagrams.",
-             "direction",
-             {{{"in", "packets", "received"}, {"out", "packets", "sent"}}}},
-    Labelled{"muster_packet_bytes_total",
-             Type::Counter,
-             "Bytes of datagrams.",
-             "direction",
-             {{{"in", "packets", "received_bytes"}, {"out", "packets", "sent_bytes"}}}},
-    Labelled{
+    LabelledMetric{"muster_member_changes_total",
+                   Type::Counter,
+                   "Changes of members that this agent has reported.",
+                   "change",
+                   {{{"join", "changes", "member_join"},
+                     {"leave", "changes", "member_leave"},
+                     {"failed", "changes", "member_failed"},
+                     {"update", "changes", "member_update"},
+                     {"reap", "changes", "member_reap"},
+                     {"suspect", "changes", "member_suspect"},
+                     {"cleared", "changes", "member_cleared"}}}},
+    LabelledMetric{"muster_lamport_time",
+                   Type::Gauge,
+                   "Serf's clocks as this agent has them: who has heard all shows the highest.",
+                   "clock",
+                   {{{"member", "serf", "member_time"},
+                     {"event", "serf", "event_time"},
+                     {"query", "serf", "query_time"}}}},
+    LabelledMetric{"muster_packets_total",
+                   Type::Counter,
+                   "Datagrams.",
+                   "direction",
+                   {{{"in", "packets", "received"}, {"out", "packets", "sent"}}}},
+    LabelledMetric{"muster_packet_bytes_total",
+                   Type::Counter,
+                   "Bytes of datagrams.",
+                   "direction",
+                   {{{"in", "packets", "received_bytes"}, {"out", "packets", "sent_bytes"}}}},
+    LabelledMetric{
         "muster_packets_unsent_total",
         Type::Counter,
         "Datagrams that could not be sent.",
         "reason",
         {{{"buffer_full", "packets", "send_buffer_full"}, {"error", "packets", "send_failed"}}}},
-    Labelled{"muster_streams_total",
-             Type::Counter,
-             "Exchanges over TCP, by how they went.",
-             "outcome",
-             {{{"accepted", "streams", "accepted"},
-               {"opened", "streams", "opened"},
-               {"failed", "streams", "failed"},
-               {"timed_out", "streams", "timed_out"},
-               {"evicted", "streams", "evicted"}}}},
-    Labelled{"muster_queue_messages",
-             Type::Gauge,
-             "Messages that wait to be gossiped.",
-             "queue",
-             {{{"members", "packets", "queued"},
-               {"intents", "serf", "intent_queue"},
-               {"events", "serf", "event_queue"},
-               {"queries", "serf", "query_queue"}}}},
+    LabelledMetric{"muster_streams_total",
+                   Type::Counter,
+                   "Exchanges over TCP, by how they went.",
+                   "outcome",
+                   {{{"accepted", "streams", "accepted"},
+                     {"opened", "streams", "opened"},
+                     {"failed", "streams", "failed"},
+                     {"timed_out", "streams", "timed_out"},
+                     {"evicted", "streams", "evicted"}}}},
+    LabelledMetric{"muster_queue_messages",
+                   Type::Gauge,
+                   "Messages that wait to be gossiped.",
+                   "queue",
+                   {{{"members", "packets", "queued"},
+                     {"intents", "serf", "intent_queue"},
+                     {"events", "serf", "event_queue"},
+                     {"queries", "serf", "query_queue"}}}},
 };
 
 std::string seconds(std::chrono::nanoseconds time) {
@@ -145,9 +148,9 @@ std::string seconds(std::chrono::nanoseconds time) {
     return digits;
 }
 
-void members(const Measured& measured, MetricsText& out) {
+void members(const MetricsInput& input, MetricsText& out) {
     out.family("muster_members", Type::Gauge, "Members by status, as this agent sees them.");
-    const api::TextMap counts = api::member_counts(measured.stats);
+    const format::TextMap counts = api::member_counts(input.stats);
     for (const std::string_view status : {"alive", "suspect", "leaving", "left", "failed"}) {
         const auto found = counts.find(status);
         out.sample(found != counts.end() ? std::string_view(found->second) : "0",
@@ -155,24 +158,24 @@ void members(const Measured& measured, MetricsText& out) {
     }
 }
 
-double number(const Measured& measured, std::string_view section, std::string_view key) {
-    return static_cast<double>(api::stat_number(measured.stats, section, key).value_or(0));
+double number(const MetricsInput& input, std::string_view section, std::string_view key) {
+    return static_cast<double>(api::stat_number(input.stats, section, key).value_or(0));
 }
 
 // Counts successful probes by the path of the ack, and the other probes by outcome.
-void probes(const Measured& measured, MetricsText& out) {
+void probes(const MetricsInput& input, MetricsText& out) {
     out.family("muster_probes_total", Type::Counter,
                "Probes of members that have ended: answered directly, after others were asked to "
                "try too, or by TCP; failed; or forgiven, as this agent itself had stalled.");
     for (const std::string_view path : {"direct", "relayed", "tcp"})
-        out.sample(number(measured, "probing", "probes_" + std::string(path)),
+        out.sample(number(input, "probing", "probes_" + std::string(path)),
                    {{"outcome", "answered"}, {"path", path}});
     for (const std::string_view outcome : {"failed", "forgiven"})
-        out.sample(number(measured, "probing", "probes_" + std::string(outcome)),
+        out.sample(number(input, "probing", "probes_" + std::string(outcome)),
                    {{"outcome", outcome}, {"path", "all"}});
 }
 
-void messages(const Measured& measured, MetricsText& out) {
+void messages(const MetricsInput& input, MetricsText& out) {
     struct Family {
         std::string_view metric;
         std::string_view help;
@@ -189,20 +192,20 @@ void messages(const Measured& measured, MetricsText& out) {
                 const std::string_view kind = to_string(type);
                 const std::string key =
                     std::string(prefix) + std::string(kind) + std::string(family.suffix);
-                out.sample(number(measured, "messages", key),
+                out.sample(number(input, "messages", key),
                            {{"direction", direction}, {"kind", kind}});
             }
         }
     }
 }
 
-void stream_bytes(const Measured& measured, MetricsText& out) {
+void stream_bytes(const MetricsInput& input, MetricsText& out) {
     out.family("muster_stream_bytes_total", Type::Counter, "Bytes over TCP, by kind of message.");
     for (const auto& [direction, prefix] :
          {std::pair("in", "received_"), std::pair("out", "sent_")}) {
         for (const swim::MessageType type : swim::stream_messages) {
             const std::string_view kind = to_string(type);
-            out.sample(number(measured, "streams", prefix + std::string(kind) + "_bytes"),
+            out.sample(number(input, "streams", prefix + std::string(kind) + "_bytes"),
                        {{"direction", direction}, {"kind", kind}});
         }
     }
@@ -210,30 +213,30 @@ void stream_bytes(const Measured& measured, MetricsText& out) {
 
 // Exports the low 48 bits of a hex fingerprint, because a gauge holds only 53 bits exactly.
 void fingerprint(std::string_view digits, MetricsText::Labels labels, MetricsText& out) {
-    constexpr std::size_t told = 12;
+    constexpr std::size_t hex_digits = 12;
     std::uint64_t value = 0;
-    if (digits.size() < told)
+    if (digits.size() < hex_digits)
         return;
-    digits.remove_prefix(digits.size() - told);
+    digits.remove_prefix(digits.size() - hex_digits);
     std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
     out.sample(static_cast<double>(value), labels);
 }
 
-void agreement(const Measured& measured, MetricsText& out) {
+void agreement(const MetricsInput& input, MetricsText& out) {
     out.family("muster_view_fingerprint", Type::Gauge,
                "Equal at agents that agree who is alive, with address, tags and incarnation.");
-    fingerprint(api::stat(measured.stats, "view", "fingerprint"), {}, out);
-    if (const auto behind = api::stat_number(measured.stats, "view", "behind_ms")) {
+    fingerprint(api::stat(input.stats, "view", "fingerprint"), {}, out);
+    if (const auto behind = api::stat_number(input.stats, "view", "behind_ms")) {
         out.family("muster_convergence_lag_seconds", Type::Gauge,
                    "For how long a message that goes round now and then is overdue here.");
         out.sample(static_cast<double>(*behind) / 1000);
     }
-    const auto by_ring = [&](std::string_view section, const auto& tell) {
-        const auto found = measured.stats.sections.find(section);
-        if (found == measured.stats.sections.end())
+    const auto by_ring = [&](std::string_view section, const auto& emit) {
+        const auto found = input.stats.sections.find(section);
+        if (found == input.stats.sections.end())
             return;
         for (const auto& [ring, value] : found->second)
-            tell(ring, value);
+            emit(ring, value);
     };
     out.family("muster_ring_fingerprint", Type::Gauge,
                "The low 48 bits of a ring's fingerprint: equal at agents that use the same.");
@@ -251,11 +254,12 @@ void agreement(const Measured& measured, MetricsText& out) {
     });
 }
 
-void section_by(const Measured& measured, std::string_view section, std::string_view metric,
-                std::string_view help, std::string_view prefix, MetricsText& out) {
-    const auto found = measured.stats.sections.find(section);
+void counters_by_reason(const MetricsInput& input, std::string_view section,
+                        std::string_view metric, std::string_view help, std::string_view prefix,
+                        MetricsText& out) {
+    const auto found = input.stats.sections.find(section);
     out.family(metric, Type::Counter, help);
-    if (found == measured.stats.sections.end())
+    if (found == input.stats.sections.end())
         return;
     for (const auto& [key, value] : found->second) {
         if (key.starts_with(prefix))
@@ -264,42 +268,43 @@ void section_by(const Measured& measured, std::string_view section, std::string_
 }
 
 // The "up_to_N_us" statistics count each bucket separately. Prometheus buckets are cumulative.
-void round_trips(const Measured& measured, MetricsText& out) {
+void round_trips(const MetricsInput& input, MetricsText& out) {
     out.family("muster_probe_round_trip_seconds", Type::Histogram,
                "How long the answers to direct probes took.");
-    double below = 0;
+    double cumulative = 0;
     for (const Duration bound : swim::ProbeCounts::bounds) {
         const auto us = bound / std::chrono::microseconds(1);
-        below += number(measured, "round_trips", "up_to_" + std::to_string(us) + "_us");
-        out.sample(below, {{"le", seconds(bound)}}, "_bucket");
+        cumulative += number(input, "round_trips", "up_to_" + std::to_string(us) + "_us");
+        out.sample(cumulative, {{"le", seconds(bound)}}, "_bucket");
     }
-    const double count = number(measured, "round_trips", "count");
+    const double count = number(input, "round_trips", "count");
     out.sample(count, {{"le", "+Inf"}}, "_bucket");
-    out.sample(number(measured, "round_trips", "sum_us") / 1e6, {}, "_sum");
+    out.sample(number(input, "round_trips", "sum_us") / 1e6, {}, "_sum");
     out.sample(count, {}, "_count");
 }
 
-void loop_lag(const Measured& measured, MetricsText& out) {
+void loop_lag(const MetricsInput& input, MetricsText& out) {
     static constexpr std::array<unsigned, 12> bounds{1,   2,   5,   10,   20,   50,
                                                      100, 200, 500, 1000, 2000, 5000};
     out.family("muster_loop_lag_seconds", Type::Histogram,
                "How late the agent's own loop came to what was due.");
-    std::uint64_t below = 0;
+    std::uint64_t cumulative = 0;
     for (const unsigned bound : bounds) {
-        below += api::stat_number(measured.stats, "loop", "up_to_" + std::to_string(bound) + "_ms")
-                     .value_or(0);
-        out.sample(static_cast<double>(below), {{"le", seconds(std::chrono::milliseconds(bound))}},
-                   "_bucket");
+        cumulative +=
+            api::stat_number(input.stats, "loop", "up_to_" + std::to_string(bound) + "_ms")
+                .value_or(0);
+        out.sample(static_cast<double>(cumulative),
+                   {{"le", seconds(std::chrono::milliseconds(bound))}}, "_bucket");
     }
-    const std::string turns = api::stat(measured.stats, "loop", "turns");
+    const std::string turns = api::stat(input.stats, "loop", "turns");
     out.sample(turns, {{"le", "+Inf"}}, "_bucket");
-    const auto sum = api::stat_number(measured.stats, "loop", "sum_us").value_or(0);
+    const auto sum = api::stat_number(input.stats, "loop", "sum_us").value_or(0);
     out.sample(seconds(std::chrono::microseconds(sum)), {}, "_sum");
     out.sample(turns, {}, "_count");
 }
 
-void leadership(const Measured& measured, MetricsText& out) {
-    const api::ReadLeader& leader = measured.leader;
+void leadership(const MetricsInput& input, MetricsText& out) {
+    const api::ReadLeader& leader = input.leader;
     if (leader.mode == "off")
         return;
     out.family("muster_leader_known", Type::Gauge, "1: this agent knows who leads.");
@@ -321,39 +326,39 @@ void leadership(const Measured& measured, MetricsText& out) {
     out.sample(static_cast<double>(leader.reachable), {{"kind", "reachable"}});
 }
 
-void hooks(const Measured& measured, MetricsText& out) {
-    if (measured.hooks.empty())
+void hooks(const MetricsInput& input, MetricsText& out) {
+    if (input.hooks.empty())
         return;
     out.family("muster_hook_runs_total", Type::Counter, "Runs of hooks, by how they ended.");
-    for (const api::ReadHook& hook : measured.hooks) {
+    for (const api::ReadHook& hook : input.hooks) {
         out.sample(static_cast<double>(hook.done), {{"hook", hook.name}, {"outcome", "done"}});
         out.sample(static_cast<double>(hook.failed), {{"hook", hook.name}, {"outcome", "failed"}});
     }
     out.family("muster_hook_events_total", Type::Counter,
                "Events that a hook was not, or not at last, given: set aside, lost, skipped.");
-    for (const api::ReadHook& hook : measured.hooks) {
+    for (const api::ReadHook& hook : input.hooks) {
         out.sample(static_cast<double>(hook.given_up), {{"hook", hook.name}, {"fate", "dead"}});
         out.sample(static_cast<double>(hook.lost), {{"hook", hook.name}, {"fate", "lost"}});
         out.sample(static_cast<double>(hook.skipped), {{"hook", hook.name}, {"fate", "skipped"}});
     }
     out.family("muster_hook_waiting", Type::Gauge, "Events that wait for a hook, or run.");
-    for (const api::ReadHook& hook : measured.hooks)
+    for (const api::ReadHook& hook : input.hooks)
         out.sample(static_cast<double>(hook.waiting), {{"hook", hook.name}});
     out.family("muster_hook_oldest_seconds", Type::Gauge,
                "How long the oldest event that waits for a hook has waited.");
-    for (const api::ReadHook& hook : measured.hooks)
+    for (const api::ReadHook& hook : input.hooks)
         out.sample(static_cast<double>(hook.oldest_ms) / 1000, {{"hook", hook.name}});
     out.family("muster_hook_stopped", Type::Gauge, "1: the hook keeps failing, and is stopped.");
-    for (const api::ReadHook& hook : measured.hooks)
+    for (const api::ReadHook& hook : input.hooks)
         out.sample(hook.breaker == "closed" ? 0 : 1, {{"hook", hook.name}});
 }
 
 // Reports whether the journal and the state file can be written.
-void writable(const Measured& measured, MetricsText& out) {
+void writable(const MetricsInput& input, MetricsText& out) {
     out.family("muster_writable", Type::Gauge,
                "1: the file can be written. The state is kept over restarts.");
-    const std::string journal = api::stat(measured.stats, "journal", "state");
-    const std::string state = api::stat(measured.stats, "store", "state");
+    const std::string journal = api::stat(input.stats, "journal", "state");
+    const std::string state = api::stat(input.stats, "store", "state");
     out.sample(journal == "ok" ? 1 : 0, {{"file", "journal"}});
     if (state != "ephemeral")
         out.sample(state == "ok" ? 1 : 0, {{"file", "state"}});
@@ -361,49 +366,49 @@ void writable(const Measured& measured, MetricsText& out) {
 
 }  // namespace
 
-std::string metrics(const Measured& measured) {
+std::string metrics(const MetricsInput& input) {
     MetricsText out;
     out.family("muster_build_info", Type::Gauge, "Which muster this is; always 1.");
-    std::string version = api::stat(measured.stats, "runtime", "version");
+    std::string version = api::stat(input.stats, "runtime", "version");
     constexpr std::string_view program = "muster ";
     if (version.starts_with(program))
         version.erase(0, program.size());
     out.sample(1, {{"version", version}});
-    if (const auto uptime = api::parse_duration(api::stat(measured.stats, "agent", "uptime"))) {
+    if (const auto uptime = format::parse_duration(api::stat(input.stats, "agent", "uptime"))) {
         out.family("muster_uptime_seconds", Type::Gauge, "Since the agent's start.");
         out.sample(seconds(*uptime));
     }
-    members(measured, out);
-    probes(measured, out);
-    round_trips(measured, out);
-    agreement(measured, out);
-    for (const Plain& each : plain_metrics) {
+    members(input, out);
+    probes(input, out);
+    round_trips(input, out);
+    agreement(input, out);
+    for (const ScalarMetric& each : scalar_metrics) {
         const std::optional<std::uint64_t> value =
-            each.key.empty() ? measured.stats.index
-                             : api::stat_number(measured.stats, each.section, each.key);
+            each.key.empty() ? input.stats.index
+                             : api::stat_number(input.stats, each.section, each.key);
         if (!value)
             continue;
         out.family(each.metric, each.type, each.help);
         out.sample(static_cast<double>(*value));
     }
-    for (const Labelled& each : labelled_metrics) {
+    for (const LabelledMetric& each : labelled_metrics) {
         out.family(each.metric, each.type, each.help);
-        for (const Labelled::Part& part : each.parts) {
+        for (const LabelledMetric::Part& part : each.parts) {
             if (!part.value.empty())
-                out.sample(number(measured, part.section, part.key), {{each.label, part.value}});
+                out.sample(number(input, part.section, part.key), {{each.label, part.value}});
         }
     }
-    messages(measured, out);
-    stream_bytes(measured, out);
-    section_by(measured, "rejected", "muster_rejected_total",
-               "Packets and streams that were refused, by reason.", "", out);
-    section_by(measured, "api", "muster_api_refused_total",
-               "Clients and requests of the local API that were refused, by reason.", "refused_",
-               out);
-    loop_lag(measured, out);
-    leadership(measured, out);
-    writable(measured, out);
-    hooks(measured, out);
+    messages(input, out);
+    stream_bytes(input, out);
+    counters_by_reason(input, "rejected", "muster_rejected_total",
+                       "Packets and streams that were refused, by reason.", "", out);
+    counters_by_reason(input, "api", "muster_api_refused_total",
+                       "Clients and requests of the local API that were refused, by reason.",
+                       "refused_", out);
+    loop_lag(input, out);
+    leadership(input, out);
+    writable(input, out);
+    hooks(input, out);
     return out.text();
 }
 

@@ -13,12 +13,12 @@
 
 namespace muster::http {
 
-struct Measured {
+struct MetricsInput {
     api::ReadStats stats;
     api::ReadLeader leader;
     std::vector<api::ReadHook> hooks;
 };
 
-std::string metrics(const Measured& measured);
+std::string metrics(const MetricsInput& input);
 
 }  // namespace muster::http

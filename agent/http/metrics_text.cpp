@@ -11,7 +11,7 @@ namespace {
 // Appends a label value. Escapes backslashes, quotes and newlines, and replaces invalid UTF-8.
 void append_label(std::string_view value, std::string& out) {
     std::string clean;
-    api::append_utf8(value, clean);
+    format::append_utf8(value, clean);
     for (const char c : clean) {
         if (c == '\n') {
             out += "\\n";
@@ -49,10 +49,10 @@ void MetricsText::sample(double value, Labels labels, std::string_view suffix) {
 
 void MetricsText::sample(std::string_view value, Labels labels, std::string_view suffix) {
     text_.append(name_).append(suffix);
-    char before = '{';
+    char separator = '{';
     for (const auto& [name, text] : labels) {
-        text_ += before;
-        before = ',';
+        text_ += separator;
+        separator = ',';
         text_.append(name).append("=\"");
         append_label(text, text_);
         text_ += '"';

@@ -15,48 +15,49 @@ namespace muster::http {
 
 namespace {
 
-using Known = std::span<const std::string_view>;
+using KnownNames = std::span<const std::string_view>;
 
 // In a list of known names, this matches every name that starts with "tag.".
 constexpr std::string_view any_tag = "tag.KEY";
 constexpr std::string_view tag = "tag.";
 
-std::optional<Error> unknown(const Parameters& parameters, Known known) {
+std::optional<Error> check_known(const QueryParams& parameters, KnownNames known) {
     for (const auto& [name, value] : parameters) {
-        const std::string_view looked_for = name.starts_with(tag) ? any_tag : name;
-        if (std::find(known.begin(), known.end(), looked_for) != known.end())
+        const std::string_view key = name.starts_with(tag) ? any_tag : name;
+        if (std::find(known.begin(), known.end(), key) != known.end())
             continue;
-        const std::vector<std::string> words(known.begin(), known.end());
-        const std::string meant = api::nearest(name, words);
+        const std::vector<std::string> candidates(known.begin(), known.end());
+        const std::string suggestion = format::closest_match(name, candidates);
         std::string all;
-        for (const std::string& word : words)
-            all += (all.empty() ? "" : ", ") + word;
+        for (const std::string& candidate : candidates)
+            all += (all.empty() ? "" : ", ") + candidate;
         return Error{"there is no parameter '" + name + "' here" +
-                     (!meant.empty() ? " (did you mean '" + meant + "'?)"
-                      : all.empty()  ? ": nothing can be asked of it"
-                                     : " (possible: " + all + ")")};
+                     (!suggestion.empty() ? " (did you mean '" + suggestion + "'?)"
+                      : all.empty()       ? ": nothing can be asked of it"
+                                          : " (possible: " + all + ")")};
     }
     return std::nullopt;
 }
 
-const std::string* find(const Parameters& parameters, std::string_view name) {
+const std::string* find(const QueryParams& parameters, std::string_view name) {
     const auto found = parameters.find(name);
     return found != parameters.end() ? &found->second : nullptr;
 }
 
-std::optional<std::uint64_t> number(std::string_view text) {
+std::optional<std::uint64_t> parse_uint(std::string_view text) {
     std::uint64_t value = 0;
     const auto result = std::from_chars(text.data(), text.data() + text.size(), value);
-    const bool whole = result.ec == std::errc() && result.ptr == text.data() + text.size();
-    return whole ? std::optional(value) : std::nullopt;
+    const bool consumed_all = result.ec == std::errc() && result.ptr == text.data() + text.size();
+    return consumed_all ? std::optional(value) : std::nullopt;
 }
 
 // Returns nullopt if the parameter is absent.
-Result<std::optional<std::uint64_t>> natural(const Parameters& parameters, std::string_view name) {
+Result<std::optional<std::uint64_t>> uint_param(const QueryParams& parameters,
+                                                std::string_view name) {
     const std::string* const text = find(parameters, name);
     if (text == nullptr)
         return std::optional<std::uint64_t>();
-    const std::optional<std::uint64_t> value = number(*text);
+    const std::optional<std::uint64_t> value = parse_uint(*text);
     if (!value)
         return Error{"parameter '" + std::string(name) + "': '" + *text +
                      "' is no number (write 0, 1, 2, ...)"};
@@ -65,69 +66,70 @@ Result<std::optional<std::uint64_t>> natural(const Parameters& parameters, std::
 
 // Copies the `at` parameter into `request`, if it is present.
 template <class Request>
-std::optional<Error> read_moment(const Parameters& parameters, std::int64_t now_ns,
-                                 Request& request) {
+std::optional<Error> read_at_param(const QueryParams& parameters, std::int64_t now_ns,
+                                   Request& request) {
     const std::string* const at = find(parameters, "at");
     if (at == nullptr)
         return std::nullopt;
-    const Result<api::PastMoment> moment = api::parse_moment(*at, now_ns);
-    if (!moment)
-        return Error{"parameter 'at': " + moment.error().text};
-    api::set_moment(*moment, request);
+    const Result<api::PastMoment> time_spec = api::parse_moment(*at, now_ns);
+    if (!time_spec)
+        return Error{"parameter 'at': " + time_spec.error().text};
+    api::set_moment(*time_spec, request);
     return std::nullopt;
 }
 
 }  // namespace
 
-Result<MembersQuestion> members_question(const Parameters& parameters, std::int64_t now_ns) {
+Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns) {
     static constexpr std::array<std::string_view, 6> known{"at",     "index", "name",
                                                            "status", any_tag, "wait"};
-    if (auto error = unknown(parameters, known))
+    if (auto error = check_known(parameters, known))
         return *error;
-    MembersQuestion question;
+    MembersQuery query;
     api::MembersAtRequest at;
-    if (auto error = read_moment(parameters, now_ns, at))
+    if (auto error = read_at_param(parameters, now_ns, at))
         return *error;
     if (at.seq || at.time_ns)
-        question.at = at;
-    const Result<std::optional<std::uint64_t>> index = natural(parameters, "index");
+        query.at = at;
+    const Result<std::optional<std::uint64_t>> index = uint_param(parameters, "index");
     if (!index)
         return index.error();
-    question.after_index = *index;
-    if (question.at && question.after_index)
+    query.after_index = *index;
+    if (query.at && query.after_index)
         return Error{"parameters 'at' and 'index': the past does not change (give one of them)"};
     if (const std::string* const wait = find(parameters, "wait")) {
-        const Result<Duration> parsed = api::parse_duration(*wait);
+        const Result<Duration> parsed = format::parse_duration(*wait);
         if (!parsed)
             return Error{"parameter 'wait': " + parsed.error().text};
-        question.wait = std::min(*parsed, longest_wait);
+        query.wait = std::min(*parsed, max_long_poll_wait);
     }
     if (const std::string* const name = find(parameters, "name"))
-        question.name = *name;
+        query.name = *name;
     if (const std::string* const status = find(parameters, "status")) {
         static constexpr std::array<std::string_view, 5> statuses{"alive", "suspect", "leaving",
                                                                   "left", "failed"};
         if (std::find(statuses.begin(), statuses.end(), *status) == statuses.end())
             return Error{"parameter 'status': '" + *status +
                          "' is none (possible: alive, suspect, leaving, left, failed)"};
-        question.status = *status;
+        query.status = *status;
     }
     for (const auto& [name, value] : parameters) {
         if (name.starts_with(tag))
-            question.tags.emplace_back(name.substr(tag.size()), value);
+            query.tags.emplace_back(name.substr(tag.size()), value);
     }
-    return question;
+    return query;
 }
 
-Result<api::HistoryRequest> history_question(const Parameters& parameters, std::int64_t now_ns) {
+Result<api::HistoryRequest> parse_history_query(const QueryParams& parameters,
+                                                std::int64_t now_ns) {
     static constexpr std::array<std::string_view, 4> known{"from", "limit", "member", "since"};
-    if (auto error = unknown(parameters, known))
+    if (auto error = check_known(parameters, known))
         return *error;
     api::HistoryRequest request;
-    const Result<std::optional<std::uint64_t>> from = natural(parameters, "from");
+    const Result<std::optional<std::uint64_t>> from = uint_param(parameters, "from");
     if (!from)
         return from.error();
-    const Result<std::optional<std::uint64_t>> limit = natural(parameters, "limit");
+    const Result<std::optional<std::uint64_t>> limit = uint_param(parameters, "limit");
     if (!limit)
         return limit.error();
     request.from = from->value_or(0);
@@ -135,20 +137,20 @@ Result<api::HistoryRequest> history_question(const Parameters& parameters, std::
     if (const std::string* const member = find(parameters, "member"))
         request.member = *member;
     if (const std::string* const since = find(parameters, "since")) {
-        const Result<api::PastMoment> moment = api::parse_moment(*since, now_ns);
-        if (!moment)
-            return Error{"parameter 'since': " + moment.error().text};
-        if (moment->seq)
+        const Result<api::PastMoment> time_spec = api::parse_moment(*since, now_ns);
+        if (!time_spec)
+            return Error{"parameter 'since': " + time_spec.error().text};
+        if (time_spec->seq)
             return Error{"parameter 'since': '" + *since +
                          "' is the number of a change (see 'from'); a time is asked for here"};
-        request.since_ns = moment->wall_ns;
+        request.since_ns = time_spec->wall_ns;
     }
     return request;
 }
 
-Result<api::ExplainRequest> explain_question(const Parameters& parameters) {
+Result<api::ExplainRequest> parse_explain_query(const QueryParams& parameters) {
     static constexpr std::array<std::string_view, 1> known{"member"};
-    if (auto error = unknown(parameters, known))
+    if (auto error = check_known(parameters, known))
         return *error;
     const std::string* const member = find(parameters, "member");
     if (member == nullptr)
@@ -156,76 +158,76 @@ Result<api::ExplainRequest> explain_question(const Parameters& parameters) {
     return api::ExplainRequest{*member};
 }
 
-Result<Bytes> ring_name(const Parameters& parameters) {
+Result<Bytes> parse_ring_name(const QueryParams& parameters) {
     static constexpr std::array<std::string_view, 1> known{"ring"};
-    if (auto error = unknown(parameters, known))
+    if (auto error = check_known(parameters, known))
         return *error;
     const std::string* const ring = find(parameters, "ring");
     return ring != nullptr ? Bytes(*ring) : Bytes();
 }
 
-Result<api::RingRequest> ring_question(const Parameters& parameters, std::int64_t now_ns) {
+Result<api::RingRequest> parse_ring_query(const QueryParams& parameters, std::int64_t now_ns) {
     static constexpr std::array<std::string_view, 2> known{"at", "ring"};
-    if (auto error = unknown(parameters, known))
+    if (auto error = check_known(parameters, known))
         return *error;
     api::RingRequest request;
     if (const std::string* const ring = find(parameters, "ring"))
         request.ring = *ring;
-    if (auto error = read_moment(parameters, now_ns, request))
+    if (auto error = read_at_param(parameters, now_ns, request))
         return *error;
     return request;
 }
 
-Result<WatchQuestion> watch_question(const Parameters& parameters, std::string_view last_event_id) {
+Result<WatchQuery> parse_watch_query(const QueryParams& parameters,
+                                     std::string_view last_event_id) {
     static constexpr std::array<std::string_view, 2> known{"from", "on"};
-    if (auto error = unknown(parameters, known))
+    if (auto error = check_known(parameters, known))
         return *error;
-    WatchQuestion question;
-    const Result<std::optional<std::uint64_t>> from = natural(parameters, "from");
+    WatchQuery query;
+    const Result<std::optional<std::uint64_t>> from = uint_param(parameters, "from");
     if (!from)
         return from.error();
-    question.from = *from;
+    query.from = *from;
     const std::string* const on = find(parameters, "on");
-    Result<hooks::Interest> interest = api::watch_interest(on != nullptr ? *on : std::string());
-    if (!interest)
-        return Error{"parameter 'on': " + interest.error().text};
-    question.interest = *std::move(interest);
+    Result<hooks::EventSet> event_set = api::watch_interest(on != nullptr ? *on : std::string());
+    if (!event_set)
+        return Error{"parameter 'on': " + event_set.error().text};
+    query.event_set = *std::move(event_set);
     // A reconnecting client resumes after its last event. This overrides `from` in the URL.
     if (const std::size_t colon = last_event_id.rfind(':'); colon != std::string_view::npos) {
-        if (const auto seq = number(last_event_id.substr(colon + 1))) {
-            question.from = *seq + 1;
-            question.journal = last_event_id.substr(0, colon);
+        if (const auto seq = parse_uint(last_event_id.substr(colon + 1))) {
+            query.from = *seq + 1;
+            query.journal = last_event_id.substr(0, colon);
         }
     }
-    return question;
+    return query;
 }
 
-std::optional<Error> nothing_asked(const Parameters& parameters) {
-    return unknown(parameters, {});
+std::optional<Error> check_no_params(const QueryParams& parameters) {
+    return check_known(parameters, {});
 }
 
-api::ReadMembers chosen(const api::ReadMembers& all, const MembersQuestion& question) {
-    api::ReadMembers some;
-    some.index = all.index;
-    std::copy_if(
-        all.members.begin(), all.members.end(), std::back_inserter(some.members),
-        [&](const api::ReadMember& member) {
-            return (question.name.empty() || member.name == question.name) &&
-                   (question.status.empty() || member.shown_status() == question.status ||
-                    member.status == question.status) &&
-                   std::all_of(question.tags.begin(), question.tags.end(), [&](const auto& tag) {
-                       const auto found = member.tags.find(tag.first);
-                       return found != member.tags.end() && found->second == tag.second;
-                   });
-        });
-    return some;
+api::ReadMembers filter_members(const api::ReadMembers& all, const MembersQuery& query) {
+    api::ReadMembers filtered;
+    filtered.index = all.index;
+    std::copy_if(all.members.begin(), all.members.end(), std::back_inserter(filtered.members),
+                 [&](const api::ReadMember& member) {
+                     return (query.name.empty() || member.name == query.name) &&
+                            (query.status.empty() || member.shown_status() == query.status ||
+                             member.status == query.status) &&
+                            std::all_of(query.tags.begin(), query.tags.end(), [&](const auto& tag) {
+                                const auto found = member.tags.find(tag.first);
+                                return found != member.tags.end() && found->second == tag.second;
+                            });
+                 });
+    return filtered;
 }
 
 std::string event_id(std::string_view journal, std::uint64_t seq) {
     return std::string(journal) + ":" + std::to_string(seq);
 }
 
-bool is_own_host(std::string_view host, const std::vector<std::string>& names) {
+bool is_allowed_host(std::string_view host, const std::vector<std::string>& names) {
     if (Endpoint::parse(host, 1))
         return true;
     std::string name(host.substr(0, host.rfind(':')));

@@ -15,53 +15,53 @@
 namespace muster::http {
 
 template <class T>
-class Cached {
+class ReplyCache {
 public:
     using Shared = std::shared_ptr<const T>;
-    using Told = std::function<void(const Result<Shared>&)>;
+    using Callback = std::function<void(const Result<Shared>&)>;
     // Fetches the value. Must call `done` once, either during the call or later.
-    using Ask = std::function<void(std::function<void(Result<T>)> done)>;
+    using Fetch = std::function<void(std::function<void(Result<T>)> done)>;
 
-    static constexpr Duration freshness = std::chrono::milliseconds(100);
+    static constexpr Duration default_ttl = std::chrono::milliseconds(100);
 
     // A reply stays fresh for `ttl` after its fetch began. REQUIRES: this object outlives the
     // callbacks that it passes to `fetch`.
-    explicit Cached(Ask ask, Duration fresh_for = freshness)
-        : ask_(std::move(ask)), fresh_for_(fresh_for) {}
+    explicit ReplyCache(Fetch fetch, Duration ttl = default_ttl)
+        : fetch_(std::move(fetch)), ttl_(ttl) {}
 
-    void get(TimePoint now, Told told) {
-        if (value_ && now - asked_at_ <= fresh_for_)
-            return told(value_);
-        waiting_.push_back(std::move(told));
-        if (std::exchange(asking_, true))
+    void get(TimePoint now, Callback callback) {
+        if (value_ && now - fetched_at_ <= ttl_)
+            return callback(value_);
+        waiting_.push_back(std::move(callback));
+        if (std::exchange(fetching_, true))
             return;
-        asked_at_ = now;
-        ask_([this](Result<T> reply) {
-            asking_ = false;
-            Result<Shared> answer = Error{};
+        fetched_at_ = now;
+        fetch_([this](Result<T> reply) {
+            fetching_ = false;
+            Result<Shared> result = Error{};
             if (reply)
-                answer = std::make_shared<const T>(*std::move(reply));
+                result = std::make_shared<const T>(*std::move(reply));
             else
-                answer = reply.error();
-            value_ = answer ? *answer : nullptr;
-            for (const Told& each : std::exchange(waiting_, {}))
-                each(answer);
+                result = reply.error();
+            value_ = result ? *result : nullptr;
+            for (const Callback& each : std::exchange(waiting_, {}))
+                each(result);
         });
     }
     // Stores a value that was obtained without a fetch.
     void put(TimePoint now, Shared value) {
         value_ = std::move(value);
-        asked_at_ = now;
+        fetched_at_ = now;
     }
     std::size_t waiting() const { return waiting_.size(); }
 
 private:
-    Ask ask_;
-    Duration fresh_for_;
+    Fetch fetch_;
+    Duration ttl_;
     Shared value_;  // null before the first reply and after an error
-    TimePoint asked_at_{};
-    bool asking_ = false;
-    std::vector<Told> waiting_;
+    TimePoint fetched_at_{};
+    bool fetching_ = false;
+    std::vector<Callback> waiting_;
 };
 
 }  // namespace muster::http

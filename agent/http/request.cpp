@@ -14,7 +14,7 @@ namespace muster::http {
 
 namespace {
 
-constexpr std::array<std::pair<const char*, const char*>, 5> always{{
+constexpr std::array<std::pair<const char*, const char*>, 5> common_headers{{
     // Allow only the page's own files, so that a name chosen by a peer can never run as a script.
     {"Content-Security-Policy",
      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
@@ -26,40 +26,40 @@ constexpr std::array<std::pair<const char*, const char*>, 5> always{{
 }};
 
 // Bodies up to this size do not count towards the limit on unsent bytes.
-constexpr std::size_t small_answer = std::size_t{16} * 1024;
-constexpr std::size_t most_unread = std::size_t{64} * 1024 * 1024;
+constexpr std::size_t small_body_size = std::size_t{16} * 1024;
+constexpr std::size_t max_unsent_bytes = std::size_t{64} * 1024 * 1024;
 // Accounting for the server on this thread. A body shared by many responses, such as the member
 // list, counts once.
-thread_local std::size_t unread = 0;
-thread_local std::map<const std::string*, std::size_t> readers;
+thread_local std::size_t unsent_bytes = 0;
+thread_local std::map<const std::string*, std::size_t> body_ref_counts;
 
 std::size_t cost_of(const std::string& body) {
-    return body.size() <= small_answer || readers.contains(&body) ? 0 : body.size();
+    return body.size() <= small_body_size || body_ref_counts.contains(&body) ? 0 : body.size();
 }
 
 // Keeps a response body alive, and accounts for it, until it has been sent.
-class Held {
+class PendingBody {
 public:
-    explicit Held(std::shared_ptr<const std::string> body) : body_(std::move(body)) {
-        unread += cost_of(*body_);
-        if (body_->size() > small_answer)
-            ++readers[body_.get()];
+    explicit PendingBody(std::shared_ptr<const std::string> body) : body_(std::move(body)) {
+        unsent_bytes += cost_of(*body_);
+        if (body_->size() > small_body_size)
+            ++body_ref_counts[body_.get()];
     }
-    ~Held() {
-        const auto all = readers.find(body_.get());
-        if (all != readers.end() && --all->second == 0) {
-            readers.erase(all);
-            unread -= body_->size();
+    ~PendingBody() {
+        const auto found = body_ref_counts.find(body_.get());
+        if (found != body_ref_counts.end() && --found->second == 0) {
+            body_ref_counts.erase(found);
+            unsent_bytes -= body_->size();
         }
     }
-    Held(const Held&) = delete;
-    Held& operator=(const Held&) = delete;
+    PendingBody(const PendingBody&) = delete;
+    PendingBody& operator=(const PendingBody&) = delete;
 
 private:
     std::shared_ptr<const std::string> body_;
 };
 
-const char* reason(int status) {
+const char* reason_phrase(int status) {
     switch (status) {
         case 200:
             return "OK";
@@ -81,20 +81,20 @@ const char* reason(int status) {
 }  // namespace
 
 Result<Target> read_target(evhttp_request* request) {
-    const Error unreadable{"the address cannot be read"};
+    const Error malformed{"the address cannot be read"};
     const evhttp_uri* const uri = evhttp_request_get_evhttp_uri(request);
     const char* const path = uri != nullptr ? evhttp_uri_get_path(uri) : nullptr;
     if (path == nullptr)
-        return unreadable;
+        return malformed;
     std::size_t size = 0;
     const std::unique_ptr<char, void (*)(void*)> decoded(evhttp_uridecode(path, 0, &size),
                                                          &std::free);
     if (!decoded)
-        return unreadable;
+        return malformed;
     Target target;
     target.path.assign(decoded.get(), size);
     if (target.path.find('\0') != std::string::npos)
-        return unreadable;
+        return malformed;
     // The path is empty for "//", "?a=b" and an absolute URI without a path.
     if (target.path.empty())
         target.path = "/";
@@ -103,7 +103,7 @@ Result<Target> read_target(evhttp_request* request) {
         return target;
     evkeyvalq pairs{};
     if (evhttp_parse_query_str(query, &pairs) != 0)
-        return unreadable;
+        return malformed;
     std::string repeated;
     for (const evkeyval* each = pairs.tqh_first; each != nullptr; each = each->next.tqe_next) {
         if (!target.parameters.emplace(each->key, each->value).second)
@@ -123,25 +123,26 @@ std::string_view header(evhttp_request* request, const char* name) {
 void set_headers(evhttp_request* request, std::string_view type) {
     evkeyvalq* const headers = evhttp_request_get_output_headers(request);
     evhttp_add_header(headers, "Content-Type", std::string(type).c_str());
-    for (const auto& [name, value] : always)
+    for (const auto& [name, value] : common_headers)
         evhttp_add_header(headers, name, value);
 }
 
-void send(evhttp_request* request, const Answer& answer) {
-    if (const std::size_t cost = cost_of(*answer.body); cost > 0 && unread + cost > most_unread)
-        return send(request, refusal(unavailable,
-                                     "too many clients have not read what they asked for: "
-                                     "ask again in a moment, or for less"));
-    set_headers(request, answer.type);
+void send(evhttp_request* request, const Response& response) {
+    if (const std::size_t cost = cost_of(*response.body);
+        cost > 0 && unsent_bytes + cost > max_unsent_bytes)
+        return send(request, error_response(unavailable,
+                                            "too many clients have not read what they asked for: "
+                                            "ask again in a moment, or for less"));
+    set_headers(request, response.content_type);
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
     // The buffer references the body instead of copying it, and releases it once it is sent.
-    auto held = std::make_unique<Held>(answer.body);
+    auto pending = std::make_unique<PendingBody>(response.body);
     if (evbuffer_add_reference(
-            body.get(), answer.body->data(), answer.body->size(),
-            [](const void*, std::size_t, void* owner) { delete static_cast<Held*>(owner); },
-            held.get()) == 0)
-        (void)held.release();
-    send(request, answer.status, body.get());
+            body.get(), response.body->data(), response.body->size(),
+            [](const void*, std::size_t, void* owner) { delete static_cast<PendingBody*>(owner); },
+            pending.get()) == 0)
+        (void)pending.release();
+    send(request, response.status, body.get());
 }
 
 // Omits the body for a HEAD request, which evhttp does not do itself.
@@ -150,7 +151,7 @@ void send(evhttp_request* request, int status, evbuffer* body) {
     if (is_head)
         evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Length",
                           std::to_string(evbuffer_get_length(body)).c_str());
-    evhttp_send_reply(request, status, reason(status), is_head ? nullptr : body);
+    evhttp_send_reply(request, status, reason_phrase(status), is_head ? nullptr : body);
 }
 
 }  // namespace muster::http

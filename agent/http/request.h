@@ -17,7 +17,7 @@ namespace muster::http {
 // A request's path and query parameters, both percent-decoded.
 struct Target {
     std::string path;
-    Parameters parameters;
+    QueryParams parameters;
 };
 // Fails if the URI is malformed, its path contains a NUL byte, or a parameter is repeated.
 Result<Target> read_target(evhttp_request* request);
@@ -27,7 +27,7 @@ std::string_view header(evhttp_request* request, const char* name);
 void set_headers(evhttp_request* request, std::string_view type);
 // Sends the response and completes the request. Sends 503 instead if the body would exceed the
 // limit on unsent bytes.
-void send(evhttp_request* request, const Answer& answer);
+void send(evhttp_request* request, const Response& response);
 // Sends a raw body and completes the request. REQUIRES: set_headers() has been called.
 void send(evhttp_request* request, int status, evbuffer* body);
 

@@ -5,9 +5,9 @@
 
 namespace muster::http {
 
-Answer refusal(int status, std::string_view error) {
-    return answer(api::object([&](api::JsonEncoder& json) { json.text_field("error", error); }),
-                  status);
+Response error_response(int status, std::string_view error) {
+    return make_response(
+        api::object([&](format::JsonEncoder& json) { json.text_field("error", error); }), status);
 }
 
 }  // namespace muster::http

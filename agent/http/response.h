@@ -10,30 +10,30 @@
 namespace muster::http {
 
 // Decoded query parameters, such as "index" -> "41".
-using Parameters = std::map<std::string, std::string, std::less<>>;
+using QueryParams = std::map<std::string, std::string, std::less<>>;
 
 inline constexpr int bad_request = 400;
 inline constexpr int forbidden = 403;
 inline constexpr int not_found = 404;
-inline constexpr int wrong_method = 405;
+inline constexpr int method_not_allowed = 405;
 inline constexpr int unavailable = 503;
 
-struct Answer {
+struct Response {
     int status = 200;
-    std::string_view type = "application/json";
+    std::string_view content_type = "application/json";
     // Shared, because many clients may be sent the same bytes. Never null.
     std::shared_ptr<const std::string> body = std::make_shared<const std::string>();
 };
 
 inline constexpr std::string_view plain_text = "text/plain; charset=utf-8";
 
-inline Answer answer(std::string body, int status = 200,
-                     std::string_view type = "application/json") {
-    return {status, type, std::make_shared<const std::string>(std::move(body))};
+inline Response make_response(std::string body, int status = 200,
+                              std::string_view content_type = "application/json") {
+    return {status, content_type, std::make_shared<const std::string>(std::move(body))};
 }
 
 // Returns a response with the body {"error":"..."}. The text should say what failed and how to fix
 // it.
-Answer refusal(int status, std::string_view error);
+Response error_response(int status, std::string_view error);
 
 }  // namespace muster::http

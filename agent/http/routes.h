@@ -24,118 +24,119 @@
 
 namespace muster::http {
 
-class Site {
+class Routes {
 public:
-    using Done = std::function<void(const Answer&)>;
+    using Done = std::function<void(const Response&)>;
 
     // Each kind of request has its own connection, because a slow request delays those behind it.
     struct Connections {
-        Upstream& questions;  // current state; the agent replies at once
-        Upstream& past;       // history queries, which wait for the disk
-        Upstream& waits;      // waits for the view to change
-        Upstream& rings;      // rings, which may have to be built first
-        Upstream& inquiries;  // queries to other agents, which may not reply
-        Upstream& changes;    // the watch; starting it waits for the disk
+        ApiClient& current;    // current state; the agent replies at once
+        ApiClient& past;       // history queries, which wait for the disk
+        ApiClient& long_poll;  // waits for the view to change
+        ApiClient& rings;      // rings, which may have to be built first
+        ApiClient& broadcast;  // queries to other agents, which may not reply
+        ApiClient& changes;    // the watch; starting it waits for the disk
     };
     // `on_changes` is called when the change buffer grows or is reset, and when the watch starts.
     // REQUIRES: `clock` and the connections outlive this object.
-    Site(net::Clock& clock, const Connections& connections, std::function<void()> fed);
+    Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes);
 
     // Handles a request for `path`, which excludes the query string. May call `done` before
     // returning. Returns false if no route matches.
-    bool answer(const std::string& path, const Parameters& parameters, const Done& done);
+    bool handle(const std::string& path, const QueryParams& parameters, const Done& done);
     // Completes expired long polls and restarts the watch if it has failed. Call periodically.
-    void turn(TimePoint moment);
-    std::size_t waits() const { return waits_.size(); }
+    void tick(TimePoint now);
+    std::size_t long_polls() const { return long_polls_.size(); }
 
     // ---- watching the history ----
 
-    const Feed& feed() const { return feed_; }
+    const ChangeBuffer& change_buffer() const { return change_buffer_; }
     // Returns the journal's ID, or an empty string if it is not known yet.
     const Bytes& journal() const { return journal_; }
     // Returns the journal's oldest sequence number at the time the watch started.
-    std::uint64_t journal_begins() const { return journal_begins_; }
+    std::uint64_t journal_oldest() const { return journal_oldest_; }
     // Reads at most one page of changes from the journal, starting at `seq`.
     void changes_from(std::uint64_t seq, std::function<void(const Result<api::ReadHistory>&)> done);
 
 private:
-    struct Shown {
+    struct MemberList {
         api::ReadMembers members;
         std::shared_ptr<const std::string> json;  // shared between responses
     };
-    struct Wait {
+    struct LongPoll {
         std::uint64_t index = 0;
         TimePoint deadline{};
-        MembersQuestion question;
+        MembersQuery query;
         Done done;
     };
 
     template <class T>
-    static typename Cached<T>::Ask asks(Upstream& upstream, api::Command command,
-                                        Result<T> (*read)(const api::Value&));
-    static Answer refused(const Upstream& asked, const Error& error);
+    static typename ReplyCache<T>::Ask make_fetch(ApiClient& client, api::Command command,
+                                                  Result<T> (*read)(const api::Value&));
+    static Response api_error_response(const ApiClient& client, const Error& error);
     template <class T, class Request>
-    void ask_past(api::Command command, const Request& request,
-                  Result<T> (*read)(const api::Value& body),
-                  std::function<std::string(const T&)> show, const Done& done);
+    void query_past(api::Command command, const Request& request,
+                    Result<T> (*read)(const api::Value& body),
+                    std::function<std::string(const T&)> render, const Done& done);
 
     // One cache per ring name. ring_cache() returns the one for `request.ring`, creating it if
     // needed.
     template <class T>
-    using ByRing = std::map<Bytes, Cached<T>>;
+    using ByRing = std::map<Bytes, ReplyCache<T>>;
     template <class T, class Request>
-    static Cached<T>& of_ring(ByRing<T>& rings, Upstream& upstream, api::Command command,
-                              const Request& request, Result<T> (*read)(const api::Value& body),
-                              Duration fresh_for = Cached<T>::freshness);
+    static ReplyCache<T>& ring_cache(ByRing<T>& rings, ApiClient& client, api::Command command,
+                                     const Request& request,
+                                     Result<T> (*read)(const api::Value& body),
+                                     Duration ttl = ReplyCache<T>::default_ttl);
 
-    void members(const Parameters& parameters, const Done& done);
-    void members_at(const MembersQuestion& question, const Done& done);
-    void coordinates(const Parameters& parameters, const Done& done);
-    void traces(const Parameters& parameters, const Done& done);
-    void leader(const Parameters& parameters, const Done& done);
-    void ring(const Parameters& parameters, const Done& done);
-    void ring_status(const Parameters& parameters, const Done& done);
-    void history(const Parameters& parameters, const Done& done);
-    void explain(const Parameters& parameters, const Done& done);
-    void info(const Parameters& parameters, const Done& done);
-    void metrics_text(const Parameters& parameters, const Done& done);
-    void live(const Parameters& parameters, const Done& done);
-    void ready(const Parameters& parameters, const Done& done);
-    void startup(const Parameters& parameters, const Done& done);
-    void wait_for_view();
-    void view_came(const Cached<Shown>::Shared& all);
-    void follow();
+    void members(const QueryParams& parameters, const Done& done);
+    void members_at(const MembersQuery& query, const Done& done);
+    void coordinates(const QueryParams& parameters, const Done& done);
+    void traces(const QueryParams& parameters, const Done& done);
+    void leader(const QueryParams& parameters, const Done& done);
+    void ring(const QueryParams& parameters, const Done& done);
+    void ring_status(const QueryParams& parameters, const Done& done);
+    void history(const QueryParams& parameters, const Done& done);
+    void explain(const QueryParams& parameters, const Done& done);
+    void info(const QueryParams& parameters, const Done& done);
+    void metrics_text(const QueryParams& parameters, const Done& done);
+    void live(const QueryParams& parameters, const Done& done);
+    void ready(const QueryParams& parameters, const Done& done);
+    void startup(const QueryParams& parameters, const Done& done);
+    void poll_view();
+    void on_view(const ReplyCache<MemberList>::Shared& all);
+    void start_watch();
 
-    static Result<Shown> shown(const api::Value& body);
-    static Answer show(const Shown& all, const MembersQuestion& question);
+    static Result<MemberList> read_member_list(const api::Value& body);
+    static Response members_response(const MemberList& all, const MembersQuery& query);
 
     std::int64_t wall_now() { return clock_.wall(clock_.now()); }
 
-    net::Clock& clock_;
-    Upstream& questions_;
-    Upstream& past_;
-    Upstream& waiting_;
-    Upstream& rings_asked_;
-    Upstream& inquiries_;
-    Upstream& changes_;
-    std::function<void()> fed_;
-    Cached<Shown> members_;
-    Cached<api::ReadCoordinates> coordinates_;
-    Cached<api::ReadLeader> leader_;
-    Cached<std::string> traces_;
-    Cached<api::ReadStats> stats_;
-    Cached<std::vector<api::ReadHook>> hooks_;
+    os::Clock& clock_;
+    ApiClient& current_client_;
+    ApiClient& past_client_;
+    ApiClient& long_poll_client_;
+    ApiClient& ring_client_;
+    ApiClient& broadcast_client_;
+    ApiClient& watch_client_;
+    std::function<void()> on_changes_;
+    ReplyCache<MemberList> members_;
+    ReplyCache<api::ReadCoordinates> coordinates_;
+    ReplyCache<api::ReadLeader> leader_;
+    ReplyCache<std::string> traces_;
+    ReplyCache<api::ReadStats> stats_;
+    ReplyCache<std::vector<api::ReadHook>> hooks_;
     ByRing<api::ReadRing> rings_;
-    ByRing<api::ReadRingStatus> agreements_;
-    std::list<Wait> waits_;
-    bool asking_ = false;  // a long poll request to the agent is in flight
-    TimePoint ask_again_at_{};
+    ByRing<api::ReadRingStatus> ring_statuses_;
+    std::list<LongPoll> long_polls_;
+    bool polling_ = false;  // a long poll request to the agent is in flight
+    TimePoint next_poll_at_{};
     std::uint64_t seen_index_ = 0;  // index of the last view received
-    Feed feed_;
+    ChangeBuffer change_buffer_;
     Bytes journal_;
-    std::uint64_t journal_begins_ = 1;
-    bool following_ = false;
-    TimePoint follow_at_{};
+    std::uint64_t journal_oldest_ = 1;
+    bool watching_ = false;
+    TimePoint retry_watch_at_{};
     bool started_ = false;  // the startup check has passed once
 };
 

@@ -38,18 +38,18 @@ namespace {
 constexpr int idle_seconds = 60;
 constexpr std::size_t max_streams = 2000;
 // Limit on a client's buffered input: one request and a few pipelined ones.
-constexpr std::size_t max_unread = std::size_t{64} * 1024;
+constexpr std::size_t max_input_bytes = std::size_t{64} * 1024;
 constexpr suseconds_t tick_microseconds = 250'000;
-constexpr auto patience_at_end = std::chrono::seconds(1);
+constexpr auto thread_exit_timeout = std::chrono::seconds(1);
 
-struct ByBase {
+struct LibeventDeleter {
     void operator()(event_base* base) const { event_base_free(base); }
     void operator()(evhttp* http) const { evhttp_free(http); }
     void operator()(event* timer) const { event_free(timer); }
 };
 
 // Returns the content type for a file name's extension, or an empty string if it is not served.
-std::string_view type_of(std::string_view name) {
+std::string_view content_type_of(std::string_view name) {
     static constexpr std::array<std::pair<std::string_view, std::string_view>, 6> types{{
         {".html", "text/html; charset=utf-8"},
         {".css", "text/css; charset=utf-8"},
@@ -65,7 +65,7 @@ std::string_view type_of(std::string_view name) {
     return {};
 }
 
-Result<int> listening(const Endpoint& endpoint) {
+Result<int> open_listener(const Endpoint& endpoint) {
     sockaddr_storage address{};
     socklen_t size = 0;
     if (endpoint.ip().size() == sizeof(in_addr)) {
@@ -86,10 +86,10 @@ Result<int> listening(const Endpoint& endpoint) {
     if (fd < 0 || ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
         ::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
         ::listen(fd, SOMAXCONN) != 0) {
-        const std::string why = errno_text(errno);
+        const std::string reason = errno_text(errno);
         if (fd >= 0)
             ::close(fd);
-        return Error{"cannot serve HTTP at " + endpoint.to_string() + ": " + why +
+        return Error{"cannot serve HTTP at " + endpoint.to_string() + ": " + reason +
                      " (see --http-addr)"};
     }
     return fd;
@@ -99,82 +99,84 @@ Result<int> listening(const Endpoint& endpoint) {
 // it responds, and would buffer without limit.
 bufferevent* bounded_connection(event_base* base) {
     bufferevent* const connection = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
-    const auto look = [](evbuffer* input, const evbuffer_cb_info*, void* its_connection) {
-        if (evbuffer_get_length(input) > max_unread)
-            ::shutdown(bufferevent_getfd(static_cast<bufferevent*>(its_connection)), SHUT_RDWR);
+    const auto check_size = [](evbuffer* input, const evbuffer_cb_info*, void* arg) {
+        if (evbuffer_get_length(input) > max_input_bytes)
+            ::shutdown(bufferevent_getfd(static_cast<bufferevent*>(arg)), SHUT_RDWR);
     };
     if (connection != nullptr)
-        evbuffer_add_cb(bufferevent_get_input(connection), look, connection);
+        evbuffer_add_cb(bufferevent_get_input(connection), check_size, connection);
     return connection;
 }
 
-Endpoint address_of(int fd, const Endpoint& wanted) {
+Endpoint address_of(int fd, const Endpoint& requested) {
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size);
-    return wanted.with_port(ntohs(address.ss_family == AF_INET
-                                      ? reinterpret_cast<const sockaddr_in&>(address).sin_port
-                                      : reinterpret_cast<const sockaddr_in6&>(address).sin6_port));
+    return requested.with_port(ntohs(
+        address.ss_family == AF_INET ? reinterpret_cast<const sockaddr_in&>(address).sin_port
+                                     : reinterpret_cast<const sockaddr_in6&>(address).sin6_port));
 }
 
 }  // namespace
 
-struct Server::Parts {
+struct Server::Impl {
     Config config;
-    std::unique_ptr<event_base, ByBase> base;
-    net::Clock clock;  // for the HTTP thread only
+    std::unique_ptr<event_base, LibeventDeleter> base;
+    os::Clock clock;  // for the HTTP thread only
     // One per field of Routes::Connections.
-    std::array<std::unique_ptr<Upstream>, std::tuple_size_v<Descriptors>> upstreams;
-    std::unique_ptr<Site> site;
-    std::unique_ptr<Streams> streams;
-    std::unique_ptr<evhttp, ByBase> http;
-    std::unique_ptr<event, ByBase> ticks;
+    std::array<std::unique_ptr<ApiClient>, std::tuple_size_v<Descriptors>> api_clients;
+    std::unique_ptr<Routes> routes;
+    std::unique_ptr<SseStreams> streams;
+    std::unique_ptr<evhttp, LibeventDeleter> http;
+    std::unique_ptr<event, LibeventDeleter> tick_timer;
     evconnlistener* listener = nullptr;  // owned by `http`
     bool accepting = true;
-    int idle_events = 0;  // number of events when there is no client
-    int stop_fd = -1;     // closed to stop the thread
-    int stopped_fd = -1;  // the other end of that pipe
+    int idle_events = 0;     // number of events when there is no client
+    int stop_write_fd = -1;  // closed to stop the thread
+    int stop_read_fd = -1;   // the other end of that pipe
 
     std::mutex mutex;
-    std::condition_variable ended;
-    bool has_ended = false;
+    std::condition_variable exited;
+    bool has_exited = false;
 
     bool open(int fd, const Descriptors& descriptors);
     void run();
     void serve(evhttp_request* request) const;
     void serve_file(evhttp_request* request, const std::string& path) const;
     std::size_t clients() const;
-    void count();
-    void look_after() const;
+    void on_accept();
+    void start_ticking() const;
     void stop_accepting();
-    void cannot_accept(const std::string& why);
+    void on_accept_error(const std::string& reason);
     void tick();
 
-    static thread_local Parts* of_this_thread;
+    static thread_local Impl* this_thread_impl;
 };
 
-thread_local Server::Parts* Server::Parts::of_this_thread = nullptr;
+thread_local Server::Impl* Server::Impl::this_thread_impl = nullptr;
 
-bool Server::Parts::open(int fd, const Descriptors& descriptors) {
+bool Server::Impl::open(int fd, const Descriptors& descriptors) {
     base.reset(event_base_new());
     if (!base)
         return false;
-    for (std::size_t i = 0; i < upstreams.size(); ++i)
-        upstreams[i] = std::make_unique<Upstream>(base.get(), clock, descriptors[i]);
-    const auto& [questions, past, waits, rings, inquiries, changes] = upstreams;
-    site = std::make_unique<Site>(
-        clock, Site::Connections{*questions, *past, *waits, *rings, *inquiries, *changes}, [this] {
+    for (std::size_t i = 0; i < api_clients.size(); ++i)
+        api_clients[i] = std::make_unique<ApiClient>(base.get(), clock, descriptors[i]);
+    const auto& [current, past, long_poll, rings, broadcast, changes] = api_clients;
+    routes = std::make_unique<Routes>(
+        clock, Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes},
+        [this] {
             if (streams)
-                streams->fed();
+                streams->on_changes();
         });
-    streams = std::make_unique<Streams>(clock, *site);
+    streams = std::make_unique<SseStreams>(clock, *routes);
     http.reset(evhttp_new(base.get()));
     listener = evconnlistener_new(base.get(), nullptr, nullptr, LEV_OPT_CLOSE_ON_FREE, 0, fd);
     if (!http || listener == nullptr || evhttp_bind_listener(http.get(), listener) == nullptr)
         return false;
     // The callback's argument belongs to evhttp, so find this object through the thread-local.
-    evconnlistener_set_error_cb(
-        listener, [](evconnlistener*, void*) { of_this_thread->cannot_accept(errno_text(errno)); });
+    evconnlistener_set_error_cb(listener, [](evconnlistener*, void*) {
+        this_thread_impl->on_accept_error(errno_text(errno));
+    });
     // Let all methods through, so that serve() rejects them with its own error message.
     evhttp_set_allowed_methods(http.get(), EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST |
                                                EVHTTP_REQ_PUT | EVHTTP_REQ_DELETE |
@@ -186,28 +188,27 @@ bool Server::Parts::open(int fd, const Descriptors& descriptors) {
     evhttp_set_timeout(http.get(), idle_seconds);
     evhttp_set_gencb(
         http.get(),
-        [](evhttp_request* request, void* parts) { static_cast<Parts*>(parts)->serve(request); },
+        [](evhttp_request* request, void* impl) { static_cast<Impl*>(impl)->serve(request); },
         this);
     evhttp_set_bevcb(
         http.get(),
-        [](event_base* of, void* parts) {
-            static_cast<Parts*>(parts)->count();
-            return bounded_connection(of);
+        [](event_base* connection_base, void* impl) {
+            static_cast<Impl*>(impl)->on_accept();
+            return bounded_connection(connection_base);
         },
         this);
-    ticks.reset(event_new(
+    tick_timer.reset(event_new(
         base.get(), -1, EV_PERSIST,
-        [](evutil_socket_t, std::int16_t, void* parts) { static_cast<Parts*>(parts)->tick(); },
-        this));
+        [](evutil_socket_t, std::int16_t, void* impl) { static_cast<Impl*>(impl)->tick(); }, this));
     std::array<int, 2> ends{};
-    if (!ticks || ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0)
+    if (!tick_timer || ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0)
         return false;
-    stopped_fd = ends[0];
-    stop_fd = ends[1];
+    stop_read_fd = ends[0];
+    stop_write_fd = ends[1];
     return event_base_once(
-               base.get(), stopped_fd, EV_READ,
-               [](evutil_socket_t, std::int16_t, void* its_base) {
-                   event_base_loopbreak(static_cast<event_base*>(its_base));
+               base.get(), stop_read_fd, EV_READ,
+               [](evutil_socket_t, std::int16_t, void* arg) {
+                   event_base_loopbreak(static_cast<event_base*>(arg));
                },
                base.get(), nullptr) == 0;
 }
@@ -215,85 +216,90 @@ bool Server::Parts::open(int fd, const Descriptors& descriptors) {
 // Estimates the number of clients, erring high, because evhttp does not report it. A client that is
 // sending or receiving has an event and a timeout. A waiting long poll or stream has neither and is
 // counted separately.
-std::size_t Server::Parts::clients() const {
+std::size_t Server::Impl::clients() const {
     const int events = event_base_get_num_events(base.get(), EVENT_BASE_COUNT_ADDED);
-    return static_cast<std::size_t>(std::max(0, events - idle_events)) / 2 + site->waits() +
+    return static_cast<std::size_t>(std::max(0, events - idle_events)) / 2 + routes->long_polls() +
            streams->size();
 }
 
 // Pauses accepting at least until the next tick.
-void Server::Parts::stop_accepting() {
+void Server::Impl::stop_accepting() {
     evconnlistener_disable(listener);
     accepting = false;
 }
 
-void Server::Parts::cannot_accept(const std::string& why) {
+void Server::Impl::on_accept_error(const std::string& reason) {
     stop_accepting();
-    look_after();
+    start_ticking();
     const std::lock_guard lock(mutex);
     if (config.warn)
-        config.warn("cannot accept a client of HTTP: " + why + " (are descriptors running out?)");
+        config.warn("cannot accept a client of HTTP: " + reason +
+                    " (are descriptors running out?)");
 }
 
-void Server::Parts::count() {
-    if (accepting && clients() >= config.connections)
+void Server::Impl::on_accept() {
+    if (accepting && clients() >= config.max_connections)
         stop_accepting();
-    look_after();
+    start_ticking();
 }
 
 // Starts the tick timer unless it is running.
-void Server::Parts::look_after() const {
-    if (event_pending(ticks.get(), EV_TIMEOUT, nullptr) == 0) {
+void Server::Impl::start_ticking() const {
+    if (event_pending(tick_timer.get(), EV_TIMEOUT, nullptr) == 0) {
         const timeval interval{0, tick_microseconds};
-        event_add(ticks.get(), &interval);
+        event_add(tick_timer.get(), &interval);
     }
 }
 
 // Runs only while there are clients or accepting is paused, so that an idle agent does not wake up.
-void Server::Parts::tick() {
-    if (!accepting && clients() < config.connections) {
+void Server::Impl::tick() {
+    if (!accepting && clients() < config.max_connections) {
         evconnlistener_enable(listener);
         accepting = true;
     }
-    site->turn(clock.now());
-    streams->turn(clock.now());
+    routes->tick(clock.now());
+    streams->tick(clock.now());
     if (accepting && clients() == 0)
-        event_del(ticks.get());
+        event_del(tick_timer.get());
 }
 
-void Server::Parts::serve(evhttp_request* request) const {
+void Server::Impl::serve(evhttp_request* request) const {
     const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     if (!is_head && evhttp_request_get_command(request) != EVHTTP_REQ_GET)
-        return send(request, refusal(wrong_method, "only GET and HEAD are possible here"));
+        return send(request,
+                    error_response(method_not_allowed, "only GET and HEAD are possible here"));
     // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");
-    if (!host.empty() && !is_own_host(host, config.names))
-        return send(request, refusal(forbidden,
-                                     "this agent does not go by that name: ask for it by its "
-                                     "address, or add the name to http_names"));
+    if (!host.empty() && !is_allowed_host(host, config.names))
+        return send(request,
+                    error_response(forbidden,
+                                   "this agent does not go by that name: ask for it by its "
+                                   "address, or add the name to http_names"));
     const Result<Target> target = read_target(request);
     if (!target)
-        return send(request, refusal(bad_request, target.error().text));
+        return send(request, error_response(bad_request, target.error().text));
     if (target->path == "/v1/watch") {
-        Result<WatchQuestion> question =
-            watch_question(target->parameters, header(request, "Last-Event-ID"));
-        if (!question)
-            return send(request, refusal(bad_request, question.error().text));
+        Result<WatchQuery> query =
+            parse_watch_query(target->parameters, header(request, "Last-Event-ID"));
+        if (!query)
+            return send(request, error_response(bad_request, query.error().text));
         if (is_head)
-            return send(request, refusal(wrong_method, "only GET is possible here"));
+            return send(request, error_response(method_not_allowed, "only GET is possible here"));
         if (streams->size() >= max_streams)
-            return send(request, refusal(unavailable, std::to_string(streams->size()) +
-                                                          " clients follow the history already, "
-                                                          "which is the limit: try later"));
-        return streams->add(request, *std::move(question));
+            return send(request,
+                        error_response(unavailable, std::to_string(streams->size()) +
+                                                        " clients follow the history already, "
+                                                        "which is the limit: try later"));
+        return streams->add(request, *std::move(query));
     }
-    const bool known = site->answer(target->path, target->parameters,
-                                    [request](const Answer& answer) { send(request, answer); });
+    const bool known =
+        routes->handle(target->path, target->parameters,
+                       [request](const Response& response) { send(request, response); });
     if (!known)
         serve_file(request, target->path);
 }
 
-void Server::Parts::serve_file(evhttp_request* request, const std::string& path) const {
+void Server::Impl::serve_file(evhttp_request* request, const std::string& path) const {
     constexpr std::string_view description = "/v1/openapi.yaml";
     const std::string name = path == "/"           ? "index.html"
                              : path == description ? "openapi.yaml"
@@ -302,18 +308,18 @@ void Server::Parts::serve_file(evhttp_request* request, const std::string& path)
         !name.empty() && name[0] != '.' && std::all_of(name.begin(), name.end(), [](char c) {
             return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
         });
-    const std::string_view type = plain ? type_of(name) : std::string_view();
-    const std::string refused = "there is nothing at '" + path + "'" +
+    const std::string_view type = plain ? content_type_of(name) : std::string_view();
+    const std::string message = "there is nothing at '" + path + "'" +
                                 (config.files.empty() ? ": this agent has no page (see http_files)"
                                                       : " (see /v1/openapi.yaml)");
     if (type.empty() || config.files.empty())
-        return send(request, refusal(not_found, refused));
+        return send(request, error_response(not_found, message));
     const int fd = ::open((config.files + "/" + name).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     struct stat status {};
     if (fd < 0 || ::fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
         if (fd >= 0)
             ::close(fd);
-        return send(request, refusal(not_found, refused));
+        return send(request, error_response(not_found, message));
     }
     set_headers(request, type);
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
@@ -322,27 +328,27 @@ void Server::Parts::serve_file(evhttp_request* request, const std::string& path)
     send(request, 200, body.get());
 }
 
-void Server::Parts::run() {
+void Server::Impl::run() {
     // Block SIGPIPE, so that a write to a disconnected client fails with an error. All other
     // signals are already blocked.
     sigset_t pipe;
     sigemptyset(&pipe);
     sigaddset(&pipe, SIGPIPE);
     pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
-    of_this_thread = this;
+    this_thread_impl = this;
     idle_events = event_base_get_num_events(base.get(), EVENT_BASE_COUNT_ADDED);
     event_base_dispatch(base.get());
     streams.reset();
     http.reset();
-    site.reset();
-    for (std::unique_ptr<Upstream>& each : upstreams)
+    routes.reset();
+    for (std::unique_ptr<ApiClient>& each : api_clients)
         each.reset();
-    ticks.reset();
+    tick_timer.reset();
     base.reset();
-    ::close(stopped_fd);
+    ::close(stop_read_fd);
     const std::lock_guard lock(mutex);
-    has_ended = true;
-    ended.notify_all();
+    has_exited = true;
+    exited.notify_all();
 }
 
 Server::Server() = default;
@@ -352,32 +358,32 @@ Server::~Server() {
 }
 
 std::optional<Error> Server::start(const Config& config, const Descriptors& descriptors) {
-    const Result<int> fd = listening(config.listen);
+    const Result<int> fd = open_listener(config.listen);
     if (!fd) {
         for (const int descriptor : descriptors)
             ::close(descriptor);
         return fd.error();
     }
     bound_ = address_of(*fd, config.listen);
-    auto parts = std::make_shared<Parts>();
-    parts->config = config;
-    if (!parts->open(*fd, descriptors))
+    auto impl = std::make_shared<Impl>();
+    impl->config = config;
+    if (!impl->open(*fd, descriptors))
         return Error{"cannot serve HTTP at " + config.listen.to_string() +
                      ": out of memory or descriptors"};
-    parts_ = parts;
-    std::thread([parts] { parts->run(); }).detach();
+    impl_ = impl;
+    std::thread([impl] { impl->run(); }).detach();
     return std::nullopt;
 }
 
 void Server::stop() {
-    if (!parts_)
+    if (!impl_)
         return;
-    ::close(parts_->stop_fd);
-    std::unique_lock lock(parts_->mutex);
-    parts_->ended.wait_for(lock, patience_at_end, [this] { return parts_->has_ended; });
-    parts_->config.warn = nullptr;  // the logger may be destroyed after this
+    ::close(impl_->stop_write_fd);
+    std::unique_lock lock(impl_->mutex);
+    impl_->exited.wait_for(lock, thread_exit_timeout, [this] { return impl_->has_exited; });
+    impl_->config.warn = nullptr;  // the logger may be destroyed after this
     lock.unlock();
-    parts_.reset();
+    impl_.reset();
 }
 
 }  // namespace muster::http

@@ -25,7 +25,7 @@ struct Config {
     Endpoint listen;                 // port 0 picks a free port
     std::vector<std::string> names;  // allowed Host names, besides addresses and localhost
     std::string files;               // the page's directory; empty disables the page
-    std::size_t connections = 2000;
+    std::size_t max_connections = 2000;
     // Logs a warning, which may repeat. Called on the HTTP thread, never after stop() returns.
     std::function<void(const std::string& text)> warn = {};
 };
@@ -47,8 +47,8 @@ public:
     const Endpoint& bound() const { return bound_; }
 
 private:
-    struct Parts;
-    std::shared_ptr<Parts> parts_;  // shared with the HTTP thread
+    struct Impl;
+    std::shared_ptr<Impl> impl_;  // shared with the HTTP thread
     Endpoint bound_;
 };
 

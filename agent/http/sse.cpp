@@ -14,11 +14,11 @@ namespace muster::http {
 
 namespace {
 
-constexpr Duration quiet = std::chrono::seconds(15);
+constexpr Duration keepalive_interval = std::chrono::seconds(15);
 // Approximate maximum size of a chunk.
 constexpr std::size_t chunk_size = std::size_t{64} * 1024;
 
-std::string record(std::string_view journal, const FedChange& change) {
+std::string record(std::string_view journal, const BufferedChange& change) {
     std::string text = "id: " + event_id(journal, change.seq) + "\nevent: ";
     return text.append(change.event).append("\ndata: ").append(change.json).append("\n\n");
 }
@@ -27,28 +27,28 @@ std::string gap_record(std::uint64_t from, std::optional<std::uint64_t> to) {
     return "event: gap\ndata: " + api::gap_json(from, to) + "\n";
 }
 
-bool is_wanted(const hooks::Interest& interest, const FedChange& change) {
-    return change.kind && interest.wants(*change.kind, change.subject);
+bool is_subscribed(const hooks::EventSet& event_set, const BufferedChange& change) {
+    return change.kind && event_set.contains(*change.kind, change.subject);
 }
 
 }  // namespace
 
-struct Streams::Stream : std::enable_shared_from_this<Stream> {
+struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
     evhttp_request* request = nullptr;  // null once the client has disconnected
-    hooks::Interest interest;
+    hooks::EventSet event_set;
     Bytes journal;           // the journal that `next` refers to; empty if not known yet
     std::uint64_t next = 0;  // 0: start with the next change
     // Whether `next` has been checked against the range of existing changes.
-    bool placed = false;
+    bool positioned = false;
     bool from_oldest = false;  // start at the oldest change, without reporting a gap
     bool sending = false;
-    bool asking = false;  // a journal read is in flight
+    bool catching_up = false;  // a journal read is in flight
     TimePoint sent_at{};
-    Streams* owner = nullptr;
+    SseStreams* owner = nullptr;
 };
 
-Streams::~Streams() {
-    for (const auto& stream : all_) {
+SseStreams::~SseStreams() {
+    for (const auto& stream : streams_) {
         stream->owner = nullptr;
         if (evhttp_request* const request = std::exchange(stream->request, nullptr)) {
             if (evhttp_connection* const connection = evhttp_request_get_connection(request))
@@ -58,76 +58,77 @@ Streams::~Streams() {
     }
 }
 
-void Streams::add(evhttp_request* request, WatchQuestion question) {
+void SseStreams::add(evhttp_request* request, WatchQuery query) {
     const auto stream = std::make_shared<Stream>();
     stream->request = request;
-    stream->interest = std::move(question.interest);
-    stream->journal = std::move(question.journal);
-    stream->next = question.from ? std::max<std::uint64_t>(1, *question.from)
-                                 : site_.feed().next().value_or(0);
-    stream->from_oldest = question.from == 0;
+    stream->event_set = std::move(query.event_set);
+    stream->journal = std::move(query.journal);
+    stream->next = query.from ? std::max<std::uint64_t>(1, *query.from)
+                              : routes_.change_buffer().next().value_or(0);
+    stream->from_oldest = query.from == 0;
     stream->owner = this;
-    all_.insert(stream);
+    streams_.insert(stream);
     set_headers(request, "text/event-stream");
     evhttp_connection_set_closecb(
         evhttp_request_get_connection(request),
-        [](evhttp_connection*, void* gone) {
-            const auto self = static_cast<Stream*>(gone)->shared_from_this();
+        [](evhttp_connection*, void* arg) {
+            const auto self = static_cast<Stream*>(arg)->shared_from_this();
             // If evhttp has detached the request from its connection, it must be ended here.
             // Otherwise evhttp frees it with the connection.
-            evhttp_request* const parted = std::exchange(self->request, nullptr);
-            if (parted != nullptr && evhttp_request_get_connection(parted) == nullptr)
-                evhttp_send_reply_end(parted);
+            evhttp_request* const detached = std::exchange(self->request, nullptr);
+            if (detached != nullptr && evhttp_request_get_connection(detached) == nullptr)
+                evhttp_send_reply_end(detached);
             if (self->owner != nullptr)
-                self->owner->all_.erase(self);
+                self->owner->streams_.erase(self);
         },
         stream.get());
     evhttp_send_reply_start(request, 200, "OK");
     send(stream, ": muster\n\n");
 }
 
-void Streams::fed() {
+void SseStreams::on_changes() {
     // Iterate over a copy, which keeps alive any stream that closes during the loop.
-    for (const auto& stream : std::set(all_))
-        go_on(stream);
+    for (const auto& stream : std::set(streams_))
+        advance(stream);
 }
 
-void Streams::turn(TimePoint moment) {
-    for (const auto& stream : std::set(all_)) {
-        if (!stream->sending && moment - stream->sent_at >= quiet)
+void SseStreams::tick(TimePoint now) {
+    for (const auto& stream : std::set(streams_)) {
+        if (!stream->sending && now - stream->sent_at >= keepalive_interval)
             send(stream, ": still here\n\n");
     }
 }
 
-void Streams::go_on(const std::shared_ptr<Stream>& stream) {
-    if (stream->request == nullptr || stream->sending || stream->asking || site_.journal().empty())
+void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
+    if (stream->request == nullptr || stream->sending || stream->catching_up ||
+        routes_.journal().empty())
         return;
     if (stream->journal.empty())
-        stream->journal = site_.journal();
+        stream->journal = routes_.journal();
     std::string text;
-    if (stream->journal != site_.journal()) {
+    if (stream->journal != routes_.journal()) {
         text = gap_record(stream->next, std::nullopt);
-        stream->journal = site_.journal();
-        stream->next = site_.journal_begins();
+        stream->journal = routes_.journal();
+        stream->next = routes_.journal_oldest();
     }
-    const Feed& feed = site_.feed();
+    const ChangeBuffer& buffer = routes_.change_buffer();
     if (stream->next == 0) {
-        if (!feed.oldest())
+        if (!buffer.oldest())
             return;
-        stream->next = *feed.oldest();  // the buffer was empty when the client connected
+        stream->next = *buffer.oldest();  // the buffer was empty when the client connected
     }
-    if (!feed.oldest() || stream->next < *feed.oldest() ||
-        (!stream->placed && stream->next > *feed.next())) {
+    if (!buffer.oldest() || stream->next < *buffer.oldest() ||
+        (!stream->positioned && stream->next > *buffer.next())) {
         if (!text.empty())
             return send(stream, text);
         return catch_up(stream);
     }
-    stream->placed = true;
+    stream->positioned = true;
     while (text.size() < chunk_size) {
-        const FedChange* const change = feed.find(stream->next);
+        const BufferedChange* const change = buffer.find(stream->next);
         if (change == nullptr)
             break;
-        if (is_wanted(stream->interest, *change))
+        if (is_subscribed(stream->event_set, *change))
             text += record(stream->journal, *change);
         ++stream->next;
     }
@@ -135,14 +136,14 @@ void Streams::go_on(const std::shared_ptr<Stream>& stream) {
         send(stream, text);
 }
 
-void Streams::catch_up(const std::shared_ptr<Stream>& stream) {
-    stream->asking = true;
-    site_.changes_from(stream->next, [stream](const Result<api::ReadHistory>& page) {
-        stream->asking = false;
+void SseStreams::catch_up(const std::shared_ptr<Stream>& stream) {
+    stream->catching_up = true;
+    routes_.changes_from(stream->next, [stream](const Result<api::ReadHistory>& page) {
+        stream->catching_up = false;
         if (stream->request == nullptr || stream->owner == nullptr || !page)
             return;  // a failed read is retried after the next change or keep-alive
         const std::uint64_t end = page->newest + 1;
-        if (!std::exchange(stream->placed, true))
+        if (!std::exchange(stream->positioned, true))
             stream->next = stream->from_oldest ? page->oldest : std::min(stream->next, end);
         std::string text;
         if (stream->next < page->oldest) {
@@ -150,12 +151,12 @@ void Streams::catch_up(const std::shared_ptr<Stream>& stream) {
             stream->next = page->oldest;
         }
         bool has_room = true;
-        for (const api::ReadChange& each : page->changes) {
+        for (const history::ChangeRecord& each : page->changes) {
             has_room = text.size() < chunk_size;
             if (!has_room)
                 break;
-            const FedChange change = http::fed(each);
-            if (is_wanted(stream->interest, change))
+            const BufferedChange change = http::to_buffered_change(each);
+            if (is_subscribed(stream->event_set, change))
                 text += record(stream->journal, change);
             stream->next = std::max(stream->next, each.seq + 1);
         }
@@ -163,23 +164,23 @@ void Streams::catch_up(const std::shared_ptr<Stream>& stream) {
             stream->next = std::max(stream->next, std::min(page->next, end));
         if (!text.empty())
             stream->owner->send(stream, text);
-        else if (page->more || stream->owner->site_.feed().find(stream->next) != nullptr)
-            stream->owner->go_on(stream);
+        else if (page->more || stream->owner->routes_.change_buffer().find(stream->next) != nullptr)
+            stream->owner->advance(stream);
     });
 }
 
-void Streams::send(const std::shared_ptr<Stream>& stream, const std::string& text) {
+void SseStreams::send(const std::shared_ptr<Stream>& stream, const std::string& text) {
     stream->sending = true;
     stream->sent_at = clock_.now();
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> chunk(evbuffer_new(), &evbuffer_free);
     evbuffer_add(chunk.get(), text.data(), text.size());
     evhttp_send_reply_chunk_with_cb(
         stream->request, chunk.get(),
-        [](evhttp_connection*, void* sent) {
-            const auto self = static_cast<Stream*>(sent)->shared_from_this();
+        [](evhttp_connection*, void* arg) {
+            const auto self = static_cast<Stream*>(arg)->shared_from_this();
             self->sending = false;
             if (self->owner != nullptr)
-                self->owner->go_on(self);
+                self->owner->advance(self);
         },
         stream.get());
 }

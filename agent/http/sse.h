@@ -21,31 +21,31 @@ struct evhttp_request;
 
 namespace muster::http {
 
-class Streams {
+class SseStreams {
 public:
     // REQUIRES: `clock` and `routes` outlive this object.
-    Streams(net::Clock& clock, Site& site) : clock_(clock), site_(site) {}
-    ~Streams();
-    Streams(const Streams&) = delete;
-    Streams& operator=(const Streams&) = delete;
+    SseStreams(os::Clock& clock, Routes& routes) : clock_(clock), routes_(routes) {}
+    ~SseStreams();
+    SseStreams(const SseStreams&) = delete;
+    SseStreams& operator=(const SseStreams&) = delete;
 
     // Takes ownership of the request and starts its stream.
-    void add(evhttp_request* request, WatchQuestion question);
+    void add(evhttp_request* request, WatchQuery query);
     // Sends new changes to all streams. Call when the change buffer has been updated.
-    void fed();
+    void on_changes();
     // Sends a keep-alive comment to idle streams. Call periodically.
-    void turn(TimePoint moment);
-    std::size_t size() const { return all_.size(); }
+    void tick(TimePoint now);
+    std::size_t size() const { return streams_.size(); }
 
 private:
     struct Stream;
-    void go_on(const std::shared_ptr<Stream>& stream);
+    void advance(const std::shared_ptr<Stream>& stream);
     void catch_up(const std::shared_ptr<Stream>& stream);
     void send(const std::shared_ptr<Stream>& stream, const std::string& text);
 
-    net::Clock& clock_;
-    Site& site_;
-    std::set<std::shared_ptr<Stream>> all_;
+    os::Clock& clock_;
+    Routes& routes_;
+    std::set<std::shared_ptr<Stream>> streams_;
 };
 
 }  // namespace muster::http

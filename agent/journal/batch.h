@@ -20,23 +20,23 @@ struct Batch {
     std::vector<history::Change> changes;
     // The agent's current member list. Its differences from the journal's list are recorded as
     // changes with the given cause.
-    struct Whole {
-        history::View view;
+    struct FullView {
+        history::MemberSnapshot members;
         Bytes cause;
         std::int64_t wall_ns = 0;
         std::int64_t clock_ns = 0;
-        bool is_for_hooks = true;  // false if the hooks have already seen these members
+        bool notify_hooks = true;  // false if the hooks have already seen these members
     };
-    std::optional<Whole> whole = std::nullopt;
+    std::optional<FullView> full_view = std::nullopt;
 
     // Each written change gets a delivery for every matching route. Null means no hooks.
-    std::shared_ptr<const Routes> routes = nullptr;
+    std::shared_ptr<const history::HookRoutes> routes = nullptr;
     // Deletes the outbox rows of hooks that are not in `routes`. Set after a start or a reload.
-    bool forgets_others = false;
+    bool prune_hooks = false;
     // When pruning, the rows of these hooks are deleted even if they are in `routes` again. They
     // still get deliveries for this batch's changes.
-    std::set<std::string> gone = {};
-    std::vector<Outcome> outcomes = {};
+    std::set<std::string> removed_hooks = {};
+    std::vector<history::DeliveryOutcome> outcomes = {};
     // Hooks to notify of events lost to a full queue. Each that lost any gets a delivery of a
     // Kind::Gap change with its name as the subject, and its count is reset.
     std::vector<std::string> resync = {};

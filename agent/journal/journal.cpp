@@ -6,42 +6,42 @@
 #include "agent/journal/journal_db.h"
 #include "agent/os/worker_thread.h"
 
-namespace muster {
+namespace muster::journal {
 
 namespace {
 
-constexpr std::size_t most_questions = 32;  // per Reader
-constexpr Duration write_patience_at_end = std::chrono::seconds(1);
-constexpr Duration first_retry = std::chrono::seconds(1);
-constexpr Duration last_retry = std::chrono::seconds(60);
+constexpr std::size_t max_pending_reads = 32;  // per Reader
+constexpr Duration shutdown_timeout = std::chrono::seconds(1);
+constexpr Duration min_backoff = std::chrono::seconds(1);
+constexpr Duration max_backoff = std::chrono::seconds(60);
 
-Error too_many_questions() {
+Error too_many_reads() {
     return Error{"too many questions about the history are being answered: ask again in a moment"};
 }
 
 }  // namespace
 
 // A batch and its result. The worker owns the result fields until it reports the ticket or is idle.
-struct Journaling::Write {
-    journal::Batch batch;
-    std::optional<Result<journal::Put>> outcome;  // of the last attempt
-    std::string id;                               // id of the journal written to
-    std::uint64_t bytes = 0;                      // file size after the write
+struct Journal::Write {
+    Batch batch;
+    std::optional<Result<history::AppendResult>> outcome;  // of the last attempt
+    std::string id;                                        // id of the journal written to
+    std::uint64_t bytes = 0;                               // file size after the write
     std::map<std::string, std::size_t> dead_letters;
 };
 
-Journaling::Journaling(net::Clock& clock, Post post, Say say, Look look,
-                       std::function<void()> ended)
+Journal::Journal(os::Clock& clock, Post post, LogFn log, MembersFn get_members,
+                 std::function<void()> on_done)
     : clock_(clock),
       post_(std::move(post)),
-      say_(std::move(say)),
-      look_(std::move(look)),
-      ended_(std::move(ended)) {}
+      log_(std::move(log)),
+      get_members_(std::move(get_members)),
+      on_done_(std::move(on_done)) {}
 
-Journaling::~Journaling() = default;
+Journal::~Journal() = default;
 
-std::optional<Error> Journaling::open(const std::string& directory,
-                                      const history::Retention& configured) {
+std::optional<Error> Journal::open(const std::string& directory,
+                                   const history::Retention& configured) {
     history::Retention retention = configured;
     if (directory.empty()) {
         constexpr std::uint64_t in_memory = 1ULL << 20U;
@@ -49,41 +49,42 @@ std::optional<Error> Journaling::open(const std::string& directory,
     } else {
         path_ = directory + "/journal.db";
     }
-    Result<journal::JournalDb::Opened> opened = journal::JournalDb::open(path_, retention);
+    Result<JournalDb::Opened> opened = JournalDb::open(path_, retention);
     if (!opened)
         return opened.error();
-    for (const std::string& note : opened->notes)
-        say_(Notice::Level::Error, note);
+    for (const std::string& warning : opened->warnings)
+        log_(Notice::Level::Error, warning);
     db_ = std::move(opened->db);
     id_ = db_->id();
     bytes_ = db_->bytes();
     dead_letters_ = db_->dead_letters();
-    worker_ = std::make_unique<store::Worker>(
-        3 * most_questions + 1, [this](std::uint64_t ticket, const std::optional<Error>&) {
-            post_([this, ticket] { ended(ticket); });
+    worker_ = std::make_unique<os::WorkerThread>(
+        3 * max_pending_reads + 1, [this](std::uint64_t ticket, const std::optional<Error>&) {
+            post_([this, ticket] { on_done(ticket); });
         });
     if (opened->failure) {
-        trouble_ = opened->failure->text;
-        say_(Notice::Level::Error,
-             trouble_ + "; membership goes on, and the history is written once that is possible");
+        last_error_ = opened->failure->text;
+        log_(
+            Notice::Level::Error,
+            last_error_ + "; membership goes on, and the history is written once that is possible");
     }
     return std::nullopt;
 }
 
-void Journaling::part_from_another() {
-    if (const std::optional<Error> error = db_->rename())
-        say_(Notice::Level::Error,
+void Journal::assign_new_id() {
+    if (const std::optional<Error> error = db_->assign_new_id())
+        log_(Notice::Level::Error,
              "the journal keeps the id that it had under this agent's former name, so hooks of two "
              "hosts may be given one MUSTER_KEY: " +
                  error->text + " (delete " + path_ + " while musterd is stopped)");
     id_ = db_->id();
 }
 
-std::vector<cluster::HeardEvent> Journaling::newest_events() const {
-    journal::Question last;
+std::vector<cluster::IncomingEvent> Journal::recent_user_events() const {
+    history::Query last;
     last.newest = true;
-    Result<journal::Page> page = db_->read(last);
-    std::vector<cluster::HeardEvent> events;
+    Result<history::Page> page = db_->read(last);
+    std::vector<cluster::IncomingEvent> events;
     for (history::Change& change : page ? page->changes : std::vector<history::Change>()) {
         if (change.kind == history::Kind::UserEvent)
             events.push_back({change.number, std::move(change.subject), std::move(change.payload)});
@@ -91,53 +92,53 @@ std::vector<cluster::HeardEvent> Journaling::newest_events() const {
     return events;
 }
 
-cluster::LamportTime Journaling::unwritten_event() const {
-    cluster::LamportTime earliest = cluster::lamport_end;
-    const auto look = [&](const std::vector<history::Change>& changes) {
+cluster::LamportTime Journal::earliest_unwritten_ltime() const {
+    cluster::LamportTime earliest = cluster::max_lamport_time;
+    const auto scan = [&](const std::vector<history::Change>& changes) {
         for (const history::Change& change : changes) {
             if (change.kind == history::Kind::UserEvent)
                 earliest = std::min(earliest, change.number);
         }
     };
-    look(waiting_);
+    scan(pending_changes_);
     if (write_)
-        look(write_->batch.changes);
+        scan(write_->batch.changes);
     return earliest;
 }
 
-void Journaling::record(history::Change change) {
+void Journal::record(history::Change change) {
     if (!worker_)
         return;
     // Once one change is lost, drop the rest too. The reconciliation after the gap covers them.
-    if (lost_ > 0 || waiting_.size() >= most_waiting) {
+    if (lost_ > 0 || pending_changes_.size() >= max_pending_changes) {
         if (lost_++ == 0)
-            say_(Notice::Level::Error,
+            log_(Notice::Level::Error,
                  "the history is written too slowly (is the disk slow, or full?): changes are left "
                  "out of it, and counted");
-        ++lost_in_all_;
+        ++total_lost_;
         return;
     }
     const TimePoint now = clock_.now();
     change.clock_ns = now.time_since_epoch().count();
     change.wall_ns = clock_.wall(now);
-    waiting_.push_back(std::move(change));
+    pending_changes_.push_back(std::move(change));
     ++recorded_;
 }
 
-bool Journaling::has_work() const {
-    return !waiting_.empty() || lost_ > 0 || compare_ || has_new_routes_ || !outcomes_.empty() ||
-           !resync_.empty();
+bool Journal::has_work() const {
+    return !pending_changes_.empty() || lost_ > 0 || reconcile_ || has_new_routes_ ||
+           !outcomes_.empty() || !resync_.empty();
 }
 
-std::shared_ptr<Journaling::Write> Journaling::next_write(TimePoint now) {
+std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
     auto write = std::make_shared<Write>();
-    journal::Batch& batch = write->batch;
+    Batch& batch = write->batch;
     batch.wall_ns = clock_.wall(now);
     batch.clock_ns = now.time_since_epoch().count();
-    batch.changes = std::exchange(waiting_, {});
+    batch.changes = std::exchange(pending_changes_, {});
     batch.routes = routes_;
-    batch.forgets_others = std::exchange(has_new_routes_, false);
-    batch.gone = std::exchange(gone_, {});
+    batch.prune_hooks = std::exchange(has_new_routes_, false);
+    batch.removed_hooks = std::exchange(removed_hooks_, {});
     batch.outcomes = std::exchange(outcomes_, {});
     batch.resync = std::exchange(resync_, {});
     if (lost_ > 0) {
@@ -147,16 +148,16 @@ std::shared_ptr<Journaling::Write> Journaling::next_write(TimePoint now) {
         gap.wall_ns = batch.wall_ns;
         gap.clock_ns = batch.clock_ns;
         batch.changes.push_back(std::move(gap));
-        compare_ = {history::cause_resync};
+        reconcile_ = {history::cause_resync};
     }
-    if (const auto compare = std::exchange(compare_, std::nullopt)) {
-        batch.whole = journal::Batch::Whole{look_(), Bytes(compare->cause), batch.wall_ns,
-                                            batch.clock_ns, compare->is_for_hooks};
+    if (const auto reconcile = std::exchange(reconcile_, std::nullopt)) {
+        batch.full_view = Batch::FullView{get_members_(), Bytes(reconcile->cause), batch.wall_ns,
+                                          batch.clock_ns, reconcile->notify_hooks};
     }
     return write;
 }
 
-bool Journaling::submit(std::uint64_t ticket, const std::shared_ptr<Write>& write) {
+bool Journal::submit(std::uint64_t ticket, const std::shared_ptr<Write>& write) {
     return worker_->submit(ticket, [db = db_, write]() -> std::optional<Error> {
         write->outcome.emplace(db->append(write->batch));
         write->id = db->id();
@@ -166,246 +167,250 @@ bool Journaling::submit(std::uint64_t ticket, const std::shared_ptr<Write>& writ
     });
 }
 
-void Journaling::flush(TimePoint now) {
+void Journal::flush(TimePoint now) {
     if (!worker_ || writing_ || retry_at_ != never)
         return;
     if (!write_) {
-        if (!has_work() || now < next_write_)
+        if (!has_work() || now < next_write_at_)
             return;
-        write_ = next_write(now);
-        next_write_ = now + gathering;
+        write_ = make_write(now);
+        next_write_at_ = now + batch_interval;
     }
     write_ticket_ = ++last_ticket_;
     // The worker's queue may still be full of reads that were cancelled during a stall.
     if (!submit(write_ticket_, write_)) {
-        retry_at_ = now + first_retry;
+        retry_at_ = now + min_backoff;
         return;
     }
     writing_ = true;
-    overdue_at_ = now + write_patience;
+    write_deadline_ = now + write_timeout;
 }
 
-TimePoint Journaling::next_deadline() const {
-    const bool gathers = worker_ && !writing_ && retry_at_ == never && !write_ && has_work();
-    return std::min({look_at_, retry_at_, overdue_at_, gathers ? next_write_ : never});
+TimePoint Journal::next_deadline() const {
+    const bool is_batching = worker_ && !writing_ && retry_at_ == never && !write_ && has_work();
+    return std::min(
+        {reconcile_at_, retry_at_, write_deadline_, is_batching ? next_write_at_ : never});
 }
 
-void Journaling::turn(TimePoint now) {
-    if (now >= look_at_) {
-        look_at_ = never;
-        compare_ = {history::cause_restart};
+void Journal::tick(TimePoint now) {
+    if (now >= reconcile_at_) {
+        reconcile_at_ = never;
+        reconcile_ = {history::cause_restart};
     }
     if (now >= retry_at_)
         retry_at_ = never;
-    if (now >= overdue_at_)
-        notice_hang();
+    if (now >= write_deadline_)
+        on_write_timeout();
     flush(now);
 }
 
 // Reports the stall and fails the pending reads, except those of hooks. The worker is blocked on
 // the disk, so they would otherwise hang too.
-void Journaling::notice_hang() {
-    overdue_at_ = never;
-    hangs_ = true;
-    trouble_ = "a write to " + path_ + " has not ended for " +
-               std::to_string(write_patience / std::chrono::seconds(1)) +
-               " s (does the disk answer?)";
-    say_(Notice::Level::Error, trouble_ + "; membership goes on, and the history waits in memory");
-    std::vector<std::function<void(const Error&)>> refused;
-    for (auto each = asking_.begin(); each != asking_.end();) {
-        if (each->second.asker != Asker::Hooks) {
-            refused.push_back(std::move(each->second.refuse));
-            each = asking_.erase(each);
+void Journal::on_write_timeout() {
+    write_deadline_ = never;
+    stalled_ = true;
+    last_error_ = "a write to " + path_ + " has not ended for " +
+                  std::to_string(write_timeout / std::chrono::seconds(1)) +
+                  " s (does the disk answer?)";
+    log_(Notice::Level::Error,
+         last_error_ + "; membership goes on, and the history waits in memory");
+    std::vector<std::function<void(const Error&)>> cancelled;
+    for (auto each = pending_reads_.begin(); each != pending_reads_.end();) {
+        if (each->second.reader != Reader::Hooks) {
+            cancelled.push_back(std::move(each->second.fail));
+            each = pending_reads_.erase(each);
         } else {
             ++each;
         }
     }
-    for (const auto& refuse : refused)
-        refuse(Error{trouble_});
+    for (const auto& fail : cancelled)
+        fail(Error{last_error_});
 }
 
-void Journaling::ended(std::uint64_t ticket) {
+void Journal::on_done(std::uint64_t ticket) {
     if (ticket == write_ticket_)
-        return written();
-    const auto asked = asking_.find(ticket);
-    if (asked == asking_.end())
+        return on_write_finished();
+    const auto pending = pending_reads_.find(ticket);
+    if (pending == pending_reads_.end())
         return;
-    const std::function<void()> done = std::move(asked->second.done);
-    asking_.erase(asked);
+    const std::function<void()> done = std::move(pending->second.done);
+    pending_reads_.erase(pending);
     done();
 }
 
-void Journaling::written() {
+void Journal::on_write_finished() {
     writing_ = false;
-    overdue_at_ = never;
-    hangs_ = false;
+    write_deadline_ = never;
+    stalled_ = false;
     const TimePoint now = clock_.now();
-    const Result<journal::Put>& outcome = *write_->outcome;
+    const Result<history::AppendResult>& outcome = *write_->outcome;
     if (!outcome) {
         ++failures_;
-        backoff_ = std::clamp(2 * backoff_, first_retry, last_retry);
+        backoff_ = std::clamp(2 * backoff_, min_backoff, max_backoff);
         retry_at_ = now + backoff_;
-        if (trouble_ != outcome.error().text) {
-            trouble_ = outcome.error().text;
-            say_(Notice::Level::Error,
-                 trouble_ + "; membership goes on, and the write is tried again");
+        if (last_error_ != outcome.error().text) {
+            last_error_ = outcome.error().text;
+            log_(Notice::Level::Error,
+                 last_error_ + "; membership goes on, and the write is tried again");
         }
     } else {
         const std::shared_ptr<Write> write = std::exchange(write_, nullptr);
         // A replacement journal has no members yet. Record them, but do not notify hooks again.
         if (!id_.empty() && id_ != write->id)
-            compare_ = {history::cause_resync, /*is_for_hooks=*/false};
+            reconcile_ = {history::cause_resync, /*notify_hooks=*/false};
         id_ = write->id;
         bytes_ = write->bytes;
         dead_letters_ = std::move(write->dead_letters);
         newest_ = (*write->outcome)->newest;
         backoff_ = {};
-        if (!trouble_.empty()) {
-            trouble_.clear();
-            say_(Notice::Level::Info, path_ + " can be written again");
+        if (!last_error_.empty()) {
+            last_error_.clear();
+            log_(Notice::Level::Info, path_ + " can be written again");
         }
         if (put_)
             put_(**write->outcome);
         flush(now);
     }
-    ended_();
+    on_done_();
 }
 
-void Journaling::finish() {
+void Journal::finish() {
     if (!worker_)
         return;
-    bool done = worker_->flush(write_patience_at_end);
+    bool done = worker_->flush(shutdown_timeout);
     // The event loop has stopped running posted completions, so check the results here.
     write_ticket_ = 0;
     const bool was_writing = std::exchange(writing_, false);
-    std::vector<std::shared_ptr<Write>> rest;
+    std::vector<std::shared_ptr<Write>> remaining;
     if (write_ && done && !(was_writing && *write_->outcome))
-        rest.push_back(write_);
-    compare_.reset();  // nothing would act on the differences
+        remaining.push_back(write_);
+    reconcile_.reset();  // nothing would act on the differences
     if (has_work()) {
-        rest.push_back(next_write(clock_.now()));
-        rest.back()->batch.whole.reset();
+        remaining.push_back(make_write(clock_.now()));
+        remaining.back()->batch.full_view.reset();
     }
     std::optional<Error> failure;
-    for (const std::shared_ptr<Write>& write : rest) {
-        done = done && !failure && submit(++last_ticket_, write) &&
-               worker_->flush(write_patience_at_end);
+    for (const std::shared_ptr<Write>& write : remaining) {
+        done =
+            done && !failure && submit(++last_ticket_, write) && worker_->flush(shutdown_timeout);
         if (done && !*write->outcome)
             failure = write->outcome->error();
     }
     if (failure)
-        say_(Notice::Level::Error, "the last changes are lost: " + failure->text);
+        log_(Notice::Level::Error, "the last changes are lost: " + failure->text);
     else if (!done)
-        say_(Notice::Level::Error,
+        log_(Notice::Level::Error,
              "the last changes were not written to " + path_ + ": the disk does not answer");
     worker_.reset();
 }
 
 // ---- the outbox ----
 
-void Journaling::set_routes(std::shared_ptr<const journal::Routes> routes) {
+void Journal::set_routes(std::shared_ptr<const history::HookRoutes> routes) {
     // A hook that is removed and added again before the next batch still loses its outbox rows.
-    for (const journal::Route& before : routes_ ? *routes_ : journal::Routes()) {
-        if (!routes || !journal::has(*routes, before.hook))
-            gone_.insert(before.hook);
+    for (const history::HookRoute& before : routes_ ? *routes_ : history::HookRoutes()) {
+        if (!routes || !history::has_route(*routes, before.hook))
+            removed_hooks_.insert(before.hook);
     }
     // Older changes may still be queued, for example on a full disk. A new hook must not get them.
-    std::erase_if(since_,
-                  [&](const auto& each) { return !routes || !journal::has(*routes, each.first); });
+    std::erase_if(hook_added_at_, [&](const auto& each) {
+        return !routes || !history::has_route(*routes, each.first);
+    });
     if (routes_ && routes) {
-        auto dated = std::make_shared<journal::Routes>(*routes);
-        for (journal::Route& route : *dated) {
-            if (!journal::has(*routes_, route.hook))
-                since_[route.hook] = clock_.now().time_since_epoch().count();
-            if (const auto since = since_.find(route.hook); since != since_.end())
-                route.wants = [wants = std::move(route.wants),
-                               from = since->second](const history::Change& change) {
+        auto filtered = std::make_shared<history::HookRoutes>(*routes);
+        for (history::HookRoute& route : *filtered) {
+            if (!history::has_route(*routes_, route.hook))
+                hook_added_at_[route.hook] = clock_.now().time_since_epoch().count();
+            if (const auto since = hook_added_at_.find(route.hook); since != hook_added_at_.end())
+                route.matches = [wants = std::move(route.matches),
+                                 from = since->second](const history::Change& change) {
                     return change.clock_ns >= from && wants(change);
                 };
         }
-        routes = std::move(dated);
+        routes = std::move(filtered);
     }
     routes_ = std::move(routes);
     has_new_routes_ = routes_ != nullptr;
 }
 
-void Journaling::conclude(journal::Outcome outcome) {
+void Journal::record_outcome(history::DeliveryOutcome outcome) {
     if (worker_)
         outcomes_.push_back(std::move(outcome));
 }
 
-void Journaling::resync(const std::string& hook) {
+void Journal::resync(const std::string& hook) {
     if (worker_ && std::find(resync_.begin(), resync_.end(), hook) == resync_.end())
         resync_.push_back(hook);
 }
 
-std::size_t Journaling::dead_letters(const std::string& hook) const {
+std::size_t Journal::dead_letters(const std::string& hook) const {
     const auto found = dead_letters_.find(hook);
     return found == dead_letters_.end() ? 0 : found->second;
 }
 
 // ---- reads ----
 
-template <class Answer>
-void Journaling::answer(Asker asker, Answered<Answer> done,
-                        std::function<Result<Answer>(journal::JournalDb&)> look_up) {
-    const auto as_many = std::count_if(asking_.begin(), asking_.end(), [asker](const auto& each) {
-        return each.second.asker == asker;
-    });
+template <class T>
+void Journal::submit_read(Reader reader, Callback<T> done,
+                          std::function<Result<T>(JournalDb&)> read_fn) {
+    const auto pending_count =
+        std::count_if(pending_reads_.begin(), pending_reads_.end(),
+                      [reader](const auto& each) { return each.second.reader == reader; });
     if (!worker_)
         return done(Error{"this agent ends: its history is closed"});
-    if (static_cast<std::size_t>(as_many) >= most_questions)
-        return done(too_many_questions());
-    if (hangs_ && asker != Asker::Hooks)
-        return done(Error{trouble_});
-    if (asker == Asker::Anybody) {  // flush first, so the read sees all recorded changes
-        next_write_ = {};
+    if (static_cast<std::size_t>(pending_count) >= max_pending_reads)
+        return done(too_many_reads());
+    if (stalled_ && reader != Reader::Hooks)
+        return done(Error{last_error_});
+    if (reader == Reader::General) {  // flush first, so the read sees all recorded changes
+        next_write_at_ = {};
         flush(clock_.now());
     }
-    const auto found = std::make_shared<std::optional<Result<Answer>>>();
-    asking_.emplace(++last_ticket_, Asking{asker, [found, done] { done(**found); },
-                                           [done](const Error& error) { done(error); }});
-    const bool has_place =
-        worker_->submit(last_ticket_, [db = db_, found, look_up = std::move(look_up)] {
+    const auto found = std::make_shared<std::optional<Result<T>>>();
+    pending_reads_.emplace(++last_ticket_,
+                           PendingRead{reader, [found, done] { done(**found); },
+                                       [done](const Error& error) { done(error); }});
+    const bool submitted =
+        worker_->submit(last_ticket_, [db = db_, found, look_up = std::move(read_fn)] {
             found->emplace(look_up(*db));
             return std::optional<Error>();
         });
-    if (has_place)
+    if (submitted)
         return;
-    asking_.erase(last_ticket_);
-    done(too_many_questions());
+    pending_reads_.erase(last_ticket_);
+    done(too_many_reads());
 }
 
-void Journaling::ask(const journal::Question& question, Answered<journal::Page> done) {
-    answer<journal::Page>(question.follows ? Asker::Watches : Asker::Anybody, std::move(done),
-                          [question](journal::JournalDb& db) { return db.read(question); });
+void Journal::read(const history::Query& query, Callback<history::Page> done) {
+    submit_read<history::Page>(query.is_watch ? Reader::Watches : Reader::General, std::move(done),
+                               [query](JournalDb& db) { return db.read(query); });
 }
 
-void Journaling::ask(const journal::Moment& moment, Answered<journal::PastView> done) {
-    answer<journal::PastView>(Asker::Anybody, std::move(done),
-                              [moment](journal::JournalDb& db) { return db.view_at(moment); });
+void Journal::read(const history::PointInTime& when, Callback<history::PastSnapshot> done) {
+    submit_read<history::PastSnapshot>(Reader::General, std::move(done),
+                                       [when](JournalDb& db) { return db.view_at(when); });
 }
 
-void Journaling::waiting(Answered<std::vector<journal::Delivery>> done) {
-    answer<std::vector<journal::Delivery>>(Asker::Hooks, std::move(done),
-                                           [](journal::JournalDb& db) { return db.waiting(); });
+void Journal::waiting(Callback<std::vector<history::Delivery>> done) {
+    submit_read<std::vector<history::Delivery>>(Reader::Hooks, std::move(done),
+                                                [](JournalDb& db) { return db.waiting(); });
 }
 
-void Journaling::overflows(Answered<std::vector<journal::Overflow>> done) {
-    answer<std::vector<journal::Overflow>>(Asker::Hooks, std::move(done),
-                                           [](journal::JournalDb& db) { return db.overflows(); });
+void Journal::overflows(Callback<std::vector<history::Overflow>> done) {
+    submit_read<std::vector<history::Overflow>>(Reader::Hooks, std::move(done),
+                                                [](JournalDb& db) { return db.overflows(); });
 }
 
-void Journaling::changes(std::vector<std::uint64_t> seqs,
-                         Answered<std::vector<history::Change>> done) {
-    answer<std::vector<history::Change>>(
-        Asker::Hooks, std::move(done),
-        [seqs = std::move(seqs)](journal::JournalDb& db) { return db.changes(seqs); });
+void Journal::changes(std::vector<std::uint64_t> seqs,
+                      Callback<std::vector<history::Change>> done) {
+    submit_read<std::vector<history::Change>>(
+        Reader::Hooks, std::move(done),
+        [seqs = std::move(seqs)](JournalDb& db) { return db.changes(seqs); });
 }
 
-void Journaling::dead(const std::string& hook, Answered<std::vector<journal::DeadLetter>> done) {
-    answer<std::vector<journal::DeadLetter>>(
-        Asker::Anybody, std::move(done), [hook](journal::JournalDb& db) { return db.dead(hook); });
+void Journal::dead(const std::string& hook, Callback<std::vector<history::DeadLetter>> done) {
+    submit_read<std::vector<history::DeadLetter>>(Reader::General, std::move(done),
+                                                  [hook](JournalDb& db) { return db.dead(hook); });
 }
 
-}  // namespace muster
+}  // namespace muster::journal

@@ -27,32 +27,33 @@
 #include "agent/history/query.h"
 #include "agent/history/retention.h"
 #include "agent/os/clock.h"
+#include "agent/os/worker_thread.h"
 #include "swim/base/notice.h"
 #include "swim/base/result.h"
-#include "agent/os/worker_thread.h"
 
 namespace muster::journal {
 class JournalDb;
 }
 
-namespace muster {
+namespace muster::journal {
 
-class Journaling {
+class Journal {
 public:
     // Schedules a function on the event loop. Must be callable from any thread while the Journal
     // exists.
     using Post = std::function<void(std::function<void()>)>;
-    using Say = std::function<void(Notice::Level level, const std::string& text)>;
+    using LogFn = std::function<void(Notice::Level level, const std::string& text)>;
     // Returns the members as this agent currently reports them.
-    using Look = std::function<history::View()>;
+    using MembersFn = std::function<history::MemberSnapshot()>;
     // Receives the result of a read.
-    template <class Answer>
-    using Answered = std::function<void(const Result<Answer>&)>;
+    template <class T>
+    using Callback = std::function<void(const Result<T>&)>;
 
     // `on_done` is called on the event loop after each write, since next_deadline() may have
     // changed.
-    Journaling(net::Clock& clock, Post post, Say say, Look look, std::function<void()> ended);
-    ~Journaling();
+    Journal(os::Clock& clock, Post post, LogFn log, MembersFn get_members,
+            std::function<void()> on_done);
+    ~Journal();
 
     // Opens the journal in `directory`, which the caller has locked. If `directory` is empty, the
     // journal is in memory and limited to 1 MiB. An error is fatal to startup. Call once.
@@ -62,14 +63,14 @@ public:
     // Gives the journal a new id, so that its idempotency keys differ from the original's. Use it
     // when the agent was renamed or its directory is a copy of another agent's. Blocks on the disk,
     // so call it only at startup, before the hooks are configured.
-    void part_from_another();
+    void assign_new_id();
 
     // Returns the user events among the latest changes. Blocks on the disk, so call it only at
     // startup.
-    std::vector<cluster::HeardEvent> newest_events() const;
+    std::vector<cluster::IncomingEvent> recent_user_events() const;
     // Returns the earliest Lamport time of any unwritten user event, or lamport_end if there is
     // none.
-    cluster::LamportTime unwritten_event() const;
+    cluster::LamportTime earliest_unwritten_ltime() const;
 
     // Timestamps `change` and queues it. Does not block.
     void record(history::Change change);
@@ -78,9 +79,9 @@ public:
     void flush(TimePoint now);
     // Schedules a comparison of the journal's member list with the current one. After a restart,
     // this records the members that have not returned by `when` as gone.
-    void look_again_at(TimePoint moment) { look_at_ = moment; }
+    void reconcile_at(TimePoint when) { reconcile_at_ = when; }
     TimePoint next_deadline() const;
-    void turn(TimePoint now);
+    void tick(TimePoint now);
     // Returns true if everything recorded is written, or is waiting for a retry.
     bool is_idle() const { return !writing_ && (!has_work() || retry_at_ != never); }
     // Writes the remaining work at shutdown, and waits for it with a timeout.
@@ -88,31 +89,31 @@ public:
 
     // Reads history on the worker thread. `done` is called at once with an error if too many reads
     // are pending, a write has stalled or the journal is closed.
-    void ask(const journal::Question& question, Answered<journal::Page> done);
-    void ask(const journal::Moment& moment, Answered<journal::PastView> done);
+    void read(const history::Query& query, Callback<history::Page> done);
+    void read(const history::PointInTime& when, Callback<history::PastSnapshot> done);
 
     // ---- the outbox ----
 
     // Replaces the set of hooks, starting with the next batch. That batch also deletes the outbox
     // rows of all other hooks, and is written even if it has no changes.
-    void set_routes(std::shared_ptr<const journal::Routes> routes);
+    void set_routes(std::shared_ptr<const history::HookRoutes> routes);
     // Sets the callback that receives what each successful write added to the outbox. It runs on
     // the event loop. If journal_id() has changed, the old journal was damaged and its deliveries
     // are lost.
-    void on_put(std::function<void(const journal::Put&)> put) { put_ = std::move(put); }
+    void on_put(std::function<void(const history::AppendResult&)> put) { put_ = std::move(put); }
     // These queue work for the next batch; see flush(). The queues need no limit: no new deliveries
     // arrive while writes fail, and a hook gets at most one resync per batch. Outcomes requested by
     // the operator have no such bound, so the caller must reject them while last_error() is set.
-    void conclude(journal::Outcome outcome);
+    void record_outcome(history::DeliveryOutcome outcome);
     void resync(const std::string& hook);
 
     // These read on the worker thread, like read(). Hooks and watches each have their own limit on
     // pending reads, so history requests cannot starve them. The result of waiting() may include
     // deliveries already passed to on_put(). Deduplicate them by hook and sequence number.
-    void waiting(Answered<std::vector<journal::Delivery>> done);
-    void overflows(Answered<std::vector<journal::Overflow>> done);
-    void changes(std::vector<std::uint64_t> seqs, Answered<std::vector<history::Change>> done);
-    void dead(const std::string& hook, Answered<std::vector<journal::DeadLetter>> done);
+    void waiting(Callback<std::vector<history::Delivery>> done);
+    void overflows(Callback<std::vector<history::Overflow>> done);
+    void changes(std::vector<std::uint64_t> seqs, Callback<std::vector<history::Change>> done);
+    void dead(const std::string& hook, Callback<std::vector<history::DeadLetter>> done);
     // Returns the hook's number of dead letters as of the last write.
     std::size_t dead_letters(const std::string& hook) const;
     // Returns the id used in idempotency keys, or an empty string if the journal is not open.
@@ -122,80 +123,79 @@ public:
 
     const std::string& path() const { return path_; }  // empty if in memory
     // Returns why writes are failing, or an empty string if they succeed.
-    const std::string& trouble() const { return trouble_; }
+    const std::string& last_error() const { return last_error_; }
     std::uint64_t recorded() const { return recorded_; }
-    std::uint64_t lost() const { return lost_in_all_; }
+    std::uint64_t lost() const { return total_lost_; }
     std::uint64_t failures() const { return failures_; }
     // Returns the file's size as of the last write.
     std::uint64_t bytes() const { return bytes_; }
 
-    static constexpr std::size_t most_waiting = 16384;
+    static constexpr std::size_t max_pending_changes = 16384;
     // A write that takes longer than this is reported as stalled.
-    static constexpr Duration write_patience = std::chrono::seconds(10);
-    static constexpr Duration gathering = std::chrono::milliseconds(50);
+    static constexpr Duration write_timeout = std::chrono::seconds(10);
+    static constexpr Duration batch_interval = std::chrono::milliseconds(50);
 
 private:
     struct Write;
-    enum class Asker : std::uint8_t { Anybody, Watches, Hooks };
-    struct Asking {
-        Asker asker = Asker::Anybody;
+    enum class Reader : std::uint8_t { General, Watches, Hooks };
+    struct PendingRead {
+        Reader reader = Reader::General;
         std::function<void()> done;
-        std::function<void(const Error&)> refuse;
+        std::function<void(const Error&)> fail;
     };
 
-    void ended(std::uint64_t ticket);
-    void written();
-    void notice_hang();
+    void on_done(std::uint64_t ticket);
+    void on_write_finished();
+    void on_write_timeout();
     bool has_work() const;
-    std::shared_ptr<Write> next_write(TimePoint now);
+    std::shared_ptr<Write> make_write(TimePoint now);
     [[nodiscard]] bool submit(std::uint64_t ticket, const std::shared_ptr<Write>& write);
-    template <class Answer>
-    void answer(Asker asker, Answered<Answer> done,
-                std::function<Result<Answer>(journal::JournalDb&)> look_up);
+    template <class T>
+    void submit_read(Reader reader, Callback<T> done, std::function<Result<T>(JournalDb&)> read_fn);
 
-    net::Clock& clock_;
+    os::Clock& clock_;
     const Post post_;
-    const Say say_;
-    const Look look_;
-    const std::function<void()> ended_;
+    const LogFn log_;
+    const MembersFn get_members_;
+    const std::function<void()> on_done_;
     std::string path_;
-    std::string trouble_;
+    std::string last_error_;
     std::string id_;
     std::uint64_t newest_ = 0;
     std::uint64_t bytes_ = 0;
     std::map<std::string, std::size_t> dead_letters_;  // by hook
-    std::function<void(const journal::Put&)> put_;
-    std::shared_ptr<const journal::Routes> routes_;
+    std::function<void(const history::AppendResult&)> put_;
+    std::shared_ptr<const history::HookRoutes> routes_;
     // For hooks added by a reload: when each was added, on the node's clock.
-    std::map<std::string, std::int64_t> since_;
+    std::map<std::string, std::int64_t> hook_added_at_;
     bool has_new_routes_ = false;
-    std::set<std::string> gone_;  // since the last batch
-    std::vector<journal::Outcome> outcomes_;
+    std::set<std::string> removed_hooks_;  // since the last batch
+    std::vector<history::DeliveryOutcome> outcomes_;
     std::vector<std::string> resync_;
-    std::vector<history::Change> waiting_;
+    std::vector<history::Change> pending_changes_;
     std::shared_ptr<Write> write_;  // in progress, or waiting for a retry
     bool writing_ = false;
-    struct Compare {
+    struct Reconcile {
         std::string_view cause;  // cause to record for the differences
-        bool is_for_hooks = true;
+        bool notify_hooks = true;
     };
-    std::optional<Compare> compare_;  // set if the next batch compares the member lists
-    TimePoint look_at_ = never;
+    std::optional<Reconcile> reconcile_;  // set if the next batch compares the member lists
+    TimePoint reconcile_at_ = never;
     TimePoint retry_at_ = never;
-    TimePoint next_write_{};        // earliest start of the next batch
-    TimePoint overdue_at_ = never;  // when the current write counts as stalled
-    bool hangs_ = false;
+    TimePoint next_write_at_{};         // earliest start of the next batch
+    TimePoint write_deadline_ = never;  // when the current write counts as stalled
+    bool stalled_ = false;
     Duration backoff_{};
     std::uint64_t lost_ = 0;  // since the last gap was recorded
-    std::uint64_t lost_in_all_ = 0;
+    std::uint64_t total_lost_ = 0;
     std::uint64_t recorded_ = 0;
     std::uint64_t failures_ = 0;
     std::uint64_t last_ticket_ = 0;
     std::uint64_t write_ticket_ = 0;
-    std::map<std::uint64_t, Asking> asking_;  // by ticket
-    std::shared_ptr<journal::JournalDb> db_;  // shared, so a stalled job keeps it alive
+    std::map<std::uint64_t, PendingRead> pending_reads_;  // by ticket
+    std::shared_ptr<JournalDb> db_;                       // shared, so a stalled job keeps it alive
     // Declared last so that it is destroyed first. Its thread calls into this object.
-    std::unique_ptr<store::Worker> worker_;
+    std::unique_ptr<os::WorkerThread> worker_;
 };
 
-}  // namespace muster
+}  // namespace muster::journal

@@ -21,10 +21,10 @@ struct JournalDb::Connection {
     Database db;
     Counters counters;
     bool syncs = false;
-    std::uint64_t since_look = look_every;  // counts changes
-    std::int64_t looked_ns = 0;
+    std::uint64_t since_retention_check = retention_check_interval;  // counts changes
+    std::int64_t retention_checked_ns = 0;
 
-    static constexpr std::uint64_t look_every = 512;
+    static constexpr std::uint64_t retention_check_interval = 512;
     static constexpr std::int64_t day = 86'400'000'000'000;
 };
 
@@ -56,14 +56,14 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, bool
     return migrate(db, version);
 }
 
-Error cannot(const char* what, const std::string& path, const DbFault& fault) {
+Error io_error(const char* what, const std::string& path, const DbFault& fault) {
     return Error{std::string("cannot ") + what + " " +
                  (path.empty() ? "the journal in memory" : path) + ": " + fault.text};
 }
 
-PastView absent(std::string why) {
-    PastView none;
-    none.absence = std::move(why);
+history::PastSnapshot absent(std::string why) {
+    history::PastSnapshot none;
+    none.unavailable_reason = std::move(why);
     return none;
 }
 
@@ -74,18 +74,19 @@ Error not_open() {
 // Returns true if `batch` may assign sequence numbers. Its commit is then synced, so that a power
 // failure cannot reassign a published number. That would repeat an idempotency key, and watchers
 // would skip the second change.
-bool has_news(const Batch& batch) {
-    return !batch.changes.empty() || batch.whole || !batch.resync.empty();
+bool needs_sync(const Batch& batch) {
+    return !batch.changes.empty() || batch.full_view || !batch.resync.empty();
 }
 
 // Returns the wall time of the last item in `batch`, or 0 if it is unknown.
-std::int64_t moment_of(const Batch& batch) {
-    if (batch.whole)
-        return batch.whole->wall_ns;
+std::int64_t last_timestamp(const Batch& batch) {
+    if (batch.full_view)
+        return batch.full_view->wall_ns;
     return batch.changes.empty() ? batch.wall_ns : batch.changes.back().wall_ns;
 }
 
-constexpr char before_all[] = " is before what is kept: the oldest view is that after change ";
+constexpr char before_retention_text[] =
+    " is before what is kept: the oldest view is that after change ";
 
 }  // namespace
 
@@ -108,10 +109,10 @@ Result<JournalDb::Opened> JournalDb::open(const std::string& path,
         }
         if (fault->kind == DbFault::Kind::Disk)
             break;
-        out.notes.push_back(path + " is damaged (" + fault->text + "): set aside as " +
-                            store::set_aside(path) + "; the history begins anew");
+        out.warnings.push_back(path + " is damaged (" + fault->text + "): set aside as " +
+                               store::set_aside(path) + "; the history begins anew");
     }
-    out.failure = cannot("write", path, *fault);
+    out.failure = io_error("write", path, *fault);
     return out;
 }
 
@@ -126,7 +127,7 @@ std::optional<DbFault> JournalDb::connect() {
     if (auto fault = read_counters(connection->db, counters))
         return fault;
     if (counters.next == 1 && next_ > 1) {
-        if (!begin_at(connection->db, next_))
+        if (!set_first_seq(connection->db, next_))
             return connection->db.fault();
         counters.next = next_;
     }
@@ -135,9 +136,9 @@ std::optional<DbFault> JournalDb::connect() {
     return std::nullopt;
 }
 
-std::optional<DbFault> JournalDb::write(const Batch& batch, Put& put) {
+std::optional<DbFault> JournalDb::write(const Batch& batch, history::AppendResult& put) {
     Connection& c = *connection_;
-    if (const bool syncs = has_news(batch); syncs != c.syncs) {
+    if (const bool syncs = needs_sync(batch); syncs != c.syncs) {
         if (!c.db.run(syncs ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL"))
             return c.db.fault();
         c.syncs = syncs;
@@ -148,7 +149,7 @@ std::optional<DbFault> JournalDb::write(const Batch& batch, Put& put) {
         return c.db.fault();
     const std::uint64_t written = counters.next - c.counters.next;
     counters.since_checkpoint += written;
-    c.since_look += written;
+    c.since_retention_check += written;
     // count_members() scans the table, so test the cheap condition first.
     if (written > 0 && counters.since_checkpoint >= history::checkpoint_every &&
         history::is_checkpoint_due(counters.since_checkpoint, count_members(c.db))) {
@@ -156,12 +157,13 @@ std::optional<DbFault> JournalDb::write(const Batch& batch, Put& put) {
             return c.db.fault();
         counters.since_checkpoint = 0;
     }
-    const std::int64_t moment = moment_of(batch);
-    const bool is_another_day = std::abs(moment - c.looked_ns) > Connection::day;
-    if ((c.since_look >= Connection::look_every || is_another_day) && counters.next > 1) {
-        c.since_look = 0;
-        c.looked_ns = moment;
-        if (!forget_the_old(c.db, counters.next, moment, retention_))
+    const std::int64_t timestamp = last_timestamp(batch);
+    const bool day_elapsed = std::abs(timestamp - c.retention_checked_ns) > Connection::day;
+    if ((c.since_retention_check >= Connection::retention_check_interval || day_elapsed) &&
+        counters.next > 1) {
+        c.since_retention_check = 0;
+        c.retention_checked_ns = timestamp;
+        if (!apply_retention(c.db, counters.next, timestamp, retention_))
             return c.db.fault();
     }
     if (!transaction.commit())
@@ -172,8 +174,8 @@ std::optional<DbFault> JournalDb::write(const Batch& batch, Put& put) {
     return std::nullopt;
 }
 
-Result<Put> JournalDb::append(const Batch& batch) {
-    Put put;
+Result<history::AppendResult> JournalDb::append(const Batch& batch) {
+    history::AppendResult put;
     if (std::exchange(has_failed_, false))
         connection_.reset();  // retry on a fresh connection
     std::optional<DbFault> fault = connect();
@@ -181,19 +183,19 @@ Result<Put> JournalDb::append(const Batch& batch) {
         fault = write(batch, put);
     if (!fault) {
         // Release the memory that a large batch used.
-        if (batch.changes.size() > 64 || batch.whole)
+        if (batch.changes.size() > 64 || batch.full_view)
             sqlite3_db_release_memory(connection_->db.get());
         return put;
     }
     if (path_.empty())
-        return cannot("write", path_, *fault);
+        return io_error("write", path_, *fault);
     if (fault->kind == DbFault::Kind::Damaged) {
         connection_.reset();
         return Error{path_ + " is damaged (" + fault->text + "): set aside as " +
                      store::set_aside(path_) + "; a new one follows"};
     }
     has_failed_ = true;  // keep the connection until the next append: reads work on a full disk
-    return cannot("write", path_, *fault);
+    return io_error("write", path_, *fault);
 }
 
 Result<history::Extent> JournalDb::extent() {
@@ -201,108 +203,111 @@ Result<history::Extent> JournalDb::extent() {
         return not_open();
     history::Extent extent;
     if (!read_extent(connection_->db, connection_->counters.next, extent))
-        return cannot("read", path_, connection_->db.fault());
+        return io_error("read", path_, connection_->db.fault());
     return extent;
 }
 
-Result<Page> JournalDb::read(const Question& question) {
-    const Result<history::Extent> kept = extent();
-    if (!kept)
-        return kept.error();
-    Page page;
+Result<history::Page> JournalDb::read(const history::Query& query) {
+    const Result<history::Extent> retained = extent();
+    if (!retained)
+        return retained.error();
+    history::Page page;
     page.journal = id();
-    page.begins = std::max(kept->oldest, connection_->counters.named_at);
-    page.oldest = kept->oldest;
-    page.newest = kept->newest;
-    std::uint64_t from = std::max<std::uint64_t>(question.from, kept->oldest);
-    if (question.since_ns && *question.since_ns != std::numeric_limits<std::int64_t>::min())
-        from = std::max(from, last_until(connection_->db, *kept, *question.since_ns - 1) + 1);
-    const std::uint64_t limit = std::clamp<std::uint64_t>(question.limit, 1, max_page);
-    const std::uint64_t first = std::min(from, kept->newest + 1);
-    const std::optional<Rows> rows = read_changes(
-        connection_->db, {first, limit, question.member, question.newest}, page.changes);
+    page.oldest_under_id = std::max(retained->oldest, connection_->counters.id_first_seq);
+    page.oldest = retained->oldest;
+    page.newest = retained->newest;
+    std::uint64_t from = std::max<std::uint64_t>(query.from, retained->oldest);
+    if (query.since_ns && *query.since_ns != std::numeric_limits<std::int64_t>::min())
+        from = std::max(from, last_seq_at(connection_->db, *retained, *query.since_ns - 1) + 1);
+    const std::uint64_t limit = std::clamp<std::uint64_t>(query.limit, 1, history::max_page_size);
+    const std::uint64_t first = std::min(from, retained->newest + 1);
+    const std::optional<RowsRead> rows =
+        read_changes(connection_->db, {first, limit, query.member, query.newest}, page.changes);
     if (!rows)
-        return cannot("read", path_, connection_->db.fault());
-    page.more = !question.newest && rows->count == limit && rows->last < kept->newest;
-    page.next = page.more ? rows->last + 1 : std::max(from, kept->newest + 1);
+        return io_error("read", path_, connection_->db.fault());
+    page.more = !query.newest && rows->count == limit && rows->last < retained->newest;
+    page.next = page.more ? rows->last + 1 : std::max(from, retained->newest + 1);
     sqlite3_db_release_memory(connection_->db.get());
     return page;
 }
 
-Result<PastView> JournalDb::view_at(const Moment& moment) {
-    const Result<history::Extent> kept = extent();
-    if (!kept)
-        return kept.error();
-    PastView past;
-    past.seq = moment.seq ? *moment.seq : last_until(connection_->db, *kept, moment.wall_ns);
-    if (past.seq > kept->newest)
+Result<history::PastSnapshot> JournalDb::view_at(const history::PointInTime& when) {
+    const Result<history::Extent> retained = extent();
+    if (!retained)
+        return retained.error();
+    history::PastSnapshot past;
+    past.seq = when.seq ? *when.seq : last_seq_at(connection_->db, *retained, when.wall_ns);
+    if (past.seq > retained->newest)
         return absent("there is no change " + std::to_string(past.seq) +
-                      " yet: the newest one is " + std::to_string(kept->newest));
-    if (past.seq + 1 < kept->oldest) {
-        return absent((moment.seq ? "change " + std::to_string(*moment.seq) : "that moment") +
-                      before_all + std::to_string(kept->oldest - 1));
+                      " yet: the newest one is " + std::to_string(retained->newest));
+    if (past.seq + 1 < retained->oldest) {
+        return absent((when.seq ? "change " + std::to_string(*when.seq) : "that moment") +
+                      before_retention_text + std::to_string(retained->oldest - 1));
     }
-    if (!read_view(connection_->db, past.seq, kept->newest, past.members))
-        return cannot("read", path_, connection_->db.fault());
+    if (!read_view(connection_->db, past.seq, retained->newest, past.members))
+        return io_error("read", path_, connection_->db.fault());
     // The time precedes every retained change. The oldest checkpoint is valid only back to its own
     // latest state change, or from the first change if it is empty.
-    if (!moment.seq && past.seq < kept->oldest && kept->newest > 0) {
+    if (!when.seq && past.seq < retained->oldest && retained->newest > 0) {
         std::vector<history::Change> first;
         if (past.members.empty() &&
-            !read_changes(connection_->db, {kept->oldest, 1, {}, false}, first))
-            return cannot("read", path_, connection_->db.fault());
-        std::int64_t begins = first.empty() ? moment.wall_ns : first.front().wall_ns;
+            !read_changes(connection_->db, {retained->oldest, 1, {}, false}, first))
+            return io_error("read", path_, connection_->db.fault());
+        std::int64_t begins = first.empty() ? when.wall_ns : first.front().wall_ns;
         for (const auto& [name, entry] : past.members)
             begins = std::max(begins, entry.since_ns);
-        if (moment.wall_ns < begins)
-            return absent("the history begins at " + history::moment_text(begins));
+        if (when.wall_ns < begins)
+            return absent("the history begins at " + history::timestamp_text(begins));
     }
     sqlite3_db_release_memory(connection_->db.get());
     return past;
 }
 
 template <class Row>
-Result<std::vector<Row>> JournalDb::all(const std::function<bool(std::vector<Row>&)>& read) {
+Result<std::vector<Row>> JournalDb::read_all(const std::function<bool(std::vector<Row>&)>& read) {
     if (!connection_)
         return not_open();
     std::vector<Row> rows;
     if (!read(rows))
-        return cannot("read", path_, connection_->db.fault());
+        return io_error("read", path_, connection_->db.fault());
     sqlite3_db_release_memory(connection_->db.get());
     return rows;
 }
 
-Result<std::vector<Delivery>> JournalDb::waiting() {
-    return all<Delivery>([&](auto& rows) { return read_waiting(connection_->db, rows); });
+Result<std::vector<history::Delivery>> JournalDb::waiting() {
+    return read_all<history::Delivery>(
+        [&](auto& rows) { return read_waiting(connection_->db, rows); });
 }
 
-Result<std::vector<DeadLetter>> JournalDb::dead(const std::string& hook) {
-    return all<DeadLetter>([&](auto& rows) { return read_dead(connection_->db, hook, rows); });
+Result<std::vector<history::DeadLetter>> JournalDb::dead(const std::string& hook) {
+    return read_all<history::DeadLetter>(
+        [&](auto& rows) { return read_dead(connection_->db, hook, rows); });
 }
 
-Result<std::vector<Overflow>> JournalDb::overflows() {
-    return all<Overflow>([&](auto& rows) {
-        for (const auto& [hook, load] : connection_->counters.loads) {
-            if (load.lost > 0)
-                rows.push_back({hook, load.lost});
+Result<std::vector<history::Overflow>> JournalDb::overflows() {
+    return read_all<history::Overflow>([&](auto& rows) {
+        for (const auto& [hook, counts] : connection_->counters.hook_counts) {
+            if (counts.lost > 0)
+                rows.push_back({hook, counts.lost});
         }
         return true;
     });
 }
 
 Result<std::vector<history::Change>> JournalDb::changes(const std::vector<std::uint64_t>& seqs) {
-    std::vector<std::uint64_t> wanted = seqs;
-    std::sort(wanted.begin(), wanted.end());
-    wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
-    return all<history::Change>(
-        [&](auto& rows) { return read_these(connection_->db, wanted, rows); });
+    std::vector<std::uint64_t> sorted = seqs;
+    std::sort(sorted.begin(), sorted.end());
+    sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
+    return read_all<history::Change>(
+        [&](auto& rows) { return read_by_seq(connection_->db, sorted, rows); });
 }
 
 std::map<std::string, std::size_t> JournalDb::dead_letters() const {
     std::map<std::string, std::size_t> all;
-    for (const auto& [hook, load] : connection_ ? connection_->counters.loads : Loads()) {
-        if (load.dead > 0)
-            all.emplace(hook, load.dead);
+    for (const auto& [hook, counts] :
+         connection_ ? connection_->counters.hook_counts : HookCountMap()) {
+        if (counts.dead > 0)
+            all.emplace(hook, counts.dead);
     }
     return all;
 }
@@ -311,15 +316,15 @@ std::string JournalDb::id() const {
     return connection_ ? connection_->counters.id : std::string();
 }
 
-std::optional<Error> JournalDb::rename() {
+std::optional<Error> JournalDb::assign_new_id() {
     if (!connection_)
         return not_open();
     Counters& counters = connection_->counters;
     std::string id = new_journal_id();
-    if (const auto fault = name_journal(connection_->db, id, counters.next))
-        return cannot("write", path_, *fault);
+    if (const auto fault = set_journal_id(connection_->db, id, counters.next))
+        return io_error("write", path_, *fault);
     counters.id = std::move(id);
-    counters.named_at = counters.next;
+    counters.id_first_seq = counters.next;
     return std::nullopt;
 }
 

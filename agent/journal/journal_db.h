@@ -53,17 +53,18 @@ public:
     // Writes `batch` atomically, omitting changes that the journal already reflects. If the file is
     // damaged, it is set aside and the next append creates a journal with a new id. Sequence
     // numbers continue from the old journal, so a late outcome cannot match a new delivery.
-    Result<Put> append(const Batch& batch);
-    Result<Page> read(const Question& question);
+    Result<history::AppendResult> append(const Batch& batch);
+    Result<history::Page> read(const history::Query& query);
     Result<history::Extent> extent();
     // Returns the members after change `seq`, or as of `wall_ns`. If that is outside the retained
     // history, the result has no members and gives the reason.
-    Result<PastView> view_at(const Moment& moment);
+    Result<history::PastSnapshot> view_at(const history::PointInTime& when);
 
     // Returns the pending deliveries in sequence order, including those that wait for a retry.
-    Result<std::vector<Delivery>> waiting();
-    Result<std::vector<DeadLetter>> dead(const std::string& hook);  // empty `hook`: all hooks
-    Result<std::vector<Overflow>> overflows();
+    Result<std::vector<history::Delivery>> waiting();
+    Result<std::vector<history::DeadLetter>> dead(
+        const std::string& hook);  // empty `hook`: all hooks
+    Result<std::vector<history::Overflow>> overflows();
     // Returns the dead letter count of each hook that has any. Does not read the disk.
     std::map<std::string, std::size_t> dead_letters() const;
     // Returns the given changes in sequence order, omitting those that are neither retained nor
@@ -73,7 +74,7 @@ public:
     std::string id() const;
     // Gives the journal a new id that covers only later changes (see Page::begins). On error,
     // nothing changes.
-    std::optional<Error> rename();
+    std::optional<Error> assign_new_id();
     // Returns the file's size without the write-ahead log, or 0 if it is not open.
     std::uint64_t bytes() const;
 
@@ -81,9 +82,9 @@ private:
     struct Connection;
     JournalDb(std::string path, const history::Retention& retention);
     std::optional<store::DbFault> connect();
-    std::optional<store::DbFault> write(const Batch& batch, Put& put);
+    std::optional<store::DbFault> write(const Batch& batch, history::AppendResult& put);
     template <class Row>
-    Result<std::vector<Row>> all(const std::function<bool(std::vector<Row>&)>& read);
+    Result<std::vector<Row>> read_all(const std::function<bool(std::vector<Row>&)>& read);
 
     const std::string path_;
     const history::Retention retention_;
@@ -95,8 +96,8 @@ private:
 
 struct JournalDb::Opened {
     std::unique_ptr<JournalDb> db;
-    std::vector<std::string> notes;  // which files were set aside, and why
-    std::optional<Error> failure;    // set if the file is not writable now
+    std::vector<std::string> warnings;  // which files were set aside, and why
+    std::optional<Error> failure;       // set if the file is not writable now
 };
 
 }  // namespace muster::journal

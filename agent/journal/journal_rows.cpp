@@ -10,8 +10,8 @@
 namespace muster::journal {
 
 using history::Change;
-using history::Entry;
-using history::View;
+using history::MemberEntry;
+using history::MemberSnapshot;
 using store::Database;
 using store::DbFault;
 using store::Statement;
@@ -27,9 +27,10 @@ Endpoint endpoint_of(BytesView ip, std::int64_t port) {
     return Endpoint::from_bytes(ip, static_cast<std::uint16_t>(port)).value_or(Endpoint());
 }
 
-history::Standing standing_from(std::int64_t column) {
-    const bool known = column >= 0 && column <= static_cast<std::int64_t>(history::last_standing);
-    return known ? static_cast<history::Standing>(column) : history::Standing::None;
+history::MemberState state_from(std::int64_t column) {
+    const bool known =
+        column >= 0 && column <= static_cast<std::int64_t>(history::last_member_state);
+    return known ? static_cast<history::MemberState>(column) : history::MemberState::None;
 }
 
 // Returns nullopt if the row's kind is unknown.
@@ -43,8 +44,8 @@ std::optional<Change> change_from(const Statement& row) {
     change.clock_ns = row.number(2);
     change.kind = static_cast<history::Kind>(kind);
     change.subject = row.bytes(4);
-    change.from = standing_from(row.number(5));
-    change.to = standing_from(row.number(6));
+    change.from = state_from(row.number(5));
+    change.to = state_from(row.number(6));
     change.incarnation = static_cast<std::uint32_t>(row.number(7));
     change.endpoint = endpoint_of(row.bytes(8), row.number(9));
     change.versions = swim::Versions::from_bytes(row.bytes(10));
@@ -61,9 +62,9 @@ std::optional<Change> change_from(const Statement& row) {
     return change;
 }
 
-Entry entry_from(const Statement& row) {
-    Entry entry;
-    entry.standing = standing_from(row.number(1));
+MemberEntry entry_from(const Statement& row) {
+    MemberEntry entry;
+    entry.state = state_from(row.number(1));
     entry.endpoint = endpoint_of(row.bytes(2), row.number(3));
     entry.tags = row.bytes(4);
     entry.versions = swim::Versions::from_bytes(row.bytes(5));
@@ -74,10 +75,10 @@ Entry entry_from(const Statement& row) {
 
 class Writer {
 public:
-    Writer(Database& db, std::uint64_t& next, Offers& offers)
+    Writer(Database& db, std::uint64_t& next, DeliveryWriter& deliveries)
         : db_(db),
           next_(next),
-          offers_(offers),
+          deliveries_(deliveries),
           find_(db,
                 "SELECT name, standing, ip, port, tags, versions, incarnation, since FROM members"
                 " WHERE name = ?1"),
@@ -91,49 +92,49 @@ public:
                   " number_before, payload, tags_before) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8,"
                   " ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20)") {}
 
-    bool take(Change change, bool is_for_hooks = true) {
+    bool add(Change change, bool notify_hooks = true) {
         if (change.kind == history::Kind::Ring) {
-            if (!follow_ring(change))
+            if (!set_previous_fingerprint(change))
                 return false;
             if (change.number == change.number_before)
                 return true;
         }
-        if (!history::is_of_member(change.kind))
-            return insert(change) && offers_.offer(change);
-        std::optional<Entry> before;
+        if (!history::is_member_event(change.kind))
+            return insert(change) && deliveries_.add_for_matching(change);
+        std::optional<MemberEntry> before;
         if (find_.bind(1, change.subject).step())
             before = entry_from(find_);
         if (find_.failed())
             return false;
         find_.reset();
-        const Entry* const known = before ? &*before : nullptr;
-        const std::optional<Entry> now = history::after(known, change);
-        if (!history::is_news(known, change))
+        const MemberEntry* const known = before ? &*before : nullptr;
+        const std::optional<MemberEntry> now = history::entry_after(known, change);
+        if (!history::is_new(known, change))
             return put(change.subject, *now);
         if (known == nullptr && !now)
             return true;
-        history::complete(known, change);
+        history::fill_previous(known, change);
         return insert(change) &&
                (now ? put(change.subject, *now) : remove_.bind(1, change.subject).run()) &&
-               (!is_for_hooks || offers_.offer(change));
+               (!notify_hooks || deliveries_.add_for_matching(change));
     }
 
     // Writes a gap with the number of events that `hook` lost, and delivers it to that hook only.
-    bool tell_lost(const std::string& hook, const Batch& batch) {
+    bool write_gap(const std::string& hook, const Batch& batch) {
         Change gap;
         gap.kind = history::Kind::Gap;
         gap.subject = hook;
         gap.wall_ns = batch.wall_ns;
         gap.clock_ns = batch.clock_ns;
-        if (!offers_.take_lost(hook, gap.number))
+        if (!deliveries_.take_lost(hook, gap.number))
             return false;
-        return gap.number == 0 || (insert(gap) && offers_.address(gap, hook));
+        return gap.number == 0 || (insert(gap) && deliveries_.add_for_hook(gap, hook));
     }
 
 private:
     // Takes the previous fingerprint from the ring's last recorded change. The agent starts without
     // rings, so an unchanged ring would otherwise look new after every restart.
-    bool follow_ring(Change& change) {
+    bool set_previous_fingerprint(Change& change) {
         for (const char* const sql : {"SELECT number FROM changes WHERE subject = ?1 AND kind = ?2"
                                       " ORDER BY seq DESC LIMIT 1",
                                       "SELECT number FROM held WHERE subject = ?1 AND kind = ?2"
@@ -150,9 +151,9 @@ private:
         return true;
     }
 
-    bool put(const Bytes& name, const Entry& entry) {
+    bool put(const Bytes& name, const MemberEntry& entry) {
         const std::array<char, 6> versions = entry.versions.to_bytes();
-        put_.bind(1, name).bind(2, static_cast<std::int64_t>(entry.standing));
+        put_.bind(1, name).bind(2, static_cast<std::int64_t>(entry.state));
         put_.bind(3, entry.endpoint.ip()).bind(4, entry.endpoint.port()).bind(5, entry.tags);
         put_.bind(6, BytesView(versions.data(), versions.size()));
         return put_.bind(7, entry.incarnation).bind(8, entry.since_ns).run();
@@ -184,14 +185,14 @@ private:
 
     Database& db_;
     std::uint64_t& next_;
-    Offers& offers_;
+    DeliveryWriter& deliveries_;
     Statement find_;
     Statement put_;
     Statement remove_;
     Statement insert_;
 };
 
-bool read_members(Database& db, View& view) {
+bool read_members(Database& db, MemberSnapshot& view) {
     Statement row(
         db.get(),
         "SELECT name, standing, ip, port, tags, versions, incarnation, since FROM members");
@@ -200,8 +201,8 @@ bool read_members(Database& db, View& view) {
     return !row.failed();
 }
 
-bool insert_checkpoint(Database& db, std::uint64_t seq, const View& view) {
-    const Bytes encoded = history::encode(view);
+bool insert_checkpoint(Database& db, std::uint64_t seq, const MemberSnapshot& view) {
+    const Bytes encoded = history::encode_snapshot(view);
     Statement row(db.get(), "INSERT OR REPLACE INTO checkpoints (seq, view) VALUES (?1, ?2)");
     return row.bind(1, to_column(seq)).bind(2, encoded).run();
 }
@@ -216,18 +217,18 @@ std::int64_t pragma(Database& db, const char* sql) {
 // A wrong clock must not expire anything. In case the clock is ahead, age is measured from the
 // newest change that is itself a day old (or keep / 2), which gives the operator time to fix it. In
 // case it was behind, only changes before the first sufficiently recent one expire.
-bool find_expired(Database& db, const history::Extent& kept, std::int64_t now, Duration keep,
+bool find_expired(Database& db, const history::Extent& retained, std::int64_t now, Duration keep,
                   std::uint64_t& expired) {
-    const Duration settled = std::min<Duration>(std::chrono::hours(24), keep / 2);
-    const std::uint64_t last = last_until(db, kept, now - settled.count());
-    if (last < kept.oldest)
+    const Duration settle_time = std::min<Duration>(std::chrono::hours(24), keep / 2);
+    const std::uint64_t last = last_seq_at(db, retained, now - settle_time.count());
+    if (last < retained.oldest)
         return true;
-    Statement young(db.get(),
-                    "SELECT seq FROM changes WHERE wall >"
-                    " (SELECT wall FROM changes WHERE seq = ?1) - ?2 ORDER BY seq LIMIT 1");
-    const bool any = young.bind(1, to_column(last)).bind(2, keep.count()).step();
-    expired = any ? from_column(young.number(0)) - 1 : last;
-    return !young.failed();
+    Statement first_recent(db.get(),
+                           "SELECT seq FROM changes WHERE wall >"
+                           " (SELECT wall FROM changes WHERE seq = ?1) - ?2 ORDER BY seq LIMIT 1");
+    const bool any = first_recent.bind(1, to_column(last)).bind(2, keep.count()).step();
+    expired = any ? from_column(first_recent.number(0)) - 1 : last;
+    return !first_recent.failed();
 }
 
 }  // namespace
@@ -250,57 +251,58 @@ std::optional<DbFault> read_counters(Database& db, Counters& counters) {
     if (has_names.step()) {
         Statement named(db.get(), "SELECT next FROM named WHERE id = 1");
         if (named.step())
-            counters.named_at = from_column(named.number(0));
+            counters.id_first_seq = from_column(named.number(0));
     }
-    return read_loads(db, counters.loads) ? std::nullopt : std::optional(db.fault());
+    return read_hook_counts(db, counters.hook_counts) ? std::nullopt : std::optional(db.fault());
 }
 
-bool write_batch(Database& db, const Batch& batch, Counters& counters, Put& put) {
-    if (batch.routes && batch.forgets_others &&
-        !forget_others(db, *batch.routes, batch.gone, counters.loads))
+bool write_batch(Database& db, const Batch& batch, Counters& counters, history::AppendResult& put) {
+    if (batch.routes && batch.prune_hooks &&
+        !prune_hooks(db, *batch.routes, batch.removed_hooks, counters.hook_counts))
         return false;
-    if (!conclude(db, batch.outcomes, counters.loads, put))
+    if (!apply_outcomes(db, batch.outcomes, counters.hook_counts, put))
         return false;
-    Offers offers(db, batch.routes.get(), counters.loads, put);
-    Writer writer(db, counters.next, offers);
+    DeliveryWriter deliveries(db, batch.routes.get(), counters.hook_counts, put);
+    Writer writer(db, counters.next, deliveries);
     for (const Change& change : batch.changes) {
-        if (!writer.take(change))
+        if (!writer.add(change))
             return false;
     }
-    if (batch.whole) {
-        View known;
+    if (batch.full_view) {
+        MemberSnapshot known;
         if (!read_members(db, known))
             return false;
-        for (Change& change : history::differences(known, batch.whole->view, batch.whole->cause)) {
-            change.wall_ns = batch.whole->wall_ns;
-            change.clock_ns = batch.whole->clock_ns;
-            if (!writer.take(std::move(change), batch.whole->is_for_hooks))
+        for (Change& change :
+             history::diff(known, batch.full_view->members, batch.full_view->cause)) {
+            change.wall_ns = batch.full_view->wall_ns;
+            change.clock_ns = batch.full_view->clock_ns;
+            if (!writer.add(std::move(change), batch.full_view->notify_hooks))
                 return false;
         }
     }
     // Resyncs come last, so that they include the events lost in this batch.
     for (const std::string& hook : batch.resync) {
-        if (!writer.tell_lost(hook, batch))
+        if (!writer.write_gap(hook, batch))
             return false;
     }
     Statement row(db, "UPDATE journal SET next = ?1 WHERE id = 1");
-    return offers.count_lost() && row.bind(1, to_column(counters.next)).run();
+    return deliveries.write_lost_counts() && row.bind(1, to_column(counters.next)).run();
 }
 
-bool begin_at(Database& db, std::uint64_t next) {
+bool set_first_seq(Database& db, std::uint64_t next) {
     store::Transaction transaction(db);
     Statement row(db.get(), "UPDATE journal SET next = ?1 WHERE id = 1");
     return transaction && row.bind(1, to_column(next)).run() && db.run("DELETE FROM checkpoints") &&
            insert_checkpoint(db, next - 1, {}) && transaction.commit();
 }
 
-std::optional<DbFault> name_journal(Database& db, const std::string& id, std::uint64_t next) {
+std::optional<DbFault> set_journal_id(Database& db, const std::string& id, std::uint64_t next) {
     store::Transaction transaction(db);
-    const bool is_there =
+    const bool exists =
         transaction && db.run(
                            "CREATE TABLE IF NOT EXISTS named ("
                            "id INTEGER PRIMARY KEY CHECK (id = 1), next INTEGER NOT NULL)");
-    if (!is_there)
+    if (!exists)
         return db.fault();
     Statement name(db.get(), "UPDATE journal SET name = ?1 WHERE id = 1");
     Statement from(db.get(), "INSERT OR REPLACE INTO named (id, next) VALUES (1, ?1)");
@@ -318,25 +320,25 @@ std::uint64_t file_size(Database& db) {
 }
 
 bool write_checkpoint(Database& db, std::uint64_t seq) {
-    View view;
+    MemberSnapshot view;
     return read_members(db, view) && insert_checkpoint(db, seq, view);
 }
 
-bool forget_the_old(Database& db, std::uint64_t next, std::int64_t now,
-                    const history::Retention& retention) {
+bool apply_retention(Database& db, std::uint64_t next, std::int64_t now,
+                     const history::Retention& retention) {
     history::Extent extent;
     if (!read_extent(db, next, extent))
         return false;
     std::uint64_t expired = 0;
     if (now != 0 && !find_expired(db, extent, now, retention.keep, expired))
         return false;
-    const std::optional<std::uint64_t> last = history::cut(extent, expired, retention);
+    const std::optional<std::uint64_t> last = history::last_to_prune(extent, expired, retention);
     if (!last)
         return true;
-    View view;
+    MemberSnapshot view;
     if (!read_view(db, *last, next - 1, view) || !insert_checkpoint(db, *last, view))
         return false;
-    if (!hold(db, *last))
+    if (!hold_needed(db, *last))
         return false;
     Statement changes(db.get(), "DELETE FROM changes WHERE seq <= ?1");
     Statement checkpoints(db.get(), "DELETE FROM checkpoints WHERE seq < ?1");
@@ -355,29 +357,30 @@ bool read_extent(Database& db, std::uint64_t next, history::Extent& extent) {
     return true;
 }
 
-std::optional<Rows> read_changes(Database& db, const Wanted& wanted, std::vector<Change>& out) {
-    const bool all = wanted.member.empty();
-    std::string question = "SELECT " CHANGE_COLUMNS " FROM changes WHERE seq >= ?1";
-    question += all ? "" : " AND subject = ?3";
-    question += wanted.newest ? " ORDER BY seq DESC LIMIT ?2" : " ORDER BY seq LIMIT ?2";
-    Statement row(db.get(), question.c_str());
+std::optional<RowsRead> read_changes(Database& db, const ChangeFilter& filter,
+                                     std::vector<Change>& out) {
+    const bool all = filter.member.empty();
+    std::string sql = "SELECT " CHANGE_COLUMNS " FROM changes WHERE seq >= ?1";
+    sql += all ? "" : " AND subject = ?3";
+    sql += filter.newest ? " ORDER BY seq DESC LIMIT ?2" : " ORDER BY seq LIMIT ?2";
+    Statement row(db.get(), sql.c_str());
     const std::size_t before = out.size();
-    row.bind(1, to_column(wanted.from)).bind(2, to_column(wanted.limit));
+    row.bind(1, to_column(filter.from)).bind(2, to_column(filter.limit));
     if (!all)
-        row.bind(3, wanted.member);
-    Rows rows;
+        row.bind(3, filter.member);
+    RowsRead rows;
     while (row.step()) {
         ++rows.count;
         rows.last = std::max(rows.last, from_column(row.number(0)));
         if (std::optional<Change> change = change_from(row))
             out.push_back(*std::move(change));
     }
-    if (wanted.newest)
+    if (filter.newest)
         std::reverse(out.begin() + static_cast<std::ptrdiff_t>(before), out.end());
     return row.failed() ? std::nullopt : std::optional(rows);
 }
 
-bool read_these(Database& db, const std::vector<std::uint64_t>& seqs, std::vector<Change>& out) {
+bool read_by_seq(Database& db, const std::vector<std::uint64_t>& seqs, std::vector<Change>& out) {
     Statement row(db.get(), "SELECT " CHANGE_COLUMNS
                             " FROM changes WHERE seq = ?1"
                             " UNION ALL SELECT " CHANGE_COLUMNS " FROM held WHERE seq = ?1");
@@ -393,21 +396,21 @@ bool read_these(Database& db, const std::vector<std::uint64_t>& seqs, std::vecto
     return true;
 }
 
-std::uint64_t last_until(Database& db, const history::Extent& kept, std::int64_t wall_ns) {
+std::uint64_t last_seq_at(Database& db, const history::Extent& retained, std::int64_t wall_ns) {
     Statement row(db.get(), "SELECT wall FROM changes WHERE seq >= ?1 ORDER BY seq LIMIT 1");
-    std::uint64_t low = kept.oldest - 1;  // at or before wall_ns
-    std::uint64_t high = kept.newest + 1;
+    std::uint64_t low = retained.oldest - 1;  // at or before wall_ns
+    std::uint64_t high = retained.newest + 1;
     while (low + 1 < high) {
         const std::uint64_t middle = low + (high - low) / 2;
-        const bool is_there = row.bind(1, to_column(middle)).step();
-        const bool is_after = !is_there || row.number(0) > wall_ns;
+        const bool exists = row.bind(1, to_column(middle)).step();
+        const bool is_after = !exists || row.number(0) > wall_ns;
         row.reset();
         (is_after ? high : low) = middle;
     }
     return low;
 }
 
-bool read_view(Database& db, std::uint64_t seq, std::uint64_t newest, View& view) {
+bool read_view(Database& db, std::uint64_t seq, std::uint64_t newest, MemberSnapshot& view) {
     if (seq == newest)
         return read_members(db, view);
     std::uint64_t at = 0;
@@ -417,7 +420,7 @@ bool read_view(Database& db, std::uint64_t seq, std::uint64_t newest, View& view
             "SELECT seq, view FROM checkpoints WHERE seq <= ?1 ORDER BY seq DESC LIMIT 1");
         if (!row.bind(1, to_column(seq)).step())
             return false;
-        std::optional<View> decoded = history::decode(row.bytes(1));
+        std::optional<MemberSnapshot> decoded = history::decode_snapshot(row.bytes(1));
         if (!decoded)
             return false;
         at = from_column(row.number(0));

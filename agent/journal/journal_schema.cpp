@@ -57,16 +57,16 @@ constexpr char schema_2[] =
     "ALTER TABLE journal ADD COLUMN name BLOB NOT NULL DEFAULT x'';"
     "PRAGMA user_version = 2;";
 
-bool name_it(Database& db) {
+bool assign_id(Database& db) {
     const std::string id = new_journal_id();
     Statement row(db.get(), "UPDATE journal SET name = ?1 WHERE id = 1");
     return row.bind(1, id).run();
 }
 
-bool first_checkpoint(Database& db) {
-    const Bytes nobody = history::encode({});
+bool insert_first_checkpoint(Database& db) {
+    const Bytes no_members = history::encode_snapshot({});
     Statement row(db.get(), "INSERT INTO checkpoints (seq, view) VALUES (0, ?1)");
-    return row.bind(1, nobody).run();
+    return row.bind(1, no_members).run();
 }
 
 }  // namespace
@@ -78,8 +78,8 @@ std::optional<DbFault> migrate(Database& db, std::int64_t version) {
     store::Transaction transaction(db);
     bool ok = static_cast<bool>(transaction);
     if (version < 1)
-        ok = ok && db.run(schema_1) && first_checkpoint(db);
-    ok = ok && db.run(schema_2) && name_it(db) && transaction.commit();
+        ok = ok && db.run(schema_1) && insert_first_checkpoint(db);
+    ok = ok && db.run(schema_2) && assign_id(db) && transaction.commit();
     return ok ? std::nullopt : std::optional(db.fault());
 }
 

@@ -30,7 +30,7 @@ static_assert(static_cast<int>(history::Kind::Ring) == 16);
     ") OR"                                                      \
     " (held.kind = 16 AND " seq " IN (" LAST_OF_RINGS("held", "") ")))"
 
-bool insert(Statement& row, const Delivery& delivery) {
+bool insert(Statement& row, const history::Delivery& delivery) {
     row.bind(1, to_column(delivery.seq)).bind(2, delivery.hook);
     row.bind(3, static_cast<std::int64_t>(delivery.kind)).bind(4, delivery.subject);
     row.bind(5, delivery.event_ns).bind(6, delivery.attempts).bind(7, delivery.next_ns);
@@ -38,11 +38,11 @@ bool insert(Statement& row, const Delivery& delivery) {
 }
 
 // Decodes DELIVERY_COLUMNS. Returns nullopt if the kind is unknown.
-std::optional<Delivery> delivery_from(const Statement& row) {
+std::optional<history::Delivery> delivery_from(const Statement& row) {
     const std::int64_t kind = row.number(2);
     if (kind < 1 || kind > static_cast<std::int64_t>(history::last_kind))
         return std::nullopt;
-    Delivery delivery;
+    history::Delivery delivery;
     delivery.seq = static_cast<std::uint64_t>(row.number(0));
     delivery.hook = row.bytes(1);
     delivery.kind = static_cast<history::Kind>(kind);
@@ -53,98 +53,106 @@ std::optional<Delivery> delivery_from(const Statement& row) {
 }
 
 // Applies the outcomes of one batch, preparing each statement once.
-class Conclusions {
+class OutcomeWriter {
 public:
-    Conclusions(Database& db, Loads& loads, Put& put)
+    OutcomeWriter(Database& db, HookCountMap& hook_counts, history::AppendResult& put)
         : db_(db),
-          loads_(loads),
+          hook_counts_(hook_counts),
           put_(put),
           insert_(db.get(), insert_delivery),
           remove_(db.get(), "DELETE FROM deliveries WHERE seq = ?1 AND hook = ?2"),
-          again_(db.get(),
-                 "UPDATE deliveries SET attempts = ?3, next = ?4 WHERE seq = ?1 AND hook = ?2"),
-          bury_(db.get(),
-                "INSERT OR REPLACE INTO dead (seq, hook, kind, subject, event, attempts, at,"
-                " status, why, output) SELECT seq, hook, kind, subject, event, ?3, ?4, ?5, ?6, ?7"
-                " FROM deliveries WHERE seq = ?1 AND hook = ?2"),
+          reschedule_(
+              db.get(),
+              "UPDATE deliveries SET attempts = ?3, next = ?4 WHERE seq = ?1 AND hook = ?2"),
+          insert_dead_(
+              db.get(),
+              "INSERT OR REPLACE INTO dead (seq, hook, kind, subject, event, attempts, at,"
+              " status, why, output) SELECT seq, hook, kind, subject, event, ?3, ?4, ?5, ?6, ?7"
+              " FROM deliveries WHERE seq = ?1 AND hook = ?2"),
           find_dead_(db.get(),
                      "SELECT " DELIVERY_COLUMNS " FROM dead WHERE seq = ?1 AND hook = ?2"),
           remove_dead_(db.get(), "DELETE FROM dead WHERE seq = ?1 AND hook = ?2"),
           // A future timestamp predates a backward clock step, so such rows count as oldest.
           oldest_dead_(db.get(),
                        "SELECT seq FROM dead WHERE hook = ?1 ORDER BY at <= ?2, at, seq LIMIT 1"),
-          silence_(db.get(),
-                   "UPDATE dead SET output = x'' WHERE hook = ?1 AND output != x'' AND seq IN"
-                   " (SELECT seq FROM dead WHERE hook = ?1 ORDER BY at > ?3, at DESC, seq DESC"
-                   " LIMIT -1 OFFSET ?2)"),
+          clear_output_(db.get(),
+                        "UPDATE dead SET output = x'' WHERE hook = ?1 AND output != x'' AND seq IN"
+                        " (SELECT seq FROM dead WHERE hook = ?1 ORDER BY at > ?3, at DESC, seq DESC"
+                        " LIMIT -1 OFFSET ?2)"),
           release_(db.get(), "DELETE FROM held WHERE seq = ?1 AND NOT " IS_NEEDED("?1")) {}
 
-    bool take(const Outcome& outcome) {
-        Load& load = loads_[outcome.hook];
-        switch (outcome.what) {
-            case Outcome::What::Done:
-                return remove(outcome, load) && release(outcome.seq);
-            case Outcome::What::Again:
-                return of(again_, outcome).bind(3, outcome.attempts).bind(4, outcome.next_ns).run();
-            case Outcome::What::Dead:
-                return bury(outcome, load);
-            case Outcome::What::Dropped:
-                return remove(outcome, load) && remove_dead(outcome.hook, outcome.seq, load) &&
+    bool apply(const history::DeliveryOutcome& outcome) {
+        HookCounts& counts = hook_counts_[outcome.hook];
+        switch (outcome.type) {
+            case history::DeliveryOutcome::Type::Done:
+                return remove(outcome, counts) && release(outcome.seq);
+            case history::DeliveryOutcome::Type::Retry:
+                return bind_key(reschedule_, outcome)
+                    .bind(3, outcome.attempts)
+                    .bind(4, outcome.next_ns)
+                    .run();
+            case history::DeliveryOutcome::Type::Dead:
+                return move_to_dead(outcome, counts);
+            case history::DeliveryOutcome::Type::Dropped:
+                return remove(outcome, counts) && remove_dead(outcome.hook, outcome.seq, counts) &&
                        release(outcome.seq);
-            case Outcome::What::Revived:
-                return revive(outcome, load);
+            case history::DeliveryOutcome::Type::Replayed:
+                return revive(outcome, counts);
         }
         return true;
     }
 
 private:
-    static Statement& of(Statement& row, const Outcome& outcome) {
+    static Statement& bind_key(Statement& row, const history::DeliveryOutcome& outcome) {
         return row.bind(1, to_column(outcome.seq)).bind(2, outcome.hook);
     }
     std::size_t changed() const { return static_cast<std::size_t>(sqlite3_changes64(db_.get())); }
 
-    bool remove(const Outcome& outcome, Load& load) {
-        if (!of(remove_, outcome).run())
+    bool remove(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        if (!bind_key(remove_, outcome).run())
             return false;
-        load.waiting -= changed();
+        counts.waiting -= changed();
         return true;
     }
 
-    bool remove_dead(const std::string& hook, std::uint64_t seq, Load& load) {
+    bool remove_dead(const std::string& hook, std::uint64_t seq, HookCounts& counts) {
         if (!remove_dead_.bind(1, to_column(seq)).bind(2, hook).run())
             return false;
-        load.dead -= changed();
+        counts.dead -= changed();
         return true;
     }
 
-    bool bury(const Outcome& outcome, Load& load) {
-        of(bury_, outcome).bind(3, outcome.attempts).bind(4, outcome.at_ns);
-        bury_.bind(5, outcome.status).bind(6, outcome.why).bind(7, outcome.output);
-        if (!bury_.run())
+    bool move_to_dead(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        bind_key(insert_dead_, outcome).bind(3, outcome.attempts).bind(4, outcome.at_ns);
+        insert_dead_.bind(5, outcome.status).bind(6, outcome.why).bind(7, outcome.output);
+        if (!insert_dead_.run())
             return false;
-        load.dead += changed();
+        counts.dead += changed();
         // Only the latest dead letters keep their output.
-        if (!silence_.bind(1, outcome.hook).bind(2, most_outputs).bind(3, outcome.at_ns).run())
+        if (!clear_output_.bind(1, outcome.hook)
+                 .bind(2, history::max_outputs)
+                 .bind(3, outcome.at_ns)
+                 .run())
             return false;
-        return remove(outcome, load) && forget_oldest(outcome, load);
+        return remove(outcome, counts) && trim_dead_letters(outcome, counts);
     }
 
-    bool forget_oldest(const Outcome& buried, Load& load) {
-        const std::string& hook = buried.hook;
-        while (load.dead > most_dead_letters) {
-            if (!oldest_dead_.bind(1, hook).bind(2, buried.at_ns).step())
+    bool trim_dead_letters(const history::DeliveryOutcome& latest, HookCounts& counts) {
+        const std::string& hook = latest.hook;
+        while (counts.dead > history::max_dead_letters) {
+            if (!oldest_dead_.bind(1, hook).bind(2, latest.at_ns).step())
                 return false;
             const auto seq = static_cast<std::uint64_t>(oldest_dead_.number(0));
             oldest_dead_.reset();
-            if (!remove_dead(hook, seq, load) || !release(seq))
+            if (!remove_dead(hook, seq, counts) || !release(seq))
                 return false;
         }
         return true;
     }
 
-    bool revive(const Outcome& outcome, Load& load) {
-        std::optional<Delivery> delivery;
-        if (of(find_dead_, outcome).step())
+    bool revive(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        std::optional<history::Delivery> delivery;
+        if (bind_key(find_dead_, outcome).step())
             delivery = delivery_from(find_dead_);
         if (find_dead_.failed())
             return false;
@@ -152,10 +160,10 @@ private:
         if (!delivery)
             return true;
         delivery->attempts = 0;
-        if (!remove_dead(outcome.hook, outcome.seq, load) || !insert(insert_, *delivery))
+        if (!remove_dead(outcome.hook, outcome.seq, counts) || !insert(insert_, *delivery))
             return false;
-        ++load.waiting;
-        delivery->asked_for = true;
+        ++counts.waiting;
+        delivery->is_replay = true;
         put_.deliveries.push_back(*std::move(delivery));
         return true;
     }
@@ -163,16 +171,16 @@ private:
     bool release(std::uint64_t seq) { return release_.bind(1, to_column(seq)).run(); }
 
     Database& db_;
-    Loads& loads_;
-    Put& put_;
+    HookCountMap& hook_counts_;
+    history::AppendResult& put_;
     Statement insert_;
     Statement remove_;
-    Statement again_;
-    Statement bury_;
+    Statement reschedule_;
+    Statement insert_dead_;
     Statement find_dead_;
     Statement remove_dead_;
     Statement oldest_dead_;
-    Statement silence_;
+    Statement clear_output_;
     Statement release_;
 };
 
@@ -186,23 +194,24 @@ bool read_numbers(Database& db, const char* sql, Set set) {
 
 }  // namespace
 
-bool read_loads(Database& db, Loads& loads) {
-    loads.clear();
+bool read_hook_counts(Database& db, HookCountMap& hook_counts) {
+    hook_counts.clear();
     return read_numbers(
                db, "SELECT hook, count(*) FROM deliveries GROUP BY hook",
-               [&](const std::string& hook, auto count) { loads[hook].waiting = count; }) &&
-           read_numbers(db, "SELECT hook, count(*) FROM dead GROUP BY hook",
-                        [&](const std::string& hook, auto count) { loads[hook].dead = count; }) &&
+               [&](const std::string& hook, auto count) { hook_counts[hook].waiting = count; }) &&
+           read_numbers(
+               db, "SELECT hook, count(*) FROM dead GROUP BY hook",
+               [&](const std::string& hook, auto count) { hook_counts[hook].dead = count; }) &&
            read_numbers(db, "SELECT hook, lost FROM overflows",
-                        [&](const std::string& hook, auto lost) { loads[hook].lost = lost; });
+                        [&](const std::string& hook, auto lost) { hook_counts[hook].lost = lost; });
 }
 
-bool forget_others(Database& db, const Routes& routes, const std::set<std::string>& gone,
-                   Loads& loads) {
-    bool some = false;
-    for (auto each = loads.begin(); each != loads.end();) {
+bool prune_hooks(Database& db, const history::HookRoutes& routes,
+                 const std::set<std::string>& removed, HookCountMap& hook_counts) {
+    bool removed_any = false;
+    for (auto each = hook_counts.begin(); each != hook_counts.end();) {
         const std::string& hook = each->first;
-        if (has(routes, hook) && !gone.contains(hook)) {
+        if (history::has_route(routes, hook) && !removed.contains(hook)) {
             ++each;
             continue;
         }
@@ -213,46 +222,49 @@ bool forget_others(Database& db, const Routes& routes, const std::set<std::strin
             if (!row.bind(1, hook).run())
                 return false;
         }
-        some = true;
-        each = loads.erase(each);
+        removed_any = true;
+        each = hook_counts.erase(each);
     }
-    return !some || db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
+    return !removed_any || db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
 }
 
-bool conclude(Database& db, const std::vector<Outcome>& outcomes, Loads& loads, Put& put) {
+bool apply_outcomes(Database& db, const std::vector<history::DeliveryOutcome>& outcomes,
+                    HookCountMap& hook_counts, history::AppendResult& put) {
     if (outcomes.empty())
         return true;
-    Conclusions conclusions(db, loads, put);
-    return std::all_of(outcomes.begin(), outcomes.end(),
-                       [&](const Outcome& outcome) { return conclusions.take(outcome); });
+    OutcomeWriter writer(db, hook_counts, put);
+    return std::all_of(
+        outcomes.begin(), outcomes.end(),
+        [&](const history::DeliveryOutcome& outcome) { return writer.apply(outcome); });
 }
 
-Offers::Offers(Database& db, const Routes* routes, Loads& loads, Put& put)
-    : db_(db), loads_(loads), put_(put) {
+DeliveryWriter::DeliveryWriter(Database& db, const history::HookRoutes* routes,
+                               HookCountMap& hook_counts, history::AppendResult& put)
+    : db_(db), hook_counts_(hook_counts), put_(put) {
     if (routes == nullptr)
         return;
-    for (const Route& route : *routes)
-        slots_.push_back({&route, &loads[route.hook]});
+    for (const history::HookRoute& route : *routes)
+        slots_.push_back({&route, &hook_counts[route.hook]});
 }
 
-bool Offers::offer(const Change& change) {
+bool DeliveryWriter::add_for_matching(const Change& change) {
     for (Slot& slot : slots_) {
-        if (!slot.route->wants(change))
+        if (!slot.route->matches(change))
             continue;
-        if (slot.load->waiting >= slot.route->queue) {
-            ++slot.load->lost;
+        if (slot.counts->waiting >= slot.route->queue) {
+            ++slot.counts->lost;
             slot.lost = true;
-        } else if (!address(change, slot.route->hook)) {
+        } else if (!add_for_hook(change, slot.route->hook)) {
             return false;
         }
     }
     return true;
 }
 
-bool Offers::address(const Change& change, const std::string& hook) {
+bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook) {
     if (!insert_)
         insert_.emplace(db_, insert_delivery);
-    Delivery delivery;
+    history::Delivery delivery;
     delivery.hook = hook;
     delivery.seq = change.seq;
     delivery.kind = change.kind;
@@ -260,13 +272,13 @@ bool Offers::address(const Change& change, const std::string& hook) {
     delivery.event_ns = change.wall_ns;
     if (!insert(*insert_, delivery))
         return false;
-    ++loads_[hook].waiting;
+    ++hook_counts_[hook].waiting;
     put_.deliveries.push_back(std::move(delivery));
     return true;
 }
 
-bool Offers::take_lost(const std::string& hook, std::uint64_t& lost) {
-    lost = std::exchange(loads_[hook].lost, 0);
+bool DeliveryWriter::take_lost(const std::string& hook, std::uint64_t& lost) {
+    lost = std::exchange(hook_counts_[hook].lost, 0);
     for (Slot& slot : slots_)
         slot.lost = slot.lost && slot.route->hook != hook;
     if (lost == 0)
@@ -276,20 +288,20 @@ bool Offers::take_lost(const std::string& hook, std::uint64_t& lost) {
     return row.bind(1, hook).run();
 }
 
-bool Offers::count_lost() {
+bool DeliveryWriter::write_lost_counts() {
     for (const Slot& slot : slots_) {
         if (!slot.lost)
             continue;
         Statement row(db_.get(), "INSERT OR REPLACE INTO overflows (hook, lost) VALUES (?1, ?2)");
-        if (!row.bind(1, slot.route->hook).bind(2, to_column(slot.load->lost)).run())
+        if (!row.bind(1, slot.route->hook).bind(2, to_column(slot.counts->lost)).run())
             return false;
-        put_.overflows.push_back({slot.route->hook, slot.load->lost});
+        put_.overflows.push_back({slot.route->hook, slot.counts->lost});
     }
     return true;
 }
 
 // Copying a change twice is harmless, because changes are immutable.
-bool hold(Database& db, std::uint64_t last) {
+bool hold_needed(Database& db, std::uint64_t last) {
     Statement row(db.get(),
                   "INSERT OR REPLACE INTO held SELECT * FROM changes WHERE seq IN"
                   " (SELECT seq FROM deliveries WHERE seq <= ?1"
@@ -299,10 +311,10 @@ bool hold(Database& db, std::uint64_t last) {
            db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
 }
 
-bool read_waiting(Database& db, std::vector<Delivery>& out) {
+bool read_waiting(Database& db, std::vector<history::Delivery>& out) {
     Statement row(db.get(), "SELECT " DELIVERY_COLUMNS ", next FROM deliveries ORDER BY seq, hook");
     while (row.step()) {
-        if (std::optional<Delivery> delivery = delivery_from(row)) {
+        if (std::optional<history::Delivery> delivery = delivery_from(row)) {
             delivery->next_ns = row.number(6);
             out.push_back(*std::move(delivery));
         }
@@ -310,16 +322,16 @@ bool read_waiting(Database& db, std::vector<Delivery>& out) {
     return !row.failed();
 }
 
-bool read_dead(Database& db, const std::string& hook, std::vector<DeadLetter>& out) {
+bool read_dead(Database& db, const std::string& hook, std::vector<history::DeadLetter>& out) {
     Statement row(db.get(), "SELECT " DELIVERY_COLUMNS
                             ", at, status, why, output FROM dead"
                             " WHERE ?1 = x'' OR hook = ?1 ORDER BY seq, hook");
     row.bind(1, hook);
     while (row.step()) {
-        std::optional<Delivery> delivery = delivery_from(row);
+        std::optional<history::Delivery> delivery = delivery_from(row);
         if (!delivery)
             continue;
-        DeadLetter letter;
+        history::DeadLetter letter;
         letter.delivery = *std::move(delivery);
         letter.at_ns = row.number(6);
         letter.status = static_cast<int>(row.number(7));

@@ -20,59 +20,61 @@
 namespace muster::journal {
 
 // The outbox counts of one hook.
-struct Load {
+struct HookCounts {
     std::size_t waiting = 0;
     std::size_t dead = 0;
     std::uint64_t lost = 0;  // since the last resync
 };
-using Loads = std::map<std::string, Load, std::less<>>;  // by hook name
+using HookCountMap = std::map<std::string, HookCounts, std::less<>>;  // by hook name
 
-bool read_loads(store::Database& db, Loads& loads);
+bool read_hook_counts(store::Database& db, HookCountMap& hook_counts);
 
 // Deletes the outbox rows of every hook that is not in `routes` or is in `removed`.
-bool forget_others(store::Database& db, const Routes& routes, const std::set<std::string>& gone,
-                   Loads& loads);
+bool prune_hooks(store::Database& db, const history::HookRoutes& routes,
+                 const std::set<std::string>& removed, HookCountMap& hook_counts);
 
 // Applies `outcomes`. Replayed dead letters are added to `put`.
-bool conclude(store::Database& db, const std::vector<Outcome>& outcomes, Loads& loads, Put& put);
+bool apply_outcomes(store::Database& db, const std::vector<history::DeliveryOutcome>& outcomes,
+                    HookCountMap& hook_counts, history::AppendResult& put);
 
 // Creates the deliveries for the changes of one batch.
-class Offers {
+class DeliveryWriter {
 public:
     // REQUIRES: `routes` (if not null), `hook_counts` and `put` outlive this object, and nothing
     // else modifies `hook_counts` meanwhile.
-    Offers(store::Database& db, const Routes* routes, Loads& loads, Put& put);
+    DeliveryWriter(store::Database& db, const history::HookRoutes* routes,
+                   HookCountMap& hook_counts, history::AppendResult& put);
 
     // Adds a delivery for every matching hook, or counts it as lost if the hook's queue is full.
     // REQUIRES: `change` has a sequence number.
-    bool offer(const history::Change& change);
+    bool add_for_matching(const history::Change& change);
     // Adds a delivery for `hook`, ignoring its filter and queue limit.
-    bool address(const history::Change& change, const std::string& hook);
+    bool add_for_hook(const history::Change& change, const std::string& hook);
     // Sets `lost` to the hook's count of lost events and resets the count.
     bool take_lost(const std::string& hook, std::uint64_t& lost);
     // Writes the counts of lost events. Call last.
-    bool count_lost();
+    bool write_lost_counts();
 
 private:
     struct Slot {
-        const Route* route = nullptr;
-        Load* load = nullptr;
+        const history::HookRoute* route = nullptr;
+        HookCounts* counts = nullptr;
         bool lost = false;  // an event of this batch was lost
     };
 
     store::Database& db_;
-    Loads& loads_;
-    Put& put_;
+    HookCountMap& hook_counts_;
+    history::AppendResult& put_;
     std::vector<Slot> slots_;
     std::optional<store::Statement> insert_;  // prepared on first use
 };
 
 // Copies to `held` the changes up to `last` that are still needed: those of a delivery or dead
 // letter, and the latest of each ring.
-bool hold(store::Database& db, std::uint64_t last);
+bool hold_needed(store::Database& db, std::uint64_t last);
 
 // These append rows in sequence order, skipping rows of an unknown kind.
-bool read_waiting(store::Database& db, std::vector<Delivery>& out);
-bool read_dead(store::Database& db, const std::string& hook, std::vector<DeadLetter>& out);
+bool read_waiting(store::Database& db, std::vector<history::Delivery>& out);
+bool read_dead(store::Database& db, const std::string& hook, std::vector<history::DeadLetter>& out);
 
 }  // namespace muster::journal

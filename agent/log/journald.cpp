@@ -45,10 +45,10 @@ void append_journal_message(int priority, std::string_view text, std::string& ou
 }
 
 bool is_journal_stream(int fd, const char* journal_stream) {
-    struct stat is {};
-    if (journal_stream == nullptr || ::fstat(fd, &is) != 0)
+    struct stat status {};
+    if (journal_stream == nullptr || ::fstat(fd, &status) != 0)
         return false;
-    return std::to_string(is.st_dev) + ":" + std::to_string(is.st_ino) == journal_stream;
+    return std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino) == journal_stream;
 }
 
 JournalSocket::JournalSocket(std::string path)

@@ -27,7 +27,7 @@ namespace {
 // Longer lines are truncated. They contain a payload, and the important part comes first.
 constexpr std::size_t max_line = 2048;
 // Within a Batch, wake the writer at this many waiting lines, so that it works in parallel.
-constexpr std::size_t most_together = 64;
+constexpr std::size_t max_batch_lines = 64;
 
 struct Line {
     LogLevel level = LogLevel::Info;
@@ -55,7 +55,7 @@ int priority_of(LogLevel level) {
     return 3;
 }
 
-Line line_of(LogLevel level, std::int64_t wall_ns, std::string text) {
+Line make_line(LogLevel level, std::int64_t wall_ns, std::string text) {
     Line line{level, static_cast<std::uint32_t>(text.size()), wall_ns, {}};
     line.text = std::move(text);
     return line;
@@ -118,15 +118,15 @@ struct Log::Shared {
     std::uint64_t next = 0;
     std::uint64_t written = 0;
     std::uint64_t dropped = 0;
-    unsigned together = 0;  // the number of live Batch objects
+    unsigned open_batches = 0;  // the number of live Batch objects
     bool stopping = false;
-    bool ended = false;
+    bool exited = false;
 
     // Used only by the writer thread.
     spdlog::pattern_formatter formatter;
     std::string json;
     spdlog::memory_buf_t bytes;  // one formatted line
-    std::string gathered;        // complete lines for the next write
+    std::string pending_output;  // complete lines for the next write
     std::optional<JournalSocket> journal;
     std::string entry;
 };
@@ -137,19 +137,19 @@ void Log::Shared::put(LogLevel level, std::string_view text, std::int64_t wall_n
         const std::lock_guard lock(mutex);
         if (next - written == ring.size() && ring.size() < config.burst)
             resize(std::min(2 * ring.size(), config.burst));
-        Line& place = ring[next % ring.size()];
-        place.level = level;
-        place.wall_ns = wall_ns;
-        place.text.assign(text);
-        place.text_size = static_cast<std::uint32_t>(text.size());
+        Line& slot = ring[next % ring.size()];
+        slot.level = level;
+        slot.wall_ns = wall_ns;
+        slot.text.assign(text);
+        slot.text_size = static_cast<std::uint32_t>(text.size());
         if (!config.journal.empty())
-            append_journal_fields(fields, place.text);
+            append_journal_fields(fields, slot.text);
         ++next;
         if (next - written > ring.size()) {
             ++written;
             ++dropped;
         }
-        if (together > 0 && next - written < std::min(most_together, ring.size()))
+        if (open_batches > 0 && next - written < std::min(max_batch_lines, ring.size()))
             return;
     }
     wake.notify_one();
@@ -171,14 +171,14 @@ void Log::Shared::run() {
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);
     Line line;
-    std::uint64_t told = 0;  // dropped lines already reported
+    std::uint64_t reported = 0;  // dropped lines already reported
     std::unique_lock lock(mutex);
     while (true) {
         wake.wait(lock, [this] { return stopping || written != next; });
         if (written == next)
             break;
-        const std::uint64_t missing = dropped - told;
-        told = dropped;
+        const std::uint64_t newly_dropped = dropped - reported;
+        reported = dropped;
         const Line& oldest = ring[written % ring.size()];
         line.level = oldest.level;
         line.text_size = oldest.text_size;
@@ -189,17 +189,17 @@ void Log::Shared::run() {
         if (is_last && ring.size() > config.ring)
             resize(config.ring);
         lock.unlock();
-        if (missing > 0) {
-            emit(line_of(LogLevel::Warn, line.wall_ns,
-                         std::to_string(missing) +
-                             " log lines were dropped: whoever reads this log was too slow"));
+        if (newly_dropped > 0) {
+            emit(make_line(LogLevel::Warn, line.wall_ns,
+                           std::to_string(newly_dropped) +
+                               " log lines were dropped: whoever reads this log was too slow"));
         }
         emit(line);
         if (is_last)
             flush();
         lock.lock();
     }
-    ended = true;
+    exited = true;
     idle.notify_all();
 }
 
@@ -215,7 +215,7 @@ void Log::Shared::emit(const Line& line) {
     }
     if (config.format == LogFormat::Json) {
         json.clear();
-        api::append_json_string(text, json);
+        format::append_json_string(text, json);
         text = json;
     }
     spdlog::details::log_msg message(
@@ -226,14 +226,14 @@ void Log::Shared::emit(const Line& line) {
     bytes.clear();
     formatter.format(message, bytes);
     // A write of up to PIPE_BUF bytes to a pipe is atomic, so other writers cannot split a line.
-    if (gathered.size() + bytes.size() > PIPE_BUF)
+    if (pending_output.size() + bytes.size() > PIPE_BUF)
         flush();
-    gathered.append(bytes.data(), bytes.size());
+    pending_output.append(bytes.data(), bytes.size());
 }
 
 void Log::Shared::flush() {
-    write_all(config.fd, gathered);
-    gathered.clear();
+    write_all(config.fd, pending_output);
+    pending_output.clear();
 }
 
 const char* to_string(LogLevel level) {
@@ -274,42 +274,43 @@ Log::~Log() {
     std::unique_lock lock(shared_->mutex);
     shared_->stopping = true;
     shared_->wake.notify_one();
-    shared_->idle.wait_for(lock, shared_->config.patience, [this] { return shared_->ended; });
+    shared_->idle.wait_for(lock, shared_->config.shutdown_timeout,
+                           [this] { return shared_->exited; });
 }
 
-Log::Together::Together(Log& log) : shared_(*log.shared_) {
+Log::Batch::Batch(Log& log) : shared_(*log.shared_) {
     const std::lock_guard lock(shared_.mutex);
-    ++shared_.together;
+    ++shared_.open_batches;
 }
 
-Log::Together::~Together() {
+Log::Batch::~Batch() {
     {
         const std::lock_guard lock(shared_.mutex);
-        if (--shared_.together > 0 || shared_.written == shared_.next)
+        if (--shared_.open_batches > 0 || shared_.written == shared_.next)
             return;
     }
     shared_.wake.notify_one();
 }
 
-bool Log::wants(LogLevel level) const {
+bool Log::is_enabled(LogLevel level) const {
     return level >= level_;
 }
 
 void Log::write(LogLevel level, std::string_view text, const LogFields& fields) {
-    if (!wants(level))
+    if (!is_enabled(level))
         return;
-    const std::string safe = api::printable(text.substr(0, max_line));
+    const std::string safe = format::printable(text.substr(0, max_line));
     const std::int64_t now = wall_now();
     shared_->put(level, safe, now, fields);
     if (listener_)
         listener_(level, now, safe);
 }
 
-void Log::listen(Listener listener) {
+void Log::set_listener(Listener listener) {
     listener_ = std::move(listener);
 }
 
-void Log::recent(const Listener& tell) const {
+void Log::recent(const Listener& visit) const {
     std::vector<Line> lines;
     {
         const std::lock_guard lock(shared_->mutex);
@@ -320,7 +321,7 @@ void Log::recent(const Listener& tell) const {
             lines.push_back(shared_->ring[at % size]);
     }
     for (const Line& line : lines)
-        tell(line.level, line.wall_ns, line.message());
+        visit(line.level, line.wall_ns, line.message());
 }
 
 std::uint64_t Log::dropped() const {

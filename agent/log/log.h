@@ -41,7 +41,7 @@ struct LogConfig {
     // The maximum number of lines waiting to be written. A mass join logs one line per member.
     std::size_t burst = 8192;
     // How long the destructor waits for a stalled reader.
-    std::chrono::milliseconds patience{500};
+    std::chrono::milliseconds shutdown_timeout{500};
 };
 
 class Log {
@@ -51,12 +51,12 @@ public:
     // Batches the lines that are logged during its lifetime. The writer thread is woken only when
     // many lines are waiting or the batch ends. A packet with updates about ten members thus costs
     // one wake-up and one write. Use it only for lines logged in quick succession.
-    class Together {
+    class Batch {
     public:
-        explicit Together(Log& log);
-        ~Together();
-        Together(const Together&) = delete;
-        Together& operator=(const Together&) = delete;
+        explicit Batch(Log& log);
+        ~Batch();
+        Batch(const Batch&) = delete;
+        Batch& operator=(const Batch&) = delete;
 
     private:
         Shared& shared_;
@@ -68,7 +68,7 @@ public:
     Log(const Log&) = delete;
     Log& operator=(const Log&) = delete;
 
-    bool wants(LogLevel level) const;
+    bool is_enabled(LogLevel level) const;
     LogLevel level() const { return level_; }
     void set_level(LogLevel level) { level_ = level; }
     void write(LogLevel level, std::string_view text, const LogFields& fields = {});
@@ -79,10 +79,10 @@ public:
     // Called synchronously by write() with the escaped text. There is at most one listener. An
     // empty function removes it.
     using Listener = std::function<void(LogLevel, std::int64_t wall_ns, std::string_view text)>;
-    void listen(Listener listener);
+    void set_listener(Listener listener);
 
     // Calls `visit` for each of the last LogConfig::ring lines, oldest first.
-    void recent(const Listener& tell) const;
+    void recent(const Listener& visit) const;
     std::uint64_t dropped() const;  // the number of lines lost to overflow
 
 private:

@@ -5,16 +5,16 @@
 
 namespace muster {
 
-std::string RateLimit::kind_of(std::string_view text) {
-    constexpr std::size_t enough = 200;  // a peer can choose a name of any length
-    text = text.substr(0, enough);
+std::string RateLimiter::kind_of(std::string_view text) {
+    constexpr std::size_t max_length = 200;  // a peer can choose a name of any length
+    text = text.substr(0, max_length);
     std::string kind;
     while (!text.empty()) {
         const std::size_t size = std::min(text.find(' '), text.size());
         const std::string_view word = text.substr(0, size);
-        const bool differs =
+        const bool has_digit =
             std::any_of(word.begin(), word.end(), [](char c) { return c >= '0' && c <= '9'; });
-        if (!differs) {
+        if (!has_digit) {
             kind += word;
             kind += ' ';
         }
@@ -23,27 +23,28 @@ std::string RateLimit::kind_of(std::string_view text) {
     return kind;
 }
 
-std::optional<std::uint64_t> RateLimit::say(TimePoint now, std::string_view kind) {
-    auto found = accounts_.find(kind);
-    if (found == accounts_.end()) {
-        if (accounts_.size() >= max_kinds)
-            std::erase_if(accounts_,
-                          [now](const auto& each) { return now - each.second.since >= window; });
-        if (accounts_.size() >= max_kinds)
+std::optional<std::uint64_t> RateLimiter::admit(TimePoint now, std::string_view kind) {
+    auto found = buckets_.find(kind);
+    if (found == buckets_.end()) {
+        if (buckets_.size() >= max_kinds)
+            std::erase_if(buckets_, [now](const auto& each) {
+                return now - each.second.window_start >= window;
+            });
+        if (buckets_.size() >= max_kinds)
             kind = {};
-        found = accounts_.try_emplace(std::string(kind)).first;
+        found = buckets_.try_emplace(std::string(kind)).first;
     }
-    Account& account = found->second;
-    if (account.said == 0 || now - account.since >= window) {
-        account.since = now;
-        account.said = 0;
+    Bucket& bucket = found->second;
+    if (bucket.admitted == 0 || now - bucket.window_start >= window) {
+        bucket.window_start = now;
+        bucket.admitted = 0;
     }
-    if (account.said == burst) {
-        ++account.kept_back;
+    if (bucket.admitted == burst) {
+        ++bucket.suppressed;
         return std::nullopt;
     }
-    ++account.said;
-    return std::exchange(account.kept_back, 0);
+    ++bucket.admitted;
+    return std::exchange(bucket.suppressed, 0);
 }
 
 }  // namespace muster

@@ -13,11 +13,11 @@
 
 namespace muster {
 
-class RateLimit {
+class RateLimiter {
 public:
     // Returns nullopt if this message must be suppressed. Otherwise returns the number of messages
     // of this kind that were suppressed since the last admitted one.
-    std::optional<std::uint64_t> say(TimePoint now, std::string_view kind);
+    std::optional<std::uint64_t> admit(TimePoint now, std::string_view kind);
 
     // Returns the kind of a message: its text without the words that contain digits. Such words
     // (addresses, counts, names) vary between occurrences.
@@ -28,12 +28,12 @@ public:
     static constexpr std::size_t max_kinds = 64;
 
 private:
-    struct Account {
-        TimePoint since{};
-        std::uint64_t said = 0;
-        std::uint64_t kept_back = 0;
+    struct Bucket {
+        TimePoint window_start{};
+        std::uint64_t admitted = 0;
+        std::uint64_t suppressed = 0;
     };
-    std::map<std::string, Account, std::less<>> accounts_;
+    std::map<std::string, Bucket, std::less<>> buckets_;
 };
 
 }  // namespace muster

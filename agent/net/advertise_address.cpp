@@ -6,7 +6,7 @@
 
 #include "agent/net/interfaces.h"
 
-namespace muster {
+namespace muster::net {
 
 namespace {
 
@@ -19,97 +19,96 @@ bool same_address(const Endpoint& a, const Endpoint& b) {
 
 }  // namespace
 
-Advertised::Advertised(const Endpoint& bind, std::optional<Endpoint> configured)
+AdvertiseAddress::AdvertiseAddress(const Endpoint& bind, std::optional<Endpoint> configured)
     : bind_(bind), configured_(configured) {}
 
-net::AdvertiseFacts Advertised::facts() const {
-    net::AdvertiseFacts facts;
+AdvertiseFacts AdvertiseAddress::facts() const {
+    AdvertiseFacts facts;
     facts.bind = bind_;
     facts.configured = configured_;
-    facts.seeds_elsewhere = std::any_of(seeds_.begin(), seeds_.end(),
-                                        [](const Endpoint& seed) { return !seed.is_loopback(); });
-    if (!follows())
+    facts.has_remote_seeds = std::any_of(seeds_.begin(), seeds_.end(),
+                                         [](const Endpoint& seed) { return !seed.is_loopback(); });
+    if (!is_automatic())
         return facts;
-    facts.own = net::own_addresses();
+    facts.own = own_addresses();
     std::vector<Endpoint> targets = seeds_;
-    if (first_answer_)
-        targets.insert(targets.begin(), *first_answer_);
+    if (first_responder_)
+        targets.insert(targets.begin(), *first_responder_);
     // The route to this agent itself does not show how peers reach it.
     std::erase_if(targets, [&](const Endpoint& target) { return is_bound(target, facts.own); });
     if (targets.size() > max_seed_routes)
         targets.resize(max_seed_routes);
     for (const Endpoint& target : targets) {
-        if (const std::optional<Endpoint> source = net::source_toward(target))
+        if (const std::optional<Endpoint> source = source_toward(target))
             facts.toward_seeds.push_back(*source);
     }
-    if (!first_answer_)
-        facts.told = choice().endpoint;
-    facts.default_route_ipv4 = net::default_source_ipv4();
-    facts.default_route_ipv6 = net::default_source_ipv6();
+    if (!first_responder_)
+        facts.current = choice().endpoint;
+    facts.default_route_ipv4 = default_source_ipv4();
+    facts.default_route_ipv6 = default_source_ipv6();
     return facts;
 }
 
-Result<net::AdvertiseChoice> Advertised::choose() {
-    Result<net::AdvertiseChoice> choice = net::choose_advertise(facts());
+Result<AdvertiseChoice> AdvertiseAddress::choose() {
+    Result<AdvertiseChoice> choice = choose_advertise(facts());
     if (choice)
-        told_.move(*choice);
+        tracker_.adopt(*choice);
     return choice;
 }
 
-const net::AdvertiseChoice& Advertised::recall(const Endpoint& before) {
-    const bool is_ours = follows() && !before.is_loopback() &&
-                         (!bind_.is_ipv4() || before.plain().is_ipv4()) &&
-                         is_bound(before, net::own_addresses());
-    if (is_ours && choice().reason > net::AdvertiseReason::Remembered)
-        told_.move({before.mapped(), net::AdvertiseReason::Remembered, {}});
+const AdvertiseChoice& AdvertiseAddress::restore(const Endpoint& previous) {
+    const bool is_local = is_automatic() && !previous.is_loopback() &&
+                          (!bind_.is_ipv4() || previous.plain().is_ipv4()) &&
+                          is_bound(previous, own_addresses());
+    if (is_local && choice().reason > AdvertiseReason::Restored)
+        tracker_.adopt({previous.mapped(), AdvertiseReason::Restored, {}});
     return choice();
 }
 
-void Advertised::know_all_seeds() {
-    settled_ = settled_ && choice().reason != net::AdvertiseReason::Remembered;
+void AdvertiseAddress::on_seeds_resolved() {
+    settled_ = settled_ && choice().reason != AdvertiseReason::Restored;
 }
 
-std::optional<net::AdvertiseChoice> Advertised::look_again() {
-    const net::AdvertiseFacts now = facts();
-    const Result<net::AdvertiseChoice> next = net::choose_advertise(now);
+std::optional<AdvertiseChoice> AdvertiseAddress::refresh() {
+    const AdvertiseFacts current_facts = facts();
+    const Result<AdvertiseChoice> next = choose_advertise(current_facts);
     const bool settled = std::exchange(settled_, true);
     if (!next)
         return std::nullopt;
     if (settled)
-        return told_.look(*next, now.own) ? std::optional(choice()) : std::nullopt;
+        return tracker_.poll(*next, current_facts.own) ? std::optional(choice()) : std::nullopt;
     if (next->endpoint == choice().endpoint)
         return std::nullopt;
-    told_.move(*next);
+    tracker_.adopt(*next);
     return choice();
 }
 
-void Advertised::set_seeds(std::vector<Endpoint> seeds) {
+void AdvertiseAddress::set_seeds(std::vector<Endpoint> seeds) {
     seeds_ = std::move(seeds);
 }
 
-bool Advertised::answered(const Endpoint& peer) {
-    if (first_answer_ || !follows() ||
+bool AdvertiseAddress::record_response(const Endpoint& peer) {
+    if (first_responder_ || !is_automatic() ||
         std::find(seeds_.begin(), seeds_.end(), peer.plain()) == seeds_.end())
         return false;
-    first_answer_ = peer.plain();
+    first_responder_ = peer.plain();
     settled_ = false;
     return true;
 }
 
-bool Advertised::is_self(const Endpoint& endpoint) const {
-    return endpoint.plain() == choice().endpoint.plain() ||
-           is_bound(endpoint, net::own_addresses());
+bool AdvertiseAddress::is_self(const Endpoint& endpoint) const {
+    return endpoint.plain() == choice().endpoint.plain() || is_bound(endpoint, own_addresses());
 }
 
-std::vector<Endpoint> Advertised::others_behind(const std::vector<Endpoint>& seed,
-                                                bool is_name) const {
+std::vector<Endpoint> AdvertiseAddress::exclude_self(const std::vector<Endpoint>& seed,
+                                                     bool is_name) const {
     std::vector<Endpoint> others;
     std::copy_if(seed.begin(), seed.end(), std::back_inserter(others),
                  [this](const Endpoint& endpoint) { return !is_self(endpoint); });
     if (!is_name || bind_.is_wildcard() || bind_.is_loopback())
         return others;
-    const bool is_ours = others.size() < seed.size();
-    const std::vector<Endpoint> own = is_ours ? net::own_addresses() : std::vector<Endpoint>();
+    const bool is_local = others.size() < seed.size();
+    const std::vector<Endpoint> own = is_local ? own_addresses() : std::vector<Endpoint>();
     std::erase_if(others, [&](const Endpoint& endpoint) {
         return endpoint.port() == bind_.port() &&
                (endpoint.is_loopback() ||
@@ -120,8 +119,8 @@ std::vector<Endpoint> Advertised::others_behind(const std::vector<Endpoint>& see
     return others;
 }
 
-std::optional<Endpoint> Advertised::own_seed() const {
-    const std::vector<Endpoint> own = net::own_addresses();
+std::optional<Endpoint> AdvertiseAddress::own_seed() const {
+    const std::vector<Endpoint> own = own_addresses();
     std::optional<Endpoint> found;
     for (const Endpoint& seed : seeds_) {
         if (is_bound(seed, own))
@@ -133,7 +132,7 @@ std::optional<Endpoint> Advertised::own_seed() const {
     return found;
 }
 
-bool Advertised::is_bound(const Endpoint& endpoint, const std::vector<Endpoint>& own) const {
+bool AdvertiseAddress::is_bound(const Endpoint& endpoint, const std::vector<Endpoint>& own) const {
     const Endpoint plain = endpoint.plain();
     if (!bind_.is_wildcard() || plain.port() != bind_.port())
         return plain == bind_.plain();
@@ -142,4 +141,4 @@ bool Advertised::is_bound(const Endpoint& endpoint, const std::vector<Endpoint>&
            });
 }
 
-}  // namespace muster
+}  // namespace muster::net

@@ -11,58 +11,58 @@
 
 #include "agent/net/route.h"
 
-namespace muster {
+namespace muster::net {
 
-class Advertised {
+class AdvertiseAddress {
 public:
     // `bind` is the address that the socket is bound to, with its actual port.
-    Advertised(const Endpoint& bind, std::optional<Endpoint> configured);
+    AdvertiseAddress(const Endpoint& bind, std::optional<Endpoint> configured);
 
     // Makes the initial choice. Fails if --advertise is a wildcard address.
-    Result<net::AdvertiseChoice> choose();
+    Result<AdvertiseChoice> choose();
     // Restores the address that the previous run advertised, so that a restart does not change it.
     // The address is ignored if this host does not have it or if the route to a seed has already
     // decided. It applies until the seeds' names are resolved. REQUIRES: choose() succeeded.
-    const net::AdvertiseChoice& recall(const Endpoint& before);
+    const AdvertiseChoice& restore(const Endpoint& previous);
     // Call when all seeds are resolved. The next refresh() reconsiders a restored address.
-    void know_all_seeds();
+    void on_seeds_resolved();
     // Chooses again. Returns the new choice, or nullopt if the address stays the same. REQUIRES:
     // choose() succeeded.
-    std::optional<net::AdvertiseChoice> look_again();
+    std::optional<AdvertiseChoice> refresh();
     // Returns true if the address is chosen automatically, so that refresh() can change it.
-    bool follows() const { return !configured_ && bind_.is_wildcard(); }
+    bool is_automatic() const { return !configured_ && bind_.is_wildcard(); }
 
     // Sets the seed addresses that are known so far.
     void set_seeds(std::vector<Endpoint> seeds);
     // Records a response from `peer`. Returns true if it is the first seed to respond and the
     // address is automatic. The caller should then call refresh().
-    bool answered(const Endpoint& peer);
+    bool record_response(const Endpoint& peer);
 
     // REQUIRES: choose() succeeded.
-    const net::AdvertiseChoice& choice() const { return told_.choice(); }
+    const AdvertiseChoice& choice() const { return tracker_.choice(); }
     const Endpoint& bind() const { return bind_; }
     // Returns true if `endpoint` leads to this agent.
     bool is_self(const Endpoint& endpoint) const;
     // Returns the addresses of one seed that may lead to other agents. If the agent is bound to one
     // specific address, a host name may resolve to local addresses on which it does not listen
     // (127.0.1.1 from /etc/hosts, or another interface). These are excluded too.
-    std::vector<Endpoint> others_behind(const std::vector<Endpoint>& seed, bool is_name) const;
+    std::vector<Endpoint> exclude_self(const std::vector<Endpoint>& seed, bool is_name) const;
     // Returns a seed that equals the advertised address but is not a local address, or nullopt if
     // there is no such seed or if any seed is another agent. Such an address belongs to a NAT, or
     // to another host whose configuration was copied.
     std::optional<Endpoint> own_seed() const;
 
 private:
-    net::AdvertiseFacts facts() const;
+    AdvertiseFacts facts() const;
     // Returns true if `endpoint` reaches this agent's socket. `own` lists the host's addresses.
     bool is_bound(const Endpoint& endpoint, const std::vector<Endpoint>& own) const;
 
     Endpoint bind_;
     std::optional<Endpoint> configured_;
     std::vector<Endpoint> seeds_;
-    std::optional<Endpoint> first_answer_;
-    net::Followed told_;
+    std::optional<Endpoint> first_responder_;
+    AdvertiseTracker tracker_;
     bool settled_ = true;  // false: the next refresh() adopts its choice unconditionally
 };
 
-}  // namespace muster
+}  // namespace muster::net

@@ -10,7 +10,7 @@ using asio::ip::tcp;
 namespace {
 
 // Limits consecutive reads, so that one connection cannot starve the others.
-constexpr int reads_a_turn = 4;
+constexpr int max_reads_per_wakeup = 4;
 
 }  // namespace
 
@@ -21,7 +21,7 @@ void Connection::dial(const tcp::endpoint& to, Bytes bytes, swim::MessageType ki
     out_ = std::move(bytes);
     out_kind_ = kind;
     socket_.async_connect(to, [self = shared_from_this()](const asio::error_code& error) {
-        if (self->phase_ == Phase::Ended)
+        if (self->phase_ == Phase::Closed)
             return;
         if (error)
             return self->finish(error);
@@ -38,18 +38,18 @@ void Connection::read_request() {
     wait_readable();
 }
 
-void Connection::answer(Bytes bytes, swim::MessageType kind, TimePoint deadline) {
+void Connection::reply(Bytes bytes, swim::MessageType kind, TimePoint deadline) {
     if (phase_ != Phase::Decoded)
         return;
-    phase_ = Phase::Answering;
+    phase_ = Phase::Replying;
     deadline_ = deadline;
     out_ = std::move(bytes);
     out_kind_ = kind;
     write();
 }
 
-void Connection::end() {
-    phase_ = Phase::Ended;
+void Connection::close() {
+    phase_ = Phase::Closed;
     asio::error_code ignored;
     socket_.close(ignored);
 }
@@ -58,18 +58,18 @@ void Connection::write() {
     asio::async_write(
         socket_, asio::buffer(out_.data(), out_.size()),
         [self = shared_from_this()](const asio::error_code& error, std::size_t /*size*/) {
-            if (self->phase_ == Phase::Ended)
+            if (self->phase_ == Phase::Closed)
                 return;
             if (error)
                 return self->finish(error);
-            self->written();
+            self->on_write_complete();
         });
 }
 
-void Connection::written() {
+void Connection::on_write_complete() {
     owner_.on_written(out_kind_, out_.size());
     Bytes().swap(out_);
-    if (phase_ == Phase::Answering || !expects_reply_)
+    if (phase_ == Phase::Replying || !expects_reply_)
         return linger();
     phase_ = Phase::Reading;
     wait_readable();
@@ -87,17 +87,17 @@ void Connection::linger() {
 void Connection::wait_readable() {
     socket_.async_wait(tcp::socket::wait_read,
                        [self = shared_from_this()](const asio::error_code& error) {
-                           if (self->phase_ == Phase::Ended)
+                           if (self->phase_ == Phase::Closed)
                                return;
                            if (error)
                                return self->finish(error);
-                           self->readable();
+                           self->on_readable();
                        });
 }
 
-void Connection::readable() {
-    for (int reads = 0; reads < reads_a_turn; ++reads) {
-        const std::span<char> space = owner_.read_space();
+void Connection::on_readable() {
+    for (int reads = 0; reads < max_reads_per_wakeup; ++reads) {
+        const std::span<char> space = owner_.read_buffer();
         asio::error_code error;
         const std::size_t size = socket_.read_some(asio::buffer(space.data(), space.size()), error);
         if (error == asio::error::would_block)
@@ -107,17 +107,17 @@ void Connection::readable() {
         if (phase_ == Phase::Lingering)
             continue;
         bytes_read_ += size;
-        take({space.data(), size});
+        consume({space.data(), size});
         if (phase_ != Phase::Reading && phase_ != Phase::Lingering)
             return;
     }
     wait_readable();
 }
 
-void Connection::take(BytesView bytes) {
+void Connection::consume(BytesView bytes) {
     const swim::StreamReader::Progress progress = reader_.feed(owner_.seal(), bytes);
     if (progress == swim::StreamReader::Progress::More)
-        return owner_.on_part(*this);
+        return owner_.on_partial_read(*this);
     phase_ = Phase::Decoded;
     owner_.on_read(*this, progress);
     reader_ = swim::StreamReader(swim::StreamReader::From::Dialer);  // frees the message

@@ -27,13 +27,13 @@ public:
     // Called when a complete message or invalid input has been read. See reader() for the result.
     virtual void on_read(Connection& connection, swim::StreamReader::Progress progress) = 0;
     // Called when part of a message has been read.
-    virtual void on_part(Connection& connection) = 0;
+    virtual void on_partial_read(Connection& connection) = 0;
     // Called when a message of `size` bytes has been written.
     virtual void on_written(swim::MessageType kind, std::size_t size) = 0;
     // Called when the connection can be dropped. `error` is set if it ended prematurely.
     virtual void on_end(Connection& connection, const std::error_code& error) = 0;
     // Returns the read buffer that all connections share.
-    virtual std::span<char> read_space() = 0;
+    virtual std::span<char> read_buffer() = 0;
     virtual swim::Seal& seal() = 0;
 };
 
@@ -44,9 +44,9 @@ public:
         Sending,    // writing the request
         Reading,    // reading a request or a reply
         Decoded,    // done reading; an inbound connection waits for reply()
-        Answering,  // writing the reply
+        Replying,   // writing the reply
         Lingering,  // done writing; waiting for the peer to close
-        Ended,
+        Closed,
     };
 
     // REQUIRES: `owner` stays alive until close() is called.
@@ -66,8 +66,8 @@ public:
     // Inbound: reads the request.
     void read_request();
     // Inbound: sends the sealed reply and closes. Does nothing unless phase() is Decoded.
-    void answer(Bytes bytes, swim::MessageType kind, TimePoint deadline);
-    void end();
+    void reply(Bytes bytes, swim::MessageType kind, TimePoint deadline);
+    void close();
 
     swim::StreamId id() const { return id_; }
     const Endpoint& peer() const { return peer_; }
@@ -80,11 +80,11 @@ public:
 
 private:
     void write();
-    void written();
+    void on_write_complete();
     void linger();
     void wait_readable();
-    void readable();
-    void take(BytesView bytes);
+    void on_readable();
+    void consume(BytesView bytes);
     void finish(const std::error_code& error);
 
     ConnectionOwner& owner_;

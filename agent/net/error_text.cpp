@@ -5,7 +5,7 @@ namespace muster::net {
 namespace {
 
 // Returns the system's message with its first letter in lower case, for use within a sentence.
-std::string words(const std::error_code& error) {
+std::string lowercase_message(const std::error_code& error) {
     std::string text = error.message();
     if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z')
         text[0] = static_cast<char>(text[0] - 'A' + 'a');
@@ -14,8 +14,8 @@ std::string words(const std::error_code& error) {
 
 }  // namespace
 
-std::string explain_bind(const Endpoint& address, const std::error_code& error) {
-    std::string text = "cannot bind " + address.to_string() + ": " + words(error);
+std::string bind_error_text(const Endpoint& address, const std::error_code& error) {
+    std::string text = "cannot bind " + address.to_string() + ": " + lowercase_message(error);
     if (error == std::errc::address_in_use)
         return text + " (is another musterd or serf running? see --bind)";
     if (error == std::errc::address_not_available) {
@@ -31,16 +31,17 @@ std::string explain_bind(const Endpoint& address, const std::error_code& error) 
     return text + " (see --bind)";
 }
 
-std::string explain_dial(const std::error_code& error) {
+std::string dial_error_text(const std::error_code& error) {
     if (error == std::errc::connection_refused)
         return "connection refused (is musterd or serf running there?)";
     if (error == std::errc::host_unreachable || error == std::errc::network_unreachable)
-        return words(error) + " (is the address right, and is there a route to it?)";
+        return lowercase_message(error) + " (is the address right, and is there a route to it?)";
     if (error == std::errc::connection_reset || error == std::errc::broken_pipe)
         return "the connection was closed without an answer (is its label or its key another?)";
     if (error == std::errc::address_not_available)
-        return words(error) + " (the address that this agent is bound to has gone; see --bind)";
-    return words(error);
+        return lowercase_message(error) +
+               " (the address that this agent is bound to has gone; see --bind)";
+    return lowercase_message(error);
 }
 
 }  // namespace muster::net

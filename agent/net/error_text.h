@@ -9,9 +9,9 @@
 namespace muster::net {
 
 // Returns the message for a failure to bind `address`.
-std::string explain_bind(const Endpoint& address, const std::error_code& error);
+std::string bind_error_text(const Endpoint& address, const std::error_code& error);
 
 // Returns the message for a failed outbound stream. The caller adds the peer's address.
-std::string explain_dial(const std::error_code& error);
+std::string dial_error_text(const std::error_code& error);
 
 }  // namespace muster::net

@@ -35,7 +35,7 @@ std::optional<Endpoint> from_sockaddr(const sockaddr* address) {
 }
 
 // connect() needs a port. Nothing is ever sent to it.
-constexpr std::uint16_t some_port = 9;
+constexpr std::uint16_t dummy_port = 9;
 
 }  // namespace
 
@@ -43,7 +43,7 @@ std::optional<Endpoint> source_toward(const Endpoint& target) {
     const Endpoint plain = target.plain();
     sockaddr_storage to{};
     socklen_t size = 0;
-    const std::uint16_t port = htons(plain.port() != 0 ? plain.port() : some_port);
+    const std::uint16_t port = htons(plain.port() != 0 ? plain.port() : dummy_port);
     if (plain.ip().size() == 4) {
         sockaddr_in v4{};
         v4.sin_family = AF_INET;
@@ -76,12 +76,12 @@ std::optional<Endpoint> source_toward(const Endpoint& target) {
 // The targets are in TEST-NET-3 (RFC 5737) and the IPv6 documentation prefix (RFC 3849). No network
 // uses these ranges, so only a default route matches them.
 std::optional<Endpoint> default_source_ipv4() {
-    return source_toward(*Endpoint::from_bytes(BytesView("\xcb\x00\x71\x01", 4), some_port));
+    return source_toward(*Endpoint::from_bytes(BytesView("\xcb\x00\x71\x01", 4), dummy_port));
 }
 
 std::optional<Endpoint> default_source_ipv6() {
     return source_toward(*Endpoint::from_bytes(
-        BytesView("\x20\x01\x0d\xb8\0\0\0\0\0\0\0\0\0\0\0\1", 16), some_port));
+        BytesView("\x20\x01\x0d\xb8\0\0\0\0\0\0\0\0\0\0\0\1", 16), dummy_port));
 }
 
 std::vector<Endpoint> own_addresses() {

@@ -26,18 +26,18 @@ namespace {
 
 using Done = std::function<void(std::vector<Resolved>)>;
 
-const char* unreachable_family(const Reach& reach) {
-    return reach.ipv4 ? "it has only IPv6 addresses, and this agent is bound to an IPv4 address "
-                        "(see --bind)"
-                      : "it has only IPv4 addresses, and this agent is bound to an IPv6 address "
-                        "(see --bind)";
+const char* unreachable_family(const AddressFamilies& families) {
+    return families.ipv4 ? "it has only IPv6 addresses, and this agent is bound to an IPv4 address "
+                           "(see --bind)"
+                         : "it has only IPv4 addresses, and this agent is bound to an IPv6 address "
+                           "(see --bind)";
 }
 
-bool reaches(const Reach& reach, const Endpoint& endpoint) {
-    return endpoint.is_ipv4() ? reach.ipv4 : reach.ipv6;
+bool is_reachable(const AddressFamilies& families, const Endpoint& endpoint) {
+    return endpoint.is_ipv4() ? families.ipv4 : families.ipv6;
 }
 
-std::string explain(int code, int system_error) {
+std::string lookup_error_text(int code, int system_error) {
     if (code == EAI_SYSTEM)
         return std::generic_category().message(system_error);
     if (code == EAI_NONAME || code == EAI_NODATA)
@@ -63,33 +63,33 @@ Endpoint from_sockaddr(const sockaddr& address, std::uint16_t port) {
     return endpoint(&v6.sin6_addr, 16);
 }
 
-void look_up(const Seed& seed, const Reach& reach, Resolved& out) {
+void look_up(const Seed& seed, const AddressFamilies& families, Resolved& out) {
     addrinfo hints{};
     hints.ai_family = AF_UNSPEC;
     hints.ai_socktype = SOCK_STREAM;
     addrinfo* found = nullptr;
     const int code = getaddrinfo(seed.host.c_str(), nullptr, &hints, &found);
     if (code != 0) {
-        out.error = explain(code, errno);
+        out.error = lookup_error_text(code, errno);
         return;
     }
     for (const addrinfo* at = found; at != nullptr; at = at->ai_next) {
         if (at->ai_family != AF_INET && at->ai_family != AF_INET6)
             continue;
         const Endpoint endpoint = from_sockaddr(*at->ai_addr, seed.port);
-        if (reaches(reach, endpoint) &&
+        if (is_reachable(families, endpoint) &&
             std::find(out.endpoints.begin(), out.endpoints.end(), endpoint) == out.endpoints.end())
             out.endpoints.push_back(endpoint);
     }
     freeaddrinfo(found);
     if (out.endpoints.empty())
-        out.error = unreachable_family(reach);
+        out.error = unreachable_family(families);
 }
 
 }  // namespace
 
-Resolver::Resolver(asio::io_context& loop, Reach reach, std::uint16_t default_port)
-    : shared_(std::make_shared<Shared>(loop)), reach_(reach), default_port_(default_port) {}
+Resolver::Resolver(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port)
+    : shared_(std::make_shared<Shared>(loop)), families_(families), default_port_(default_port) {}
 
 Resolver::~Resolver() {
     const std::lock_guard lock(shared_->mutex);
@@ -97,51 +97,52 @@ Resolver::~Resolver() {
 }
 
 void Resolver::resolve(const std::vector<std::string>& seeds, Done done) {
-    std::vector<Resolved> answers;
+    std::vector<Resolved> results;
     std::vector<std::pair<std::size_t, Seed>> names;  // with the index of the result
     for (const std::string& text : seeds) {
-        Resolved& answer = answers.emplace_back();
-        answer.seed = text;
+        Resolved& result = results.emplace_back();
+        result.seed = text;
         Result<Seed> seed = parse_seed(text, default_port_);
         if (!seed) {
-            answer.error = seed.error().text;
+            result.error = seed.error().text;
         } else if (!seed->literal) {
-            names.emplace_back(answers.size() - 1, *std::move(seed));
-        } else if (reaches(reach_, *seed->literal)) {
-            answer.endpoints.push_back(seed->literal->plain());
+            names.emplace_back(results.size() - 1, *std::move(seed));
+        } else if (is_reachable(families_, *seed->literal)) {
+            result.endpoints.push_back(seed->literal->plain());
         } else {
-            answer.error = unreachable_family(reach_);
+            result.error = unreachable_family(families_);
         }
     }
     const auto deliver = [](const std::shared_ptr<Shared>& shared, std::vector<Resolved> all,
-                            Done to) {
+                            Done callback) {
         const std::lock_guard lock(shared->mutex);
         if (shared->loop == nullptr)
             return;
-        asio::post(*shared->loop, [shared, all = std::move(all), to = std::move(to)]() mutable {
-            {
-                const std::lock_guard still_there(shared->mutex);
-                if (shared->loop == nullptr)
-                    return;
-            }
-            to(std::move(all));
-        });
+        asio::post(*shared->loop,
+                   [shared, all = std::move(all), to = std::move(callback)]() mutable {
+                       {
+                           const std::lock_guard inner_lock(shared->mutex);
+                           if (shared->loop == nullptr)
+                               return;
+                       }
+                       to(std::move(all));
+                   });
     };
     if (names.empty())
-        return deliver(shared_, std::move(answers), std::move(done));
+        return deliver(shared_, std::move(results), std::move(done));
     // Capture by copy, because the results must still be delivered if the thread cannot start.
     try {
-        std::thread([shared = shared_, reach = reach_, names, deliver, answers, done]() mutable {
-            for (const auto& [place, seed] : names)
-                look_up(seed, reach, answers[place]);
-            deliver(shared, std::move(answers), std::move(done));
+        std::thread([shared = shared_, reach = families_, names, deliver, results, done]() mutable {
+            for (const auto& [position, seed] : names)
+                look_up(seed, reach, results[position]);
+            deliver(shared, std::move(results), std::move(done));
         }).detach();
-    } catch (const std::system_error& refusal) {
-        for (const auto& [place, seed] : names) {
-            answers[place].error = std::string("cannot start a thread to look it up: ") +
-                                   refusal.what() + " (is a limit on threads reached?)";
+    } catch (const std::system_error& error) {
+        for (const auto& [position, seed] : names) {
+            results[position].error = std::string("cannot start a thread to look it up: ") +
+                                      error.what() + " (is a limit on threads reached?)";
         }
-        deliver(shared_, std::move(answers), std::move(done));
+        deliver(shared_, std::move(results), std::move(done));
     }
 }
 

@@ -25,14 +25,14 @@ struct Resolved {
 };
 
 // The address families that the agent's sockets can reach.
-struct Reach {
+struct AddressFamilies {
     bool ipv4 = true;
     bool ipv6 = true;
 };
 
 class Resolver {
 public:
-    Resolver(asio::io_context& loop, Reach reach, std::uint16_t default_port);
+    Resolver(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port);
     ~Resolver();
 
     // Resolves `seeds`. Calls `done` once on the event loop, after this call has returned, with one
@@ -43,7 +43,7 @@ public:
 private:
     struct Shared;
     std::shared_ptr<Shared> shared_;
-    Reach reach_;
+    AddressFamilies families_;
     std::uint16_t default_port_;
 };
 

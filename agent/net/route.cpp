@@ -13,11 +13,12 @@ bool serves(const Endpoint& bind, const Endpoint& address) {
     return !bind.is_ipv4() || address.is_ipv4();
 }
 
-const Endpoint* first_elsewhere(const Endpoint& bind, const std::vector<Endpoint>& addresses) {
-    const auto found = std::find_if(addresses.begin(), addresses.end(), [&](const Endpoint& one) {
-        return serves(bind, one) && !one.is_loopback() && !one.is_wildcard() &&
-               !one.is_unspecified();
-    });
+const Endpoint* first_routable(const Endpoint& bind, const std::vector<Endpoint>& addresses) {
+    const auto found =
+        std::find_if(addresses.begin(), addresses.end(), [&](const Endpoint& address) {
+            return serves(bind, address) && !address.is_loopback() && !address.is_wildcard() &&
+                   !address.is_unspecified();
+        });
     return found == addresses.end() ? nullptr : &*found;
 }
 
@@ -26,17 +27,17 @@ AdvertiseChoice for_wildcard(const AdvertiseFacts& facts) {
     const auto choice = [port](const Endpoint& address, AdvertiseReason reason) {
         return AdvertiseChoice{address.with_port(port).mapped(), reason, {}};
     };
-    const bool is_told =
-        facts.told && std::any_of(facts.toward_seeds.begin(), facts.toward_seeds.end(),
-                                  [&](const Endpoint& source) {
-                                      return source.plain().ip() == facts.told->plain().ip();
-                                  });
-    if (is_told && !facts.told->is_loopback())
-        return choice(*facts.told, AdvertiseReason::SeedRoute);
-    if (const Endpoint* source = first_elsewhere(facts.bind, facts.toward_seeds))
+    const bool current_has_seed_route =
+        facts.current && std::any_of(facts.toward_seeds.begin(), facts.toward_seeds.end(),
+                                     [&](const Endpoint& source) {
+                                         return source.plain().ip() == facts.current->plain().ip();
+                                     });
+    if (current_has_seed_route && !facts.current->is_loopback())
+        return choice(*facts.current, AdvertiseReason::SeedRoute);
+    if (const Endpoint* source = first_routable(facts.bind, facts.toward_seeds))
         return choice(*source, AdvertiseReason::SeedRoute);
     // If all seeds are on loopback, the peers run on this host and expect a loopback address.
-    if (!facts.toward_seeds.empty() && !facts.seeds_elsewhere &&
+    if (!facts.toward_seeds.empty() && !facts.has_remote_seeds &&
         serves(facts.bind, facts.toward_seeds.front()))
         return choice(facts.toward_seeds.front(), AdvertiseReason::SeedRoute);
     std::vector<Endpoint> defaults;
@@ -44,9 +45,9 @@ AdvertiseChoice for_wildcard(const AdvertiseFacts& facts) {
         defaults.push_back(*facts.default_route_ipv6);
     if (facts.default_route_ipv4)
         defaults.push_back(*facts.default_route_ipv4);
-    if (const Endpoint* source = first_elsewhere(facts.bind, defaults))
+    if (const Endpoint* source = first_routable(facts.bind, defaults))
         return choice(*source, AdvertiseReason::DefaultRoute);
-    if (const Endpoint* address = first_elsewhere(facts.bind, facts.own))
+    if (const Endpoint* address = first_routable(facts.bind, facts.own))
         return choice(*address, AdvertiseReason::Interface);
     return choice(*Endpoint::from_bytes(BytesView("\x7f\0\0\1", 4), port),
                   AdvertiseReason::OnlyLoopback);
@@ -76,14 +77,14 @@ Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts) {
                          choice.endpoint.to_string() +
                          ", which other hosts cannot reach (give --advertise; on a host with IPv6 "
                          "alone --bind [::])";
-    } else if (choice.endpoint.is_loopback() && facts.seeds_elsewhere) {
+    } else if (choice.endpoint.is_loopback() && facts.has_remote_seeds) {
         choice.warning = "advertising the loopback address " + choice.endpoint.to_string() +
                          " to other hosts, which cannot reach it (see --bind and --advertise)";
     }
     return choice;
 }
 
-unsigned Followed::looks_needed(const AdvertiseChoice& next, bool lost) const {
+unsigned AdvertiseTracker::polls_needed(const AdvertiseChoice& next, bool lost) const {
     constexpr unsigned never = std::numeric_limits<unsigned>::max();
     if (next.endpoint == choice_.endpoint || next.reason == AdvertiseReason::OnlyLoopback)
         return never;
@@ -94,31 +95,31 @@ unsigned Followed::looks_needed(const AdvertiseChoice& next, bool lost) const {
         return 1;
     if (lost)
         return next.reason == AdvertiseReason::Interface && choice_.reason < next.reason ? 6 : 1;
-    const bool is_as_good = home_ && next.reason <= choice_.reason;
-    return next.endpoint == home_ || is_as_good ? 3 : never;
+    const bool is_as_good = lost_address_ && next.reason <= choice_.reason;
+    return next.endpoint == lost_address_ || is_as_good ? 3 : never;
 }
 
-bool Followed::look(const AdvertiseChoice& next, const std::vector<Endpoint>& own) {
+bool AdvertiseTracker::poll(const AdvertiseChoice& next, const std::vector<Endpoint>& own) {
     // Seed names are resolved after startup, so the same address may gain a stronger reason.
     if (next.endpoint == choice_.endpoint)
         choice_.reason = std::min(choice_.reason, next.reason);
     const bool lost = std::none_of(own.begin(), own.end(), [&](const Endpoint& address) {
         return address.plain().ip() == choice_.endpoint.plain().ip();
     });
-    looks_ = wanted_ == next.endpoint ? looks_ + 1 : 1;
-    wanted_ = next.endpoint;
-    if (looks_ < looks_needed(next, lost))
+    polls_ = candidate_ == next.endpoint ? polls_ + 1 : 1;
+    candidate_ = next.endpoint;
+    if (polls_ < polls_needed(next, lost))
         return false;
-    const std::optional<Endpoint> home = home_ ? home_ : choice_.endpoint;
-    move(next);
-    if (lost && next.endpoint != home)
-        home_ = home;
+    const std::optional<Endpoint> original = lost_address_ ? lost_address_ : choice_.endpoint;
+    adopt(next);
+    if (lost && next.endpoint != original)
+        lost_address_ = original;
     return true;
 }
 
-void Followed::move(const AdvertiseChoice& next) {
+void AdvertiseTracker::adopt(const AdvertiseChoice& next) {
     choice_ = next;
-    home_.reset();
+    lost_address_.reset();
 }
 
 const char* to_string(AdvertiseReason reason) {
@@ -129,7 +130,7 @@ const char* to_string(AdvertiseReason reason) {
             return "the bind address";
         case AdvertiseReason::SeedRoute:
             return "the source address of the route to a seed";
-        case AdvertiseReason::Remembered:
+        case AdvertiseReason::Restored:
             return "that of before its restart, until all seeds' names are looked up";
         case AdvertiseReason::DefaultRoute:
             return "the source address of the default route";

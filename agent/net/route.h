@@ -21,11 +21,11 @@ struct AdvertiseFacts {
     std::vector<Endpoint> toward_seeds;  // source addresses of the routes to the seeds
     // The address that is advertised now. It is kept if it appears in `toward_seeds`. Unset once a
     // seed has responded, because the route to that seed then comes first in `toward_seeds`.
-    std::optional<Endpoint> told;
+    std::optional<Endpoint> current;
     std::optional<Endpoint> default_route_ipv4;  // source addresses of the default routes
     std::optional<Endpoint> default_route_ipv6;
-    std::vector<Endpoint> own;     // all addresses of this host
-    bool seeds_elsewhere = false;  // some known seed is not a loopback address
+    std::vector<Endpoint> own;      // all addresses of this host
+    bool has_remote_seeds = false;  // some known seed is not a loopback address
 };
 
 // Why an address was chosen, from the strongest reason to the weakest.
@@ -33,7 +33,7 @@ enum class AdvertiseReason : std::uint8_t {
     Configured,
     Bound,
     SeedRoute,
-    Remembered,
+    Restored,
     DefaultRoute,
     Interface,
     OnlyLoopback,
@@ -59,23 +59,23 @@ Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts);
 // - The agent never falls back to loopback, because it has no peers to notify without a network.
 // - The agent waits a minute before it falls back to an arbitrary interface, because missing routes
 //   may come back.
-class Followed {
+class AdvertiseTracker {
 public:
     // Considers `next`, the current result of choose_advertise(), and returns true if it was
     // adopted. `own` lists the host's addresses. Call about every 10 seconds.
-    bool look(const AdvertiseChoice& next, const std::vector<Endpoint>& own);
+    bool poll(const AdvertiseChoice& next, const std::vector<Endpoint>& own);
     // Adopts `next` unconditionally.
-    void move(const AdvertiseChoice& next);
+    void adopt(const AdvertiseChoice& next);
 
     const AdvertiseChoice& choice() const { return choice_; }
 
 private:
-    unsigned looks_needed(const AdvertiseChoice& next, bool lost) const;
+    unsigned polls_needed(const AdvertiseChoice& next, bool lost) const;
 
     AdvertiseChoice choice_;
-    std::optional<Endpoint> home_;  // set while a substitute is advertised
-    std::optional<Endpoint> wanted_;
-    unsigned looks_ = 0;  // consecutive polls that proposed candidate_
+    std::optional<Endpoint> lost_address_;  // set while a substitute is advertised
+    std::optional<Endpoint> candidate_;
+    unsigned polls_ = 0;  // consecutive polls that proposed candidate_
 };
 
 // Returns a human-readable reason, such as "configured" or "the bind address".

@@ -17,7 +17,7 @@ bool is_host_name(std::string_view host) {
            });
 }
 
-Error not_a_seed(std::string_view text) {
+Error invalid_seed_error(std::string_view text) {
     return {"'" + std::string(text) +
             "' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"};
 }
@@ -31,7 +31,7 @@ Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port) {
     Seed seed{std::string(text), {}, default_port, {}};
     if (Result<Endpoint> literal = Endpoint::parse(rest, default_port)) {
         if (literal->port() == 0 || literal->is_wildcard())
-            return not_a_seed(text);
+            return invalid_seed_error(text);
         seed.port = literal->port();
         seed.literal = *literal;
         return seed;
@@ -48,7 +48,7 @@ Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port) {
         }
     }
     if (!is_host_name(host))
-        return not_a_seed(text);
+        return invalid_seed_error(text);
     seed.host = std::string(host);
     return seed;
 }

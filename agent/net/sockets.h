@@ -39,7 +39,7 @@ Endpoint from_socket(const AsioEndpoint& endpoint) {
 // Binds `socket`, and retries for one second while the address is in use. If an agent is killed
 // while it starts a hook, the child process holds its sockets until it closes them.
 template <class Socket, class AsioEndpoint>
-void bind_patiently(Socket& socket, const AsioEndpoint& address, std::error_code& error) {
+void bind_with_retry(Socket& socket, const AsioEndpoint& address, std::error_code& error) {
     constexpr std::chrono::milliseconds pause(20);
     int tries = 50;
     for (socket.bind(address, error); error == asio::error::address_in_use && tries > 0; --tries) {

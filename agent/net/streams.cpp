@@ -26,11 +26,11 @@ using Phase = Connection::Phase;
 
 namespace {
 
-constexpr std::size_t read_space_size = 65536;
+constexpr std::size_t read_buffer_size = 65536;
 // The pause after accept() fails, usually for lack of descriptors. An immediate retry would spin.
 constexpr Duration accept_pause = std::chrono::milliseconds(200);
 
-const char* explain_timeout(Phase phase) {
+const char* timeout_error_text(Phase phase) {
     if (phase == Phase::Connecting)
         return "no answer to the connection attempt in time (is a firewall in the way?)";
     return "connected, but no answer in time";
@@ -38,48 +38,48 @@ const char* explain_timeout(Phase phase) {
 
 }  // namespace
 
-struct Streams::State final : ConnectionOwner, std::enable_shared_from_this<State> {
-    State(asio::io_context& a_loop, Clock& a_clock, swim::Seal& a_seal, StreamsConfig a_config,
-          StreamUser& a_user)
+struct Streams::Impl final : ConnectionOwner, std::enable_shared_from_this<Impl> {
+    Impl(asio::io_context& a_loop, os::Clock& a_clock, swim::Seal& a_seal, StreamsConfig a_config,
+         StreamHandler& a_handler)
         : loop(a_loop),
           clock(a_clock),
           the_seal(a_seal),
           config(a_config),
-          user(a_user),
+          handler(a_handler),
           listener(a_loop),
-          space(std::make_unique_for_overwrite<char[]>(read_space_size)) {}
+          buffer(std::make_unique_for_overwrite<char[]>(read_buffer_size)) {}
 
     using Connections = std::map<swim::StreamId, std::shared_ptr<Connection>>;
 
     void accept();
     void accepted(tcp::socket socket);
-    bool is_own_dial(const tcp::endpoint& visitor);
-    void make_room();
-    tcp::socket outgoing(asio::error_code& error);
+    bool is_own_dial(const tcp::endpoint& remote);
+    void evict_if_full();
+    tcp::socket open_outbound_socket(asio::error_code& error);
     void drop(Connection& connection);
     // Closes an outbound stream and reports `error` to the handler.
     void fail(Connection& connection, const std::string& error);
     void fail_later(const swim::StreamOpen& request, std::string error);
 
     void on_read(Connection& connection, swim::StreamReader::Progress progress) override;
-    void on_part(Connection& connection) override;
+    void on_partial_read(Connection& connection) override;
     void on_written(swim::MessageType kind, std::size_t size) override {
-        counters.sent.note(kind, size);
+        counters.sent.record(kind, size);
     }
     void on_end(Connection& connection, const std::error_code& error) override;
-    std::span<char> read_space() override { return {space.get(), read_space_size}; }
+    std::span<char> read_buffer() override { return {buffer.get(), read_buffer_size}; }
     swim::Seal& seal() override { return the_seal; }
 
     asio::io_context& loop;
-    Clock& clock;
+    os::Clock& clock;
     swim::Seal& the_seal;
     StreamsConfig config;
-    StreamUser& user;
+    StreamHandler& handler;
     tcp::acceptor listener;
     tcp::endpoint source;  // source address of outbound streams, with port 0
-    bool specific = false;
+    bool has_specific_address = false;
     bool ipv6 = false;
-    std::unique_ptr<char[]> space;  // not zeroed, so unused pages are not resident
+    std::unique_ptr<char[]> buffer;  // not zeroed, so unused pages are not resident
     Connections connections;
     std::uint64_t last_inbound = 0;
     TimePoint resume_accepting = never;
@@ -90,7 +90,7 @@ struct Streams::State final : ConnectionOwner, std::enable_shared_from_this<Stat
 
 // ---- Inbound streams ----
 
-void Streams::State::accept() {
+void Streams::Impl::accept() {
     listener.async_accept(
         [self = shared_from_this()](const asio::error_code& error, tcp::socket socket) {
             if (self->closed)
@@ -105,26 +105,26 @@ void Streams::State::accept() {
         });
 }
 
-void Streams::State::accepted(tcp::socket socket) {
+void Streams::Impl::accepted(tcp::socket socket) {
     asio::error_code error;
-    const tcp::endpoint visitor = socket.remote_endpoint(error);
-    if (error || is_own_dial(visitor))
+    const tcp::endpoint remote = socket.remote_endpoint(error);
+    if (error || is_own_dial(remote))
         return;
     socket.non_blocking(true, error);
     if (error)
         return;
-    make_room();
+    evict_if_full();
     ++counters.accepted;
     ++inbound;
     const swim::StreamId id{++last_inbound, /*inbound=*/true};
     auto connection = std::make_shared<Connection>(
-        *this, std::move(socket), id, from_socket(visitor), clock.now() + config.timeout);
+        *this, std::move(socket), id, from_socket(remote), clock.now() + config.timeout);
     connections.emplace(id, connection);
     connection->read_request();
 }
 
-bool Streams::State::is_own_dial(const tcp::endpoint& visitor) {
-    const Endpoint peer = from_socket(visitor);
+bool Streams::Impl::is_own_dial(const tcp::endpoint& remote) {
+    const Endpoint peer = from_socket(remote);
     for (const auto& [id, connection] : connections) {
         if (!id.inbound && from_socket(connection->local()) == peer) {
             fail(*connection, "that is this agent itself");
@@ -134,7 +134,7 @@ bool Streams::State::is_own_dial(const tcp::endpoint& visitor) {
     return false;
 }
 
-void Streams::State::make_room() {
+void Streams::Impl::evict_if_full() {
     if (inbound < config.max_inbound)
         return;
     // Ids increase, so the first idle stream is the one that has waited longest.
@@ -150,19 +150,19 @@ void Streams::State::make_room() {
 
 // Limits TCP segments to fit IPv6's minimum MTU. Longer segments are silently lost in a tunnel with
 // a smaller MTU if path MTU discovery is broken. The cost is low because messages are small.
-static void keep_segments_short(int socket) {
+static void limit_segment_size(int socket) {
     constexpr int size = 1280 - 40 - 20;
     setsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
 }
 
 // ---- Outbound streams ----
 
-tcp::socket Streams::State::outgoing(asio::error_code& error) {
+tcp::socket Streams::Impl::open_outbound_socket(asio::error_code& error) {
     tcp::socket socket(loop);
     socket.open(ipv6 ? tcp::v6() : tcp::v4(), error);
     if (!error)
-        keep_segments_short(socket.native_handle());
-    if (!error && specific) {
+        limit_segment_size(socket.native_handle());
+    if (!error && has_specific_address) {
         // Let connect() choose the port, because it can reuse one port for different peers.
         const int on = 1;
         setsockopt(socket.native_handle(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
@@ -175,34 +175,34 @@ tcp::socket Streams::State::outgoing(asio::error_code& error) {
 
 // ---- ConnectionOwner callbacks ----
 
-void Streams::State::on_read(Connection& connection, swim::StreamReader::Progress progress) {
+void Streams::Impl::on_read(Connection& connection, swim::StreamReader::Progress progress) {
     const swim::StreamId id = connection.id();
     const Endpoint peer = connection.peer();
     const TimePoint now = clock.now();
     // Keep the connection alive, because the message's views point into its reader.
-    const std::shared_ptr<Connection> keep = connection.shared_from_this();
+    const std::shared_ptr<Connection> keep_alive = connection.shared_from_this();
     if (progress == swim::StreamReader::Progress::Done) {
-        counters.received.note(swim::type_of(connection.reader().message()),
-                               connection.bytes_read());
+        counters.received.record(swim::type_of(connection.reader().message()),
+                                 connection.bytes_read());
         if (!id.inbound)
             drop(connection);
-        user.stream_message(now, id, peer, keep->reader().message());
+        handler.stream_message(now, id, peer, keep_alive->reader().message());
         return;
     }
-    const swim::StreamFault& fault = keep->reader().fault();
+    const swim::StreamError& error = keep_alive->reader().error();
     if (!id.inbound) {
-        fail(connection, "its answer cannot be read: " + fault.detail);
-    } else if (fault.fault == swim::Fault::Label) {
+        fail(connection, "its answer cannot be read: " + error.detail);
+    } else if (error.reason == swim::RejectReason::Label) {
         drop(connection);
-        user.stream_mislabelled(peer, fault.fault);
+        handler.stream_mislabelled(peer, error.reason);
     } else {
-        user.stream_refused(now, id, peer, fault);
+        handler.stream_rejected(now, id, peer, error);
     }
 }
 
 // Bounds the memory that incomplete, and thus unauthenticated, requests can hold.
-void Streams::State::on_part(Connection& connection) {
-    if (!connection.id().inbound || connection.bytes_read() < read_space_size)
+void Streams::Impl::on_partial_read(Connection& connection) {
+    if (!connection.id().inbound || connection.bytes_read() < read_buffer_size)
         return;
     std::size_t held = 0;
     Connection* largest = &connection;
@@ -219,10 +219,10 @@ void Streams::State::on_part(Connection& connection) {
     }
 }
 
-void Streams::State::on_end(Connection& connection, const std::error_code& error) {
+void Streams::Impl::on_end(Connection& connection, const std::error_code& error) {
     if (!connection.id().inbound) {
         if (error)
-            return fail(connection, explain_dial(from_asio(error)));
+            return fail(connection, dial_error_text(from_asio(error)));
     } else if (connection.phase() == Phase::Reading && connection.bytes_read() > 0) {
         ++counters.cut_short;
     }
@@ -231,36 +231,36 @@ void Streams::State::on_end(Connection& connection, const std::error_code& error
 
 // ---- Closing streams ----
 
-void Streams::State::drop(Connection& connection) {
-    const std::shared_ptr<Connection> keep = connection.shared_from_this();
+void Streams::Impl::drop(Connection& connection) {
+    const std::shared_ptr<Connection> keep_alive = connection.shared_from_this();
     if (connections.erase(connection.id()) > 0 && connection.id().inbound)
         --inbound;
-    keep->end();
+    keep_alive->close();
 }
 
-void Streams::State::fail(Connection& connection, const std::string& error) {
+void Streams::Impl::fail(Connection& connection, const std::string& error) {
     const swim::StreamId id = connection.id();
     const Endpoint peer = connection.peer();
     ++counters.failed;
     drop(connection);
-    user.stream_failed(clock.now(), id, peer, error);
+    handler.stream_failed(clock.now(), id, peer, error);
 }
 
-void Streams::State::fail_later(const swim::StreamOpen& request, std::string error) {
+void Streams::Impl::fail_later(const swim::StreamOpen& request, std::string error) {
     ++counters.failed;
     asio::post(loop, [self = shared_from_this(), id = request.id, to = request.to,
                       text = std::move(error)] {
         if (!self->closed)
-            self->user.stream_failed(self->clock.now(), id, to, text);
+            self->handler.stream_failed(self->clock.now(), id, to, text);
     });
 }
 
 // ---- Public methods ----
 
-Streams::Streams(asio::io_context& loop, Clock& clock, swim::Seal& seal, StreamsConfig config,
-                 StreamUser& user)
-    : state_(std::make_shared<State>(loop, clock, seal, config, user)) {
-    MUSTER_ASSERT(state_->config.max_inbound > 0);
+Streams::Streams(asio::io_context& loop, os::Clock& clock, swim::Seal& seal, StreamsConfig config,
+                 StreamHandler& handler)
+    : impl_(std::make_shared<Impl>(loop, clock, seal, config, handler)) {
+    MUSTER_ASSERT(impl_->config.max_inbound > 0);
 }
 
 Streams::~Streams() {
@@ -268,36 +268,36 @@ Streams::~Streams() {
 }
 
 Result<Endpoint> Streams::listen(const Endpoint& address) {
-    State& s = *state_;
+    Impl& s = *impl_;
     s.ipv6 = !address.is_ipv4();
-    s.specific = !address.is_wildcard();
+    s.has_specific_address = !address.is_wildcard();
     const SocketAddress local = to_socket(address, s.ipv6);
     s.source = tcp::endpoint(local.address, 0);
     asio::error_code error;
     asio::error_code ignored;
     s.listener.open(s.ipv6 ? tcp::v6() : tcp::v4(), error);
     if (s.ipv6)
-        s.listener.set_option(asio::ip::v6_only(s.specific), ignored);
+        s.listener.set_option(asio::ip::v6_only(s.has_specific_address), ignored);
     s.listener.set_option(tcp::acceptor::reuse_address(true), ignored);
     if (!error)
-        bind_patiently(s.listener, tcp::endpoint(local.address, address.port()), error);
+        bind_with_retry(s.listener, tcp::endpoint(local.address, address.port()), error);
     if (!error) {
-        keep_segments_short(s.listener.native_handle());
+        limit_segment_size(s.listener.native_handle());
         s.listener.listen(tcp::acceptor::max_listen_connections, error);
     }
     const tcp::endpoint bound = error ? tcp::endpoint() : s.listener.local_endpoint(error);
     if (!error)
         return from_socket(bound);
     s.listener.close(ignored);
-    return Error{explain_bind(address, from_asio(error))};
+    return Error{bind_error_text(address, from_asio(error))};
 }
 
 void Streams::start() {
-    state_->accept();
+    impl_->accept();
 }
 
 void Streams::open(const swim::StreamOpen& request) {
-    State& s = *state_;
+    Impl& s = *impl_;
     MUSTER_ASSERT(!request.id.inbound && s.connections.count(request.id) == 0);
     ++s.counters.opened;
     const SocketAddress target = to_socket(request.to, s.ipv6);
@@ -307,9 +307,9 @@ void Streams::open(const swim::StreamOpen& request) {
                                                    "is bound to an IPv4 address (see --bind)");
     }
     asio::error_code error;
-    tcp::socket socket = s.outgoing(error);
+    tcp::socket socket = s.open_outbound_socket(error);
     if (error)
-        return s.fail_later(request, explain_dial(from_asio(error)));
+        return s.fail_later(request, dial_error_text(from_asio(error)));
     auto connection = std::make_shared<Connection>(s, std::move(socket), request.id, request.to,
                                                    request.deadline);
     s.connections.emplace(request.id, connection);
@@ -320,29 +320,29 @@ void Streams::open(const swim::StreamOpen& request) {
                      request.kind, request.expects_reply);
 }
 
-void Streams::reply(const swim::StreamReply& answer) {
-    const auto found = state_->connections.find(answer.id);
-    if (found == state_->connections.end())
+void Streams::reply(const swim::StreamReply& response) {
+    const auto found = impl_->connections.find(response.id);
+    if (found == impl_->connections.end())
         return;
-    if (answer.bytes.empty()) {
-        state_->drop(*found->second);
+    if (response.bytes.empty()) {
+        impl_->drop(*found->second);
         return;
     }
     Bytes bytes;
-    state_->the_seal.seal_stream(answer.bytes, nonce_for(state_->the_seal), bytes);
-    found->second->answer(std::move(bytes), answer.kind,
-                          state_->clock.now() + state_->config.timeout);
+    impl_->the_seal.seal_stream(response.bytes, nonce_for(impl_->the_seal), bytes);
+    found->second->reply(std::move(bytes), response.kind,
+                         impl_->clock.now() + impl_->config.timeout);
 }
 
 TimePoint Streams::next_deadline() const {
-    TimePoint next = state_->resume_accepting;
-    for (const auto& [id, connection] : state_->connections)
+    TimePoint next = impl_->resume_accepting;
+    for (const auto& [id, connection] : impl_->connections)
         next = std::min(next, connection->deadline());
     return next;
 }
 
 void Streams::expire(TimePoint now) {
-    State& s = *state_;
+    Impl& s = *impl_;
     if (now >= s.resume_accepting) {
         s.resume_accepting = never;
         s.accept();
@@ -353,7 +353,7 @@ void Streams::expire(TimePoint now) {
             due.push_back(connection);
     }
     for (const std::shared_ptr<Connection>& connection : due) {
-        if (connection->phase() == Phase::Ended)
+        if (connection->phase() == Phase::Closed)
             continue;
         if (connection->id().inbound) {
             if (connection->phase() != Phase::Lingering)
@@ -362,13 +362,13 @@ void Streams::expire(TimePoint now) {
         } else if (connection->phase() == Phase::Lingering) {
             s.drop(*connection);
         } else {
-            s.fail(*connection, explain_timeout(connection->phase()));
+            s.fail(*connection, timeout_error_text(connection->phase()));
         }
     }
 }
 
 void Streams::close() {
-    State& s = *state_;
+    Impl& s = *impl_;
     s.closed = true;
     asio::error_code ignored;
     s.listener.close(ignored);
@@ -377,11 +377,11 @@ void Streams::close() {
 }
 
 std::size_t Streams::inbound() const {
-    return state_->inbound;
+    return impl_->inbound;
 }
 
 const StreamCounters& Streams::counters() const {
-    return state_->counters;
+    return impl_->counters;
 }
 
 }  // namespace muster::net

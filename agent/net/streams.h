@@ -31,9 +31,9 @@
 namespace muster::net {
 
 // Receives the events of Streams. `message` and its views are valid only during the call.
-class StreamUser {
+class StreamHandler {
 public:
-    virtual ~StreamUser() = default;
+    virtual ~StreamHandler() = default;
     // Called with the request of an inbound stream, or with the reply to an outbound stream, which
     // is then already closed. Respond to a request with Streams::reply(), now or later.
     virtual void stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
@@ -43,10 +43,10 @@ public:
                                const std::string& error) = 0;
     // Called when an inbound stream carries an invalid request. The handler may respond with
     // Streams::reply().
-    virtual void stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
-                                const swim::StreamFault& fault) = 0;
+    virtual void stream_rejected(TimePoint now, swim::StreamId id, const Endpoint& from,
+                                 const swim::StreamError& error) = 0;
     // Called after an inbound stream with the wrong label has been closed.
-    virtual void stream_mislabelled(const Endpoint& from, swim::Fault fault) = 0;
+    virtual void stream_mislabelled(const Endpoint& from, swim::RejectReason error) = 0;
 };
 
 struct StreamsConfig {
@@ -67,8 +67,8 @@ struct StreamCounters {
 class Streams {
 public:
     // REQUIRES: `clock`, `seal` and the handler outlive this object.
-    Streams(asio::io_context& loop, Clock& clock, swim::Seal& seal, StreamsConfig config,
-            StreamUser& user);
+    Streams(asio::io_context& loop, os::Clock& clock, swim::Seal& seal, StreamsConfig config,
+            StreamHandler& handler);
     ~Streams();
 
     // Listens on `address` and returns the bound address. Port 0 selects a free port. Unless
@@ -81,7 +81,7 @@ public:
     // Opens an outbound stream. REQUIRES: !request.id.inbound, and the id is not in use.
     void open(const swim::StreamOpen& request);
     // Sends the reply, if it has any bytes, and closes the stream. Ignores a closed stream.
-    void reply(const swim::StreamReply& answer);
+    void reply(const swim::StreamReply& response);
 
     // Returns the time at which expire() should be called next.
     TimePoint next_deadline() const;
@@ -94,8 +94,8 @@ public:
     const StreamCounters& counters() const;
 
 private:
-    struct State;
-    std::shared_ptr<State> state_;
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace muster::net

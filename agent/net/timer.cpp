@@ -22,19 +22,19 @@ int new_timerfd() {
 
 }  // namespace
 
-struct Timer::State : std::enable_shared_from_this<State> {
-    State(asio::io_context& loop, Clock& a_clock, std::function<void()> when_fired)
+struct Timer::Impl : std::enable_shared_from_this<Impl> {
+    Impl(asio::io_context& loop, os::Clock& a_clock, std::function<void()> when_fired)
         : descriptor(loop, new_timerfd()), clock(a_clock), fired(std::move(when_fired)) {}
 
     void wait() {
         descriptor.async_wait(asio::posix::stream_descriptor::wait_read,
                               [self = shared_from_this()](const asio::error_code& error) {
                                   if (!error)
-                                      self->readable();
+                                      self->on_readable();
                               });
     }
 
-    void readable() {
+    void on_readable() {
         armed = never;
         fired();
         // Re-arming clears the descriptor's readiness. If the callback did not re-arm, read it.
@@ -45,34 +45,34 @@ struct Timer::State : std::enable_shared_from_this<State> {
     }
 
     asio::posix::stream_descriptor descriptor;
-    Clock& clock;
+    os::Clock& clock;
     std::function<void()> fired;
     TimePoint armed = never;
 };
 
-Timer::Timer(asio::io_context& loop, Clock& clock, std::function<void()> fired)
-    : state_(std::make_shared<State>(loop, clock, std::move(fired))) {
-    state_->wait();
+Timer::Timer(asio::io_context& loop, os::Clock& clock, std::function<void()> fired)
+    : impl_(std::make_shared<Impl>(loop, clock, std::move(fired))) {
+    impl_->wait();
 }
 
 Timer::~Timer() {
     asio::error_code ignored;
-    state_->descriptor.close(ignored);
+    impl_->descriptor.close(ignored);
 }
 
 void Timer::arm(TimePoint deadline) {
-    if (deadline == state_->armed)
+    if (deadline == impl_->armed)
         return;
-    state_->armed = deadline;
+    impl_->armed = deadline;
     itimerspec at{};
     if (deadline != never) {
         // A zero value would disarm the timer.
-        const Duration left = std::max(deadline - state_->clock.now(), Duration(1));
-        const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(left);
+        const Duration remaining = std::max(deadline - impl_->clock.now(), Duration(1));
+        const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(remaining);
         at.it_value.tv_sec = seconds.count();
-        at.it_value.tv_nsec = (left - seconds).count();
+        at.it_value.tv_nsec = (remaining - seconds).count();
     }
-    timerfd_settime(state_->descriptor.native_handle(), 0, &at, nullptr);
+    timerfd_settime(impl_->descriptor.native_handle(), 0, &at, nullptr);
 }
 
 }  // namespace muster::net

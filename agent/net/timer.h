@@ -16,7 +16,7 @@ namespace muster::net {
 class Timer {
 public:
     // Throws std::system_error if the timerfd cannot be created.
-    Timer(asio::io_context& loop, Clock& clock, std::function<void()> fired);
+    Timer(asio::io_context& loop, os::Clock& clock, std::function<void()> fired);
     ~Timer();
 
     // Sets the timer to fire once at `deadline`, replacing the previous deadline. `never` disarms
@@ -24,8 +24,8 @@ public:
     void arm(TimePoint deadline);
 
 private:
-    struct State;
-    std::shared_ptr<State> state_;
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace muster::net

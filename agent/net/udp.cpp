@@ -18,15 +18,15 @@ namespace {
 // Holds any datagram (at most 65,507 bytes over IPv4). memberlist uses the same size.
 constexpr std::size_t buffer_size = 65536;
 // The maximum number of datagrams delivered before yielding to the event loop.
-constexpr std::size_t batch = 64;
-constexpr Duration rare = std::chrono::milliseconds(1);  // a longer gap ends a burst
+constexpr std::size_t max_batch_size = 64;
+constexpr Duration burst_gap = std::chrono::milliseconds(1);  // a longer gap ends a burst
 // The size that memberlist requests. The kernel caps it at net.core.rmem_max and wmem_max.
 constexpr int socket_buffer = 2 * 1024 * 1024;
 
 }  // namespace
 
-struct Udp::State : std::enable_shared_from_this<State> {
-    State(asio::io_context& loop, Clock& a_clock, Receive on_receive, BatchEnd on_batch_end)
+struct Udp::Impl : std::enable_shared_from_this<Impl> {
+    Impl(asio::io_context& loop, os::Clock& a_clock, Receive on_receive, BatchEnd on_batch_end)
         : socket(loop),
           clock(a_clock),
           receive(std::move(on_receive)),
@@ -38,18 +38,20 @@ struct Udp::State : std::enable_shared_from_this<State> {
                           [self = shared_from_this()](const asio::error_code& error) {
                               if (error)
                                   return;
-                              self->take(self->at_once());
+                              self->receive_batch(self->batch_limit());
                               self->wait();
                           });
     }
 
     // Outside a burst there is usually one datagram, and checking for a second would waste a system
     // call. If there is a second, the next wait completes at once.
-    std::size_t at_once() const { return clock.now() - last > rare ? 1 : batch; }
+    std::size_t batch_limit() const {
+        return clock.now() - last_received > burst_gap ? 1 : max_batch_size;
+    }
 
-    void take(std::size_t most) {
-        std::size_t taken = 0;
-        for (; taken < most && socket.is_open(); ++taken) {
+    void receive_batch(std::size_t max_datagrams) {
+        std::size_t count = 0;
+        for (; count < max_datagrams && socket.is_open(); ++count) {
             udp::endpoint from;
             asio::error_code error;
             const std::size_t size =
@@ -64,74 +66,74 @@ struct Udp::State : std::enable_shared_from_this<State> {
             ++counters.received;
             counters.received_bytes += size;
             receive(now, from_socket(from), BytesView(buffer.get(), size));
-            last = now;
+            last_received = now;
         }
-        if (taken > 0)
+        if (count > 0)
             batch_end();
     }
 
     udp::socket socket;
-    Clock& clock;
+    os::Clock& clock;
     Receive receive;
     BatchEnd batch_end;
     // Not zeroed, so its pages are not resident until a datagram needs them.
     std::unique_ptr<char[]> buffer;
     UdpCounters counters;
-    TimePoint last;  // when the last datagram arrived
+    TimePoint last_received;  // when the last datagram arrived
     bool ipv6 = false;
 };
 
-Udp::Udp(asio::io_context& loop, Clock& clock, Receive receive, BatchEnd batch_end)
-    : state_(std::make_shared<State>(loop, clock, std::move(receive), std::move(batch_end))) {}
+Udp::Udp(asio::io_context& loop, os::Clock& clock, Receive receive, BatchEnd batch_end)
+    : impl_(std::make_shared<Impl>(loop, clock, std::move(receive), std::move(batch_end))) {}
 
 Udp::~Udp() {
     close();
 }
 
 Result<Endpoint> Udp::bind(const Endpoint& address) {
-    udp::socket& socket = state_->socket;
-    state_->ipv6 = !address.is_ipv4();
-    const SocketAddress local = to_socket(address, state_->ipv6);
+    udp::socket& socket = impl_->socket;
+    impl_->ipv6 = !address.is_ipv4();
+    const SocketAddress local = to_socket(address, impl_->ipv6);
     asio::error_code error;
     asio::error_code ignored;
-    socket.open(state_->ipv6 ? udp::v6() : udp::v4(), error);
-    if (state_->ipv6)
+    socket.open(impl_->ipv6 ? udp::v6() : udp::v4(), error);
+    if (impl_->ipv6)
         socket.set_option(asio::ip::v6_only(!address.is_wildcard()), ignored);
     socket.set_option(udp::socket::receive_buffer_size(socket_buffer), ignored);
     socket.set_option(udp::socket::send_buffer_size(socket_buffer), ignored);
     if (!error)
         socket.non_blocking(true, error);
     if (!error)
-        bind_patiently(socket, udp::endpoint(local.address, address.port()), error);
+        bind_with_retry(socket, udp::endpoint(local.address, address.port()), error);
     const udp::endpoint bound = error ? udp::endpoint() : socket.local_endpoint(error);
     if (!error)
         return from_socket(bound);
     socket.close(ignored);
-    return Error{explain_bind(address, from_asio(error))};
+    return Error{bind_error_text(address, from_asio(error))};
 }
 
 void Udp::start() {
-    state_->wait();
+    impl_->wait();
 }
 
-void Udp::drain(std::size_t most) {
-    state_->take(most);
+void Udp::drain(std::size_t max_datagrams) {
+    impl_->receive_batch(max_datagrams);
 }
 
 void Udp::send(const Endpoint& to, BytesView datagram) {
-    UdpCounters& counters = state_->counters;
-    const SocketAddress target = to_socket(to, state_->ipv6);
+    UdpCounters& counters = impl_->counters;
+    const SocketAddress target = to_socket(to, impl_->ipv6);
     if (!target.fits) {
         ++counters.send_failed;
         return;
     }
     asio::error_code error;
     const udp::endpoint endpoint(target.address, to.port());
-    state_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), endpoint, 0, error);
+    impl_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), endpoint, 0, error);
     if (error == asio::error::connection_refused) {
         // The error belongs to an earlier datagram that found no listener. Send this one again.
         error.clear();
-        state_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), endpoint, 0, error);
+        impl_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), endpoint, 0, error);
     }
     if (!error) {
         ++counters.sent;
@@ -145,11 +147,11 @@ void Udp::send(const Endpoint& to, BytesView datagram) {
 
 void Udp::close() {
     asio::error_code ignored;
-    state_->socket.close(ignored);
+    impl_->socket.close(ignored);
 }
 
 const UdpCounters& Udp::counters() const {
-    return state_->counters;
+    return impl_->counters;
 }
 
 }  // namespace muster::net

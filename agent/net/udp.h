@@ -36,7 +36,7 @@ public:
     // Called once after each batch of Receive calls.
     using BatchEnd = std::function<void()>;
 
-    Udp(asio::io_context& loop, Clock& clock, Receive receive, BatchEnd batch_end);
+    Udp(asio::io_context& loop, os::Clock& clock, Receive receive, BatchEnd batch_end);
     ~Udp();
 
     // Binds `address` and returns the bound address. Port 0 selects a free port. An IPv6 wildcard
@@ -45,15 +45,15 @@ public:
     // Starts receiving. REQUIRES: bind() succeeded.
     void start();
     // Delivers up to `max_datagrams` queued datagrams now, without waiting for the event loop.
-    void drain(std::size_t most);
+    void drain(std::size_t max_datagrams);
     void send(const Endpoint& to, BytesView datagram);
     void close();
 
     const UdpCounters& counters() const;
 
 private:
-    struct State;
-    std::shared_ptr<State> state_;
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace muster::net

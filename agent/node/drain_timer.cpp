@@ -8,16 +8,16 @@ namespace muster {
 namespace {
 
 // The wall clock is trusted after this much uptime. TimePoint counts from the host's boot.
-constexpr TimePoint clock_is_set{std::chrono::minutes(2)};
+constexpr TimePoint wall_clock_trusted_at{std::chrono::minutes(2)};
 
 }  // namespace
 
-bool Draining::set(std::optional<TimePoint> until) {
-    is_of_this_life_ = true;
+bool DrainTimer::set(std::optional<TimePoint> until) {
+    set_in_this_run_ = true;
     return std::exchange(until_, until).has_value() != until.has_value();
 }
 
-bool Draining::tick(TimePoint now) {
+bool DrainTimer::tick(TimePoint now) {
     if (!until_ || now < next_deadline()) {
         return false;
     }
@@ -25,16 +25,16 @@ bool Draining::tick(TimePoint now) {
     return true;
 }
 
-TimePoint Draining::next_deadline() const {
-    if (!until_ || is_of_this_life_) {
+TimePoint DrainTimer::next_deadline() const {
+    if (!until_ || set_in_this_run_) {
         return until_.value_or(never);
     }
-    return std::max(*until_, clock_is_set);
+    return std::max(*until_, wall_clock_trusted_at);
 }
 
-void Draining::set_wall(Duration offset) {
+void DrainTimer::set_wall(Duration offset) {
     const Duration before = std::exchange(wall_offset_, offset).value_or(offset);
-    if (!is_of_this_life_ && until_ && *until_ != never) {
+    if (!set_in_this_run_ && until_ && *until_ != never) {
         *until_ -= offset - before;
     }
 }

@@ -8,12 +8,12 @@
 
 namespace muster {
 
-class Draining {
+class DrainTimer {
 public:
     // `until` is the deadline saved by the previous run. It is `never` for a drain without a
     // deadline, and nullopt if the node was not drained. A saved deadline follows the wall clock,
     // which may be corrected after a boot, so it does not expire in the first minutes of uptime.
-    explicit Draining(std::optional<TimePoint> until) : until_(until) {}
+    explicit DrainTimer(std::optional<TimePoint> until) : until_(until) {}
 
     // Sets or clears the deadline. Returns true if active() changed, which must be announced.
     bool set(std::optional<TimePoint> until);
@@ -28,7 +28,7 @@ public:
 
 private:
     std::optional<TimePoint> until_;
-    bool is_of_this_life_ = false;
+    bool set_in_this_run_ = false;
     std::optional<Duration> wall_offset_;
 };
 

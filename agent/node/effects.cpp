@@ -8,17 +8,17 @@ void Effects::clear() {
     conflicts.clear();
     user_events.clear();
     queries.clear();
-    answers.clear();
+    query_replies.clear();
     key_requests.clear();
     key_reports.clear();
-    adoptions.clear();
+    ring_changes.clear();
     election_write.reset();
     leadership.clear();
-    leadership_answers.clear();
+    leader_replies.clear();
     done.clear();
     notices.clear();
     resolve_seeds = false;
-    remember = false;
+    snapshot_dirty = false;
     left = false;
     name_lost = false;
 }

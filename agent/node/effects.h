@@ -24,23 +24,23 @@ struct [[nodiscard]] Effects {
     swim::Output wire;  // only datagrams and streams; the node has consumed the other lists
     std::vector<MemberEvent> events;
     std::vector<NameConflict> conflicts;
-    std::vector<cluster::HeardEvent> user_events;   // for clients and hooks
-    std::vector<cluster::HeardQuery> queries;       // clients may answer with Node::respond()
-    std::vector<cluster::QueryAnswer> answers;      // to this node's queries
-    std::vector<cluster::KeyRequest> key_requests;  // then call Node::respond_to_key_query()
-    std::vector<cluster::KeyReport> key_reports;    // outcomes of Node::keys()
-    std::vector<ring::Adoption> adoptions;          // changes that the rings have applied
+    std::vector<cluster::IncomingEvent> user_events;  // for clients and hooks
+    std::vector<cluster::IncomingQuery> queries;      // clients may answer with Node::respond()
+    std::vector<cluster::QueryReply> query_replies;   // to this node's queries
+    std::vector<cluster::KeyRequest> key_requests;    // then call Node::respond_to_key_query()
+    std::vector<cluster::KeyReport> key_reports;      // outcomes of Node::keys()
+    std::vector<ring::Change> ring_changes;           // changes that the rings have applied
     // Write this to the election's file, then call Node::stored() or Node::store_failed(). At most
     // one write is outstanding.
     std::optional<election::Write> election_write;
-    std::vector<election::Event> leadership;           // for clients and hooks
-    std::vector<election::Answer> leadership_answers;  // replies to Node::leader_request()
+    std::vector<election::Event> leadership;      // for clients and hooks
+    std::vector<election::Reply> leader_replies;  // replies to Node::leader_request()
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    bool resolve_seeds = false;  // resolve the seeds, then call Node::seeds_resolved()
-    bool remember = false;       // Node::take_snapshot() has changes to save
-    bool left = false;           // the graceful leave is complete, so the process may exit
-    bool name_lost = false;      // a majority gives our name to another host; exit without leaving
+    bool resolve_seeds = false;   // resolve the seeds, then call Node::seeds_resolved()
+    bool snapshot_dirty = false;  // Node::take_snapshot() has changes to save
+    bool left = false;            // the graceful leave is complete, so the process may exit
+    bool name_lost = false;       // a majority gives our name to another host; exit without leaving
 
     void clear();
 };

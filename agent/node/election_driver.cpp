@@ -10,11 +10,11 @@
 
 namespace muster {
 
+using election::CandidateTag;
 using election::Election;
-using election::LeaderView;
-using election::Mark;
+using election::LeaderStatus;
+using election::MemberHint;
 using election::Mode;
-using election::Seen;
 
 namespace {
 
@@ -26,9 +26,9 @@ constexpr Duration resign_grace = std::chrono::milliseconds(200);
 // How long a drained node does not campaign after it has transferred its leadership.
 constexpr Duration draining_hold_off = std::chrono::seconds(10);
 
-std::optional<Mark> candidate_tag_of(const cluster::Tags& tags) {
-    const auto found = tags.find(cluster::mark_tag);
-    return found == tags.end() ? std::nullopt : election::decode_mark(found->second);
+std::optional<CandidateTag> candidate_tag_of(const cluster::Tags& tags) {
+    const auto found = tags.find(cluster::muster_tag_name);
+    return found == tags.end() ? std::nullopt : election::decode_candidate_tag(found->second);
 }
 
 }  // namespace
@@ -44,15 +44,17 @@ ElectionDriver::ElectionDriver(std::optional<election::Setup> setup, const Bytes
 ElectionDriver::~ElectionDriver() = default;
 
 Bytes ElectionDriver::muster_tag() const {
-    return election_ ? election::encode(election_->mark()) : Bytes(cluster::plain_mark);
+    return election_ ? election::encode(election_->candidate_tag())
+                     : Bytes(cluster::plain_muster_tag);
 }
 
 Bytes ElectionDriver::longest_muster_tag() const {
     if (!setup_) {
-        return Bytes(cluster::plain_mark);
+        return Bytes(cluster::plain_muster_tag);
     }
-    const auto& slot = setup_->found.slot;
-    return election::longest_mark(setup_->config.candidate || (slot && slot->state.is_bound()));
+    const auto& slot = setup_->loaded.slot;
+    return election::longest_candidate_tag(setup_->config.candidate ||
+                                           (slot && slot->state.is_bound()));
 }
 
 // ---- creating the election, and membership hints ----
@@ -61,7 +63,7 @@ bool ElectionDriver::needs_election() const {
     const Mode mode = setup_->config.mode;
     return mode == Mode::Quorum ||
            (mode == Mode::Auto &&
-            (setup_->config.candidate || setup_->found.slot || knows_candidates()));
+            (setup_->config.candidate || setup_->loaded.slot || knows_candidates()));
 }
 
 // Candidates restored from the snapshot may all have failed, and then no member event will report
@@ -81,33 +83,33 @@ void ElectionDriver::start(TimePoint now, Effects& effects) {
 }
 
 void ElectionDriver::create_election(TimePoint now, Effects& effects) {
-    election_ = std::make_unique<Election>(setup_->config, setup_->found, now, random_.split());
-    election_->set_wall(wall_);
-    if (!setup_->found.complaint.empty()) {
-        effects.notices.push_back({Notice::Level::Error, setup_->found.complaint});
+    election_ = std::make_unique<Election>(setup_->config, setup_->loaded, now, random_.split());
+    election_->set_wall_clock(wall_);
+    if (!setup_->loaded.problem.empty()) {
+        effects.notices.push_back({Notice::Level::Error, setup_->loaded.problem});
     }
     election_->start(now, out_);
     for (const auto& [name, member] : cluster_.members().table()) {
         if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
-            election_->saw(now, make_hint(name, member, *tag), out_);
+            election_->update_member(now, make_hint(name, member, *tag), out_);
         }
     }
     if (joined_) {
-        election_->joined(now, out_);
+        election_->set_joined(now, out_);
     }
-    if (!election_->voter()) {
+    if (!election_->is_voter()) {
         look_up_leader(now);
     }
     flush(now, effects);
 }
 
-Seen ElectionDriver::make_hint(const Bytes& name, const cluster::Member& member,
-                               const Mark& tag) const {
+MemberHint ElectionDriver::make_hint(const Bytes& name, const cluster::Member& member,
+                                     const CandidateTag& tag) const {
     using cluster::Status;
-    Seen hint;
+    MemberHint hint;
     hint.name = name;
-    hint.mark = tag;
-    const Status status = cluster::reported(member);
+    hint.tag = tag;
+    const Status status = cluster::reported_status(member);
     hint.alive = status == Status::Alive || status == Status::Leaving;
     hint.leaving = status == Status::Leaving || status == Status::Left;
     hint.forced_out = forced_out_.count(name) != 0;
@@ -151,7 +153,7 @@ void ElectionDriver::on_member_event(TimePoint now, const MemberEvent& event, Ef
 // of view mode (schedule F20).
 void ElectionDriver::report_member(TimePoint now, const Bytes& name, Effects& effects) {
     const cluster::Member* member = cluster_.members().find(name);
-    std::optional<Mark> tag;
+    std::optional<CandidateTag> tag;
     if (member != nullptr) {
         tag = candidate_tag_of(cluster::decode_tags(member->meta));
     }
@@ -162,16 +164,16 @@ void ElectionDriver::report_member(TimePoint now, const Bytes& name, Effects& ef
         return;
     }
     if (tag) {
-        election_->saw(now, make_hint(name, *member, *tag), out_);
+        election_->update_member(now, make_hint(name, *member, *tag), out_);
     } else {
-        election_->gone(now, name, forced_out_.count(name) != 0, out_);
+        election_->remove_member(now, name, forced_out_.count(name) != 0, out_);
     }
     flush(now, effects);
 }
 
 // Queries three voters for the leader.
 void ElectionDriver::look_up_leader(TimePoint now) {
-    (void)election_->ask_leader(now, election::Asked::Three, out_);
+    (void)election_->query_leader(now, election::QueryScope::Three, out_);
 }
 
 // ---- inputs ----
@@ -189,10 +191,10 @@ bool ElectionDriver::receive(TimePoint now, const swim::UserMessage& message, Ef
 
 // Any member can send new_leader_event, so it is not trusted and only triggers a lookup (schedule
 // F17).
-void ElectionDriver::on_user_event(TimePoint now, const cluster::HeardEvent& event,
+void ElectionDriver::on_user_event(TimePoint now, const cluster::IncomingEvent& event,
                                    Effects& effects) {
     if (event.name == new_leader_event && election_) {
-        election_->voter() ? election_->ask_strangers(out_) : look_up_leader(now);
+        election_->is_voter() ? election_->query_foreign_voters(out_) : look_up_leader(now);
         flush(now, effects);
     }
 }
@@ -201,7 +203,7 @@ void ElectionDriver::on_joined(TimePoint now, Effects& effects) {
     if (std::exchange(joined_, true) || !election_) {
         return;
     }
-    election_->joined(now, out_);
+    election_->set_joined(now, out_);
     flush(now, effects);
 }
 
@@ -222,7 +224,7 @@ void ElectionDriver::tick(TimePoint now, Effects& effects) {
     if (!election_) {
         return;
     }
-    election_->set_wants(requests_.wants_leadership(now));
+    election_->set_wants_to_lead(requests_.wants_leadership(now));
     election_->tick(now, out_);
     set_draining(now, draining_, effects);
     flush(now, effects);
@@ -235,20 +237,20 @@ TimePoint ElectionDriver::next_deadline() const {
 void ElectionDriver::set_wall(std::uint64_t seconds) {
     wall_ = seconds;
     if (election_) {
-        election_->set_wall(seconds);
+        election_->set_wall_clock(seconds);
     }
 }
 
 void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request& request,
                             Effects& effects) {
-    const LeaderView current = leader(now);
+    const LeaderStatus current = leader(now);
     const LeaderRequests::Context context{.now = now,
                                           .election = election_.get(),
                                           .out = out_,
                                           .members = cluster_.members(),
                                           .leader = current,
                                           .is_candidate = setup_ && setup_->config.candidate};
-    requests_.submit(context, id, request, effects.leadership_answers);
+    requests_.submit(context, id, request, effects.leader_replies);
     if (election_) {
         flush(now, effects);
     }
@@ -281,7 +283,7 @@ void ElectionDriver::flush(TimePoint now, Effects& effects) {
     effects.notices.insert(effects.notices.end(), out_.notices.begin(), out_.notices.end());
     out_.clear();
     report_new_leader(now, effects);
-    requests_.poll(now, *election_, effects.leadership_answers);
+    requests_.poll(now, *election_, effects.leader_replies);
 }
 
 // Sends to the address that the voter last sent from, and also to its address in the member list,
@@ -299,10 +301,10 @@ void ElectionDriver::send(const election::Outgoing& message, Effects& effects) {
 
 // Emits a NewLeader event on a non-voter, which learns of a new leader only through lookups.
 void ElectionDriver::report_new_leader(TimePoint now, Effects& effects) {
-    if (election_->voter()) {
+    if (election_->is_voter()) {
         return;
     }
-    const LeaderView view = election_->leader(now);
+    const LeaderStatus view = election_->leader(now);
     if (!view.leader || !view.term ||
         (view.cluster == reported_cluster_ && *view.term <= reported_term_)) {
         return;
@@ -320,7 +322,7 @@ void ElectionDriver::send_announcement(TimePoint now, cluster::Output& cluster_o
     const election::Announcement announcement = *std::exchange(announcement_, std::nullopt);
     const Bytes payload = hex16(static_cast<std::uint64_t>(announcement.cluster)) + " " +
                           std::to_string(announcement.term) + " " +
-                          swim_.here().plain().to_string() + " " + announcement.leader;
+                          swim_.local_endpoint().plain().to_string() + " " + announcement.leader;
     // The event is dropped if a long name makes it too large. No client waits for its completion.
     constexpr RequestId no_request = 0;
     (void)cluster_.user_event(now, no_request, new_leader_event, payload, /*coalesce=*/false,
@@ -337,12 +339,12 @@ void ElectionDriver::prepare_leave(TimePoint now, bool for_good, Effects& effect
         return;
     }
     leave_deadline_ =
-        now + (for_good && election_->voter() ? replacement_timeout : Duration::zero());
-    if (election_->tenure()) {
+        now + (for_good && election_->is_voter() ? replacement_timeout : Duration::zero());
+    if (election_->lease()) {
         // Compare time points instead of subtracting them. A newly elected leader has no lease
         // yet, so lease_end() is TimePoint::min().
         leave_deadline_ = std::max(leave_deadline_, election_->lease_end() + resign_grace);
-        (void)election_->give_up(now, {}, out_);
+        (void)election_->resign(now, {}, out_);
     }
     for_good_ = for_good;
     election_->set_departing(for_good);
@@ -353,7 +355,7 @@ bool ElectionDriver::may_leave(TimePoint now) const {
     if (!election_ || now >= leave_deadline_) {
         return true;
     }
-    return !election_->tenure() && !(for_good_ && election_->voter());
+    return !election_->lease() && !(for_good_ && election_->is_voter());
 }
 
 void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects) {
@@ -361,35 +363,35 @@ void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects
     if (election_) {
         election_->set_drained(draining);
     }
-    const auto target = draining && election_ ? election_->replacement(now) : std::nullopt;
+    const auto target = draining && election_ ? election_->transfer_target(now) : std::nullopt;
     if (target) {
         // Name the target explicitly, because it may be holding off after a drain of its own.
-        election::Departure resignation;
+        election::Resignation resignation;
         resignation.target = *target;
         resignation.hold_off = draining_hold_off;
-        (void)election_->give_up(now, resignation, out_);
+        (void)election_->resign(now, resignation, out_);
         flush(now, effects);
     }
 }
 
 // ---- accessors ----
 
-LeaderView ElectionDriver::leader(TimePoint now) const {
+LeaderStatus ElectionDriver::leader(TimePoint now) const {
     if (election_ || (setup_ && setup_->config.mode != Mode::Off)) {
-        LeaderView view = election_ ? election_->leader(now) : view_mode_leader();
+        LeaderStatus view = election_ ? election_->leader(now) : view_mode_leader();
         if (const cluster::Member* leader =
                 view.leader ? cluster_.members().find(*view.leader) : nullptr) {
             view.address = leader->endpoint;
         }
         return view;
     }
-    LeaderView off;
+    LeaderStatus off;
     off.mode = Mode::Off;
     off.reason = "election is switched off here: mode = \"off\"";
     return off;
 }
 
-const LeaderView& ElectionDriver::view_mode_leader() const {
+const LeaderStatus& ElectionDriver::view_mode_leader() const {
     const std::uint64_t index = cluster_.members().index();
     if (!view_mode_cache_ || view_mode_cache_->index != index) {
         view_mode_cache_ = ViewModeCache{index, find_view_mode_leader()};
@@ -397,16 +399,16 @@ const LeaderView& ElectionDriver::view_mode_leader() const {
     return view_mode_cache_->leader;
 }
 
-LeaderView ElectionDriver::find_view_mode_leader() const {
-    election::View view;
+LeaderStatus ElectionDriver::find_view_mode_leader() const {
+    election::GossipHints view;
     for (const auto& [name, member] : cluster_.members().table()) {
         if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
-            view.saw(make_hint(name, member, *tag));
+            view.update(make_hint(name, member, *tag));
         }
     }
-    LeaderView result;
+    LeaderStatus result;
     result.mode = Mode::View;
-    if (const Seen* best = view.bully()) {
+    if (const MemberHint* best = view.bully_leader()) {
         result.leader = best->name;
         result.self = best->name == name_;
     } else {

@@ -52,7 +52,7 @@ public:
     // Handles an election message. Returns false if `message` is of another type.
     bool receive(TimePoint now, const swim::UserMessage& message, Effects& effects);
     void on_member_event(TimePoint now, const MemberEvent& event, Effects& effects);
-    void on_user_event(TimePoint now, const cluster::HeardEvent& event, Effects& effects);
+    void on_user_event(TimePoint now, const cluster::IncomingEvent& event, Effects& effects);
     // Reports that the node has reached another member, or has no seeds to join.
     void on_joined(TimePoint now, Effects& effects);
     // Reports the outcome of Effects::election_write.
@@ -80,7 +80,7 @@ public:
 
     // ---- accessors ----
 
-    election::LeaderView leader(TimePoint now) const;
+    election::LeaderStatus leader(TimePoint now) const;
     // Returns null if no election has been created.
     const election::Election* election() const { return election_.get(); }
 
@@ -88,21 +88,21 @@ private:
     // The leader in view mode, cached because the hooks ask for it on every loop iteration.
     struct ViewModeCache {
         std::uint64_t index = 0;  // of the member list that `leader` was computed from
-        election::LeaderView leader;
+        election::LeaderStatus leader;
     };
 
     bool needs_election() const;
     bool knows_candidates() const;
     void create_election(TimePoint now, Effects& effects);
-    election::Seen make_hint(const Bytes& name, const cluster::Member& member,
-                             const election::Mark& tag) const;
+    election::MemberHint make_hint(const Bytes& name, const cluster::Member& member,
+                                   const election::CandidateTag& tag) const;
     void report_member(TimePoint now, const Bytes& name, Effects& effects);
     void look_up_leader(TimePoint now);
     void flush(TimePoint now, Effects& effects);
     void send(const election::Outgoing& message, Effects& effects);
     void report_new_leader(TimePoint now, Effects& effects);
-    const election::LeaderView& view_mode_leader() const;
-    election::LeaderView find_view_mode_leader() const;
+    const election::LeaderStatus& view_mode_leader() const;
+    election::LeaderStatus find_view_mode_leader() const;
 
     std::optional<election::Setup> setup_;
     const Bytes name_;

@@ -16,26 +16,27 @@ constexpr std::size_t response_overhead = 96;
 
 }  // namespace
 
-void OwedAnswers::add(TimePoint now, const cluster::HeardQuery& query, std::size_t members) {
-    if (waiting_.size() < most && query.deadline >= now + std::chrono::milliseconds(1)) {
-        const Duration delay = ring::answer_delay(query.deadline - now, members, random_);
+void PendingResponses::add(TimePoint now, const cluster::IncomingQuery& query,
+                           std::size_t members) {
+    if (waiting_.size() < max_pending && query.deadline >= now + std::chrono::milliseconds(1)) {
+        const Duration delay = ring::response_delay(query.deadline - now, members, random_);
         waiting_.push_back({now + delay, now, query});
     }
 }
 
-std::vector<OwedAnswers::Due> OwedAnswers::take(TimePoint now) {
+std::vector<PendingResponses::Entry> PendingResponses::take_due(TimePoint now) {
     const auto due = std::stable_partition(waiting_.begin(), waiting_.end(),
-                                           [now](const Due& each) { return each.at > now; });
-    std::vector<Due> taken(std::make_move_iterator(due), std::make_move_iterator(waiting_.end()));
+                                           [now](const Entry& each) { return each.at > now; });
+    std::vector<Entry> taken(std::make_move_iterator(due), std::make_move_iterator(waiting_.end()));
     waiting_.erase(due, waiting_.end());
     std::stable_sort(taken.begin(), taken.end(),
-                     [](const Due& a, const Due& b) { return a.at < b.at; });
+                     [](const Entry& a, const Entry& b) { return a.at < b.at; });
     return taken;
 }
 
-TimePoint OwedAnswers::next_deadline() const {
+TimePoint PendingResponses::next_deadline() const {
     TimePoint next = never;
-    for (const Due& each : waiting_) {
+    for (const Entry& each : waiting_) {
         next = std::min(next, each.at);
     }
     return next;
@@ -45,11 +46,11 @@ InternalResponder::InternalResponder(std::size_t response_size_limit, const swim
                                      cluster::Cluster& cluster, Random random)
     : response_size_limit_(response_size_limit), swim_(swim), cluster_(cluster), pending_(random) {}
 
-void InternalResponder::intercept(TimePoint now, std::vector<cluster::HeardQuery>& queries) {
-    const auto is_internal = [](const cluster::HeardQuery& query) {
+void InternalResponder::intercept(TimePoint now, std::vector<cluster::IncomingQuery>& queries) {
+    const auto is_internal = [](const cluster::IncomingQuery& query) {
         return query.name == ring::status_query || query.name == cluster::trace_query;
     };
-    for (const cluster::HeardQuery& query : queries) {
+    for (const cluster::IncomingQuery& query : queries) {
         // The node that started a trace has no sender to report.
         const bool began_here = query.name == cluster::trace_query && query.from.is_unspecified();
         if (is_internal(query) && !began_here) {
@@ -64,7 +65,7 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
     if (now < pending_.next_deadline()) {
         return;
     }
-    for (const OwedAnswers::Due& due : pending_.take(now)) {
+    for (const PendingResponses::Entry& due : pending_.take_due(now)) {
         const Bytes payload = due.query.name == cluster::trace_query
                                   ? trace_response(now, due)
                                   : ring_response(now, rings, due.query.payload);
@@ -79,21 +80,21 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
 Bytes InternalResponder::ring_response(TimePoint now, const ring::Rings& rings,
                                        BytesView request) const {
     std::vector<Bytes> held;
-    for (const cluster::Holds::Hold& hold : cluster_.holds().list(now)) {
+    for (const cluster::FlapDamper::Hold& hold : cluster_.flap_damper().list(now)) {
         held.emplace_back(hold.name);
     }
     const std::size_t overhead = response_overhead + swim_.self().name.size();
     return ring::encode_status(
-        ring::answer_status(now, rings, request, std::move(held)),
+        ring::make_status_response(now, rings, request, std::move(held)),
         response_size_limit_ > overhead ? response_size_limit_ - overhead : 0);
 }
 
 // A packet carries only its source address, so the sender's name is looked up by that address.
-Bytes InternalResponder::trace_response(TimePoint now, const OwedAnswers::Due& due) const {
+Bytes InternalResponder::trace_response(TimePoint now, const PendingResponses::Entry& due) const {
     const Endpoint& from = due.query.from;
-    const swim::Member* const sender = swim_.table().resident(from, swim_.self().name);
+    const swim::Member* const sender = swim_.table().find_by_address(from, swim_.self().name);
     return cluster::encode_trace(
-        {sender != nullptr ? sender->name : from.plain().to_string(), now - due.heard});
+        {sender != nullptr ? sender->name : from.plain().to_string(), now - due.received});
 }
 
 }  // namespace muster

@@ -19,28 +19,28 @@
 namespace muster {
 
 // The queries that are waiting out their random delay.
-class OwedAnswers {
+class PendingResponses {
 public:
-    explicit OwedAnswers(Random random) : random_(random) {}
+    explicit PendingResponses(Random random) : random_(random) {}
 
     // Schedules a response. `members` is the number of members that are expected to respond. Drops
     // the query if it is about to expire or if max_pending are waiting, which bounds a flood.
-    void add(TimePoint now, const cluster::HeardQuery& query, std::size_t members);
+    void add(TimePoint now, const cluster::IncomingQuery& query, std::size_t members);
 
-    struct Due {
+    struct Entry {
         TimePoint at;  // when to respond
-        TimePoint heard;
-        cluster::HeardQuery query;
+        TimePoint received;
+        cluster::IncomingQuery query;
     };
     // Removes and returns the entries that are due, earliest first.
-    std::vector<Due> take(TimePoint now);
+    std::vector<Entry> take_due(TimePoint now);
     TimePoint next_deadline() const;
 
-    static constexpr std::size_t most = 64;
+    static constexpr std::size_t max_pending = 64;
 
 private:
     Random random_;
-    std::vector<Due> waiting_;
+    std::vector<Entry> waiting_;
 };
 
 class InternalResponder {
@@ -49,19 +49,19 @@ public:
                       cluster::Cluster& cluster, Random random);
 
     // Removes the internal queries from `queries` and schedules their responses.
-    void intercept(TimePoint now, std::vector<cluster::HeardQuery>& queries);
+    void intercept(TimePoint now, std::vector<cluster::IncomingQuery>& queries);
     // Sends the responses that are due.
     void tick(TimePoint now, const ring::Rings& rings, cluster::Output& cluster_out);
     TimePoint next_deadline() const { return pending_.next_deadline(); }
 
 private:
     Bytes ring_response(TimePoint now, const ring::Rings& rings, BytesView request) const;
-    Bytes trace_response(TimePoint now, const OwedAnswers::Due& due) const;
+    Bytes trace_response(TimePoint now, const PendingResponses::Entry& due) const;
 
     const std::size_t response_size_limit_;
     const swim::Swim& swim_;
     cluster::Cluster& cluster_;
-    OwedAnswers pending_;
+    PendingResponses pending_;
 };
 
 }  // namespace muster

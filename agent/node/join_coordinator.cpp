@@ -5,7 +5,7 @@
 namespace muster {
 
 JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
-                                 Remembering& snapshot_tracker)
+                                 SnapshotTracker& snapshot_tracker)
     : has_seeds_(has_seeds),
       swim_(swim),
       cluster_(cluster),
@@ -15,17 +15,17 @@ JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Clus
       reconnects_(swim, cluster),
       rename_(swim, cluster) {}
 
-void JoinCoordinator::retire_previous_name(TimePoint now, const Memory& snapshot,
+void JoinCoordinator::retire_previous_name(TimePoint now, const Snapshot& snapshot,
                                            swim::Output& wire) {
     rename_.start(now, snapshot.name, snapshot.advertise, snapshot.incarnation, wire);
 }
 
-void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::Remembered>& members,
+void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members,
                              bool had_peers, Random& random, swim::Output& wire) {
     // A node that was in a cluster before its restart wants the user events that it has missed.
     has_met_peer_ = had_peers;
-    std::vector<cluster::Try> targets;
-    for (const cluster::Remembered& member : members) {
+    std::vector<cluster::ReconnectAttempt> targets;
+    for (const cluster::SavedMember& member : members) {
         if (was_present(member.status)) {
             targets.push_back({member.name, member.endpoint});
         }
@@ -34,7 +34,7 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::Remembere
     rejoin_.start(now, std::move(targets), wire);
 }
 
-void JoinCoordinator::skip_rejoin(std::vector<cluster::Remembered> members, Effects& effects) {
+void JoinCoordinator::skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects) {
     left_behind_ = std::move(members);
     rejoin_skipped_ = !left_behind_.empty();
     if (rejoin_skipped_) {
@@ -58,10 +58,10 @@ void JoinCoordinator::join_seeds(TimePoint now, std::span<const Endpoint> seeds,
 void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
                                         cluster::Output& cluster_out) {
     for (const swim::UserState& state : states) {
-        const bool is_our_join = state.join && state.ours;
+        const bool is_our_join = state.join && state.our_join;
         const bool skip_old_events = is_our_join && !joins_.replays(state.id);
         if (!has_met_peer_ && !is_our_join) {
-            cluster_.fetched(state.payload);
+            cluster_.skip_past_events(state.payload);
         }
         cluster_.merge_user_state(now, state.payload, skip_old_events, cluster_out);
         if (announce_after_ == state.id) {
@@ -75,17 +75,17 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
     }
     has_met_peer_ = true;
     first_join_done_ = true;
-    for (const cluster::Remembered& member : std::exchange(left_behind_, {})) {
-        snapshot_tracker_.note(member.name);
+    for (const cluster::SavedMember& member : std::exchange(left_behind_, {})) {
+        snapshot_tracker_.mark_member_dirty(member.name);
     }
 }
 
-void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::ExchangeResult& result,
+void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                                           cluster::Output& cluster_out, Effects& effects) {
     const bool had_rejoined = rejoin_.has_succeeded();
-    const bool handled = joins_.exchanged(now, result, cluster_out, effects) ||
-                         rejoin_.exchanged(now, result, effects.wire) ||
-                         reconnects_.exchanged(now, result, effects.wire);
+    const bool handled = joins_.on_push_pull_result(now, result, cluster_out, effects) ||
+                         rejoin_.on_push_pull_result(now, result, effects.wire) ||
+                         reconnects_.on_push_pull_result(now, result, effects.wire);
     if (!had_rejoined && rejoin_.has_succeeded()) {
         // The join intent needs a later Lamport time than any intent that the peer has for this
         // node, so it must wait for the peer's user state.
@@ -109,8 +109,9 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::ExchangeRes
 
 void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,
                                      Effects& effects) {
-    if (!rename_.pinged(now, ping, effects) && !rejoin_.pinged(now, ping, effects.wire)) {
-        reconnects_.pinged(now, ping, effects.wire);
+    if (!rename_.on_ping_result(now, ping, effects) &&
+        !rejoin_.on_ping_result(now, ping, effects.wire)) {
+        reconnects_.on_ping_result(now, ping, effects.wire);
     }
 }
 

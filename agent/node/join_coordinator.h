@@ -30,18 +30,18 @@ namespace muster {
 class JoinCoordinator {
 public:
     JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
-                    Remembering& snapshot_tracker);
+                    SnapshotTracker& snapshot_tracker);
 
     // ---- restart ----
 
     // Starts to announce that the name saved in `snapshot` has left.
-    void retire_previous_name(TimePoint now, const Memory& snapshot, swim::Output& wire);
+    void retire_previous_name(TimePoint now, const Snapshot& snapshot, swim::Output& wire);
     // Starts to look, in random order, for the `members` that were present when the previous run
     // ended. `had_peers` is true if that run knew any other member.
-    void rejoin(TimePoint now, const std::vector<cluster::Remembered>& members, bool had_peers,
+    void rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members, bool had_peers,
                 Random& random, swim::Output& wire);
     // Replaces rejoin() after a graceful leave. Keeps `members` for the snapshot only.
-    void skip_rejoin(std::vector<cluster::Remembered> members, Effects& effects);
+    void skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects);
 
     // ---- joins ----
 
@@ -56,29 +56,31 @@ public:
     // Merges the user states that push/pulls have received into the cluster layer.
     void merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
                            cluster::Output& cluster_out);
-    void on_push_pull_result(TimePoint now, const swim::ExchangeResult& result,
+    void on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                              cluster::Output& cluster_out, Effects& effects);
     void on_ping_result(TimePoint now, const swim::PingResult& ping, Effects& effects);
-    void on_member_left(TimePoint now, const Endpoint& endpoint) { joins_.left(now, endpoint); }
+    void on_member_left(TimePoint now, const Endpoint& endpoint) {
+        joins_.on_member_left(now, endpoint);
+    }
     // Broadcasts the leave of the previous name if it is due.
     void maybe_announce_rename(TimePoint now, cluster::Output& cluster_out, swim::Output& wire) {
-        rename_.turn(now, cluster_out, wire);
+        rename_.maybe_announce_leave(now, cluster_out, wire);
     }
 
     // ---- accessors ----
 
     // Returns true if there are seeds or saved members to join. It stays true if none of them
     // responds at first, because they are retried.
-    bool has_join_targets() const { return has_seeds_ || rejoin_.was_begun(); }
+    bool has_join_targets() const { return has_seeds_ || rejoin_.had_targets(); }
     // Returns true once the node has met another member, or a join had no address to contact.
     bool first_join_done() const { return first_join_done_; }
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
     // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
     // the leave stays in force across restarts, until this node meets another member.
-    const std::vector<cluster::Remembered>& left_behind() const { return left_behind_; }
+    const std::vector<cluster::SavedMember>& left_behind() const { return left_behind_; }
     const std::vector<RequestDone::Failure>& unreachable_seeds() const {
-        return joins_.silent_seeds();
+        return joins_.unreachable_seeds();
     }
     // These count the push/pulls that were not part of a join, rejoin or reconnect.
     std::uint64_t push_pulls() const { return push_pulls_; }
@@ -88,12 +90,12 @@ private:
     const bool has_seeds_;
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
-    Remembering& snapshot_tracker_;
+    SnapshotTracker& snapshot_tracker_;
     Joins joins_;
     Rejoin rejoin_;
-    Retries reconnects_;
-    Renamed rename_;
-    std::vector<cluster::Remembered> left_behind_;
+    Reconnects reconnects_;
+    NodeRename rename_;
+    std::vector<cluster::SavedMember> left_behind_;
     bool rejoin_skipped_ = false;
     bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
     bool first_join_done_ = false;

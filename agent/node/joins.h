@@ -21,7 +21,7 @@ class Joins {
 public:
     Joins(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
 
-    struct Purpose {
+    struct Options {
         // For a join of the seeds this is nullopt, and failures are logged instead of returned.
         std::optional<RequestId> request;
         // Also deliver the user events from before the join. A node that is already in a cluster
@@ -30,33 +30,35 @@ public:
         bool unresolved = false;  // some seed did not resolve
     };
     // Starts a join. Skips this node's own address and duplicates.
-    void start(TimePoint now, Purpose purpose, std::span<const Endpoint> peers, Effects& effects);
+    void start(TimePoint now, Options options, std::span<const Endpoint> peers, Effects& effects);
     // Returns true if the push/pull belongs to a join with `replay`. REQUIRES: it has not ended.
     bool replays(swim::StreamId id) const;
     // Returns true once any join has ended that reached a member or had no address to contact.
     bool has_ended() const { return has_ended_; }
     // Returns the seeds that could not be joined on the last attempt, with their errors.
-    const std::vector<RequestDone::Failure>& silent_seeds() const { return silent_seeds_; }
+    const std::vector<RequestDone::Failure>& unreachable_seeds() const {
+        return unreachable_seeds_;
+    }
     // Reports that a member has left `endpoint`. If that is a seed's address, the seeds are retried
     // until it responds. The next agent there may have only itself as a seed, and then cannot find
     // the cluster.
-    void left(TimePoint now, const Endpoint& endpoint);
+    void on_member_left(TimePoint now, const Endpoint& endpoint);
     // Handles the result of a push/pull. Returns false if it does not belong to a join.
-    bool exchanged(TimePoint now, const swim::ExchangeResult& result, cluster::Output& up,
-                   Effects& effects);
+    bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
+                             cluster::Output& cluster_out, Effects& effects);
 
 private:
     struct Join {
-        Purpose purpose;
+        Options options;
         bool announce = false;  // broadcast a join intent; true for the first join and for requests
         std::deque<Endpoint> waiting;
-        std::size_t open = 0;
+        std::size_t in_flight = 0;
         RequestDone done;
     };
     using Running = std::map<std::uint64_t, Join>;
 
     void advance(TimePoint now, Running::iterator position, Effects& effects);
-    void end(TimePoint now, Join join, Effects& effects);
+    void finish(TimePoint now, Join join, Effects& effects);
 
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
@@ -66,7 +68,7 @@ private:
     bool has_joined_ = false;
     bool has_ended_ = false;
     std::vector<Endpoint> seeds_;  // as of the last attempt
-    std::vector<RequestDone::Failure> silent_seeds_;
+    std::vector<RequestDone::Failure> unreachable_seeds_;
 };
 
 }  // namespace muster

@@ -15,7 +15,7 @@ namespace muster {
 
 using election::ChangeVoters;
 using election::Election;
-using election::LeaderView;
+using election::LeaderStatus;
 using election::Mode;
 using election::TokenVerdict;
 
@@ -36,7 +36,7 @@ constexpr char no_voters_error[] =
     "no voters are configured: who leads follows from priority and name alone, and is not changed "
     "by this (start musterd with --voter and --expect on some hosts)";
 
-std::string describe_leader(const LeaderView& view) {
+std::string describe_leader(const LeaderStatus& view) {
     return view.leader ? *view.leader + " leads"
                        : "nobody leads: " + (view.reason.empty() ? "unknown" : view.reason);
 }
@@ -48,11 +48,11 @@ bool in_quorum_mode(const LeaderRequests::Context& context) {
 // Returns true if this node is the elected leader. Otherwise fails `reply` with `error` and the
 // name of the leader.
 bool require_leader(const LeaderRequests::Context& context, const char* error,
-                    election::Answer& reply) {
+                    election::Reply& reply) {
     if (context.election != nullptr && context.election->is_leader(context.now)) {
         return true;
     }
-    const LeaderView& view = context.leader;
+    const LeaderStatus& view = context.leader;
     reply.not_leader = view.mode != Mode::View;
     reply.error = reply.not_leader ? std::string(error) + "; " + describe_leader(view) +
                                          (view.leader ? ": ask there" : "")
@@ -62,10 +62,11 @@ bool require_leader(const LeaderRequests::Context& context, const char* error,
 
 // Returns true if this node is a non-voter that must query the voters to find the leader.
 bool needs_lookup(TimePoint now, const Election& election) {
-    return !election.voter() && election.mode() == Mode::Quorum && !election.leader(now).leader;
+    return !election.is_voter() && election.mode() == Mode::Quorum && !election.leader(now).leader;
 }
 
-void hold_unfenced(const LeaderView& view, const election::Hold& request, election::Answer& reply) {
+void hold_unfenced(const LeaderStatus& view, const election::Hold& request,
+                   election::Reply& reply) {
     if (!request.unfenced) {
         reply.error = not_fenced_error;
         return;
@@ -98,12 +99,12 @@ std::string transfer_error(const LeaderRequests::Context& context, const Bytes& 
     }
     // A transfer stops the commands that run under this leader, so it must be likely to succeed.
     const Duration lease = std::chrono::milliseconds(election.state().record->counted_lease_ms());
-    if (!election.tenure() || !election.tenure()->hears(target->id, context.now, lease)) {
+    if (!election.lease() || !election.lease()->responded_within(target->id, context.now, lease)) {
         return name +
                " does not answer, and would not lead: ask again when `muster voters "
                "list` has it as reachable";
     }
-    if (!election.tenure()->peer(target->id)->ready) {
+    if (!election.lease()->peer(target->id)->ready) {
         return name + " has just been started, and does not lead yet: ask again in some seconds";
     }
     return "";
@@ -116,8 +117,9 @@ std::optional<election::Voter> find_candidate(const cluster::Members& members, B
         return std::nullopt;
     }
     const cluster::Tags tags = cluster::decode_tags(member->meta);
-    const auto found = tags.find(cluster::mark_tag);
-    const auto tag = found == tags.end() ? std::nullopt : election::decode_mark(found->second);
+    const auto found = tags.find(cluster::muster_tag_name);
+    const auto tag =
+        found == tags.end() ? std::nullopt : election::decode_candidate_tag(found->second);
     if (!tag || !tag->candidate) {
         return std::nullopt;
     }
@@ -216,9 +218,9 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
         case Until::LeaderKnown:
             return expired || !needs_lookup(now, election);
         case Until::TokenChecked: {
-            const election::Confirmed& confirmed = election.confirmed();
+            const election::LeaderConfirmation& confirmed = election.confirmed();
             pending.reply.verdict = election.check_token(now, pending.token);
-            if (confirmed.question >= pending.lookup) {
+            if (confirmed.query_seq >= pending.lookup) {
                 pending.reply.term = confirmed.term;
                 pending.reply.verdict = confirmed.term == pending.token  ? TokenVerdict::Newest
                                         : confirmed.term > pending.token ? TokenVerdict::Old
@@ -230,7 +232,7 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
         case Until::Done:
             return expired;  // on_done() moves the deadline into the past
         case Until::RecoveryEnded:
-            if (election.mute()) {
+            if (election.write_failed()) {
                 pending.reply.error = write_failed_error;
                 return true;
             }
@@ -245,7 +247,7 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
             }
             return false;
         case Until::ResetStored:
-            if (election.mute()) {
+            if (election.write_failed()) {
                 pending.reply.error = write_failed_error;
                 return true;
             }
@@ -266,11 +268,11 @@ TimePoint LeaderRequests::next_deadline() const {
 
 // ---- lookups ----
 
-void LeaderRequests::handle(const Context& context, const election::AskLeader& /*request*/,
+void LeaderRequests::handle(const Context& context, const election::QueryLeader& /*request*/,
                             Reply& reply) {
     if (context.election != nullptr && needs_lookup(context.now, *context.election)) {
-        (void)context.election->ask_leader(context.now, election::Asked::Three, context.out);
-        defer(reply, Until::LeaderKnown, context.now + election::ask_patience);
+        (void)context.election->query_leader(context.now, election::QueryScope::Three, context.out);
+        defer(reply, Until::LeaderKnown, context.now + election::leader_query_timeout);
     }
 }
 
@@ -287,9 +289,10 @@ void LeaderRequests::handle(const Context& context, const election::CheckToken& 
     if (reply.verdict != TokenVerdict::Unknown || election.is_leader(context.now)) {
         return;
     }
-    Pending& pending = defer(reply, Until::TokenChecked, context.now + election::check_patience);
+    Pending& pending =
+        defer(reply, Until::TokenChecked, context.now + election::token_check_timeout);
     pending.token = request.token;
-    pending.lookup = election.ask_leader(context.now, election::Asked::All, context.out);
+    pending.lookup = election.query_leader(context.now, election::QueryScope::All, context.out);
 }
 
 // ---- holding and resigning leadership ----
@@ -301,18 +304,18 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     }
     Election& election = *context.election;
     const TimePoint now = context.now;
-    if (!context.is_candidate && !election.voter()) {
+    if (!context.is_candidate && !election.is_voter()) {
         reply.error = "this agent is no voter, and never leads (start musterd with --voter)";
         return;
     }
     if (request.waits) {
         wants_until_ = now + wants_leadership_for;
-        election.set_wants(true);
+        election.set_wants_to_lead(true);
     }
     const bool leads = election.is_leader(now);
     const std::optional<std::uint32_t> lease =
         election.hold(now, request.holder, request.name, context.out);
-    reply.term = election.tenure_term();
+    reply.term = election.lease_term();
     if (lease) {
         reply.lease_ms = *lease;
         reply.full_ms = election.state().record->counted_lease_ms();
@@ -321,7 +324,7 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     }
     reply.not_leader = !leads;
     reply.held = leads;
-    reply.gives_up = election.handover().giving_up();
+    reply.gives_up = election.handover().resigning();
     const std::string name = "\"" + request.name + "\"";
     if (reply.gives_up) {
         reply.error = "leadership is being given up (by `muster leader`, a drain, or a leave)";
@@ -343,21 +346,21 @@ void LeaderRequests::handle(const Context& context, const election::Released& re
     }
     Election& election = *context.election;
     const TimePoint now = context.now;
-    reply.term = election.tenure_term();
+    reply.term = election.lease_term();
     election.released(now, request.holder, context.out);
-    if (request.resign && election.is_leader(now) && !election.handover().anybody(now)) {
-        election::Departure resignation;
+    if (request.resign && election.is_leader(now) && !election.handover().any_active(now)) {
+        election::Resignation resignation;
         resignation.hold_off = request.hold_off;
-        reply.error = election.give_up(now, resignation, context.out);
+        reply.error = election.resign(now, resignation, context.out);
     }
 }
 
-void LeaderRequests::handle(const Context& context, const election::GiveUp& request, Reply& reply) {
+void LeaderRequests::handle(const Context& context, const election::Resign& request, Reply& reply) {
     if (!require_leader(context, "this agent does not lead", reply)) {
         return;
     }
     Election& election = *context.election;
-    election::Departure resignation;
+    election::Resignation resignation;
     resignation.request = reply.request;
     resignation.hold_off = request.hold_off;
     if (!request.target.empty()) {
@@ -367,8 +370,8 @@ void LeaderRequests::handle(const Context& context, const election::GiveUp& requ
         }
         resignation.target = election.state().record->voter_named(request.target)->id;
     }
-    reply.term = election.tenure_term();
-    reply.error = election.give_up(context.now, resignation, context.out);
+    reply.term = election.lease_term();
+    reply.error = election.resign(context.now, resignation, context.out);
     // If that failed, the next poll() replies with the error.
     defer(reply, Until::Done, reply.error.empty() ? never : TimePoint::min());
 }
@@ -379,7 +382,7 @@ void LeaderRequests::handle(const Context& context, const election::UseOnce& req
         return;
     }
     Election& election = *context.election;
-    reply.term = election.tenure_term();
+    reply.term = election.lease_term();
     reply.error = election.use_once(context.now, reply.request,
                                     {hash_once_key(request.key), request.expiry}, context.out);
     if (reply.error.empty()) {
@@ -394,7 +397,7 @@ void LeaderRequests::handle(const Context& context, const ChangeVoters& request,
         return;
     }
     Election& election = *context.election;
-    reply.term = election.tenure_term();
+    reply.term = election.lease_term();
     election::Change change;
     reply.error = make_voter_change(context, request, change);
     if (!reply.error.empty()) {
@@ -422,7 +425,7 @@ void LeaderRequests::handle(const Context& context, const election::Recover& req
 }
 
 void LeaderRequests::handle(const Context& context, const election::Reset& request, Reply& reply) {
-    if (context.election == nullptr || !context.election->mark().candidate) {
+    if (context.election == nullptr || !context.election->candidate_tag().candidate) {
         reply.error = "this agent is no voter: there is nothing to forget";
         return;
     }

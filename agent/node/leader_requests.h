@@ -23,7 +23,7 @@ namespace muster {
 
 class LeaderRequests {
 public:
-    using Reply = election::Answer;
+    using Reply = election::Reply;
 
     // What a request may read and act on. Valid for one call of submit().
     struct Context {
@@ -31,8 +31,8 @@ public:
         election::Election* election;  // null if this node runs no election
         election::Output& out;         // collects the election's output
         const cluster::Members& members;
-        const election::LeaderView& leader;  // as it was before the request; set in view mode too
-        bool is_candidate;                   // this node is configured as a candidate
+        const election::LeaderStatus& leader;  // as it was before the request; set in view mode too
+        bool is_candidate;                     // this node is configured as a candidate
     };
 
     // Starts a request. Its reply is appended to `replies` now, or by a later call of poll(). If
@@ -67,11 +67,11 @@ private:
     };
 
     // Each handler either completes `reply` or passes it to defer().
-    void handle(const Context& context, const election::AskLeader& request, Reply& reply);
+    void handle(const Context& context, const election::QueryLeader& request, Reply& reply);
     void handle(const Context& context, const election::CheckToken& request, Reply& reply);
     void handle(const Context& context, const election::Hold& request, Reply& reply);
     static void handle(const Context& context, const election::Released& request, Reply& reply);
-    void handle(const Context& context, const election::GiveUp& request, Reply& reply);
+    void handle(const Context& context, const election::Resign& request, Reply& reply);
     void handle(const Context& context, const election::ChangeVoters& request, Reply& reply);
     void handle(const Context& context, const election::UseOnce& request, Reply& reply);
     void handle(const Context& context, const election::Recover& request, Reply& reply);

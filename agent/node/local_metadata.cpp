@@ -7,9 +7,9 @@
 
 namespace muster {
 
-LocalMetadata::LocalMetadata(const cluster::Tags& configured, const Memory& snapshot,
+LocalMetadata::LocalMetadata(const cluster::Tags& configured, const Snapshot& snapshot,
                              Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
-                             Remembering& snapshot_tracker)
+                             SnapshotTracker& snapshot_tracker)
     : swim_(swim),
       snapshot_tracker_(snapshot_tracker),
       longest_muster_tag_(std::move(longest_muster_tag)),
@@ -24,7 +24,7 @@ Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {
     return encode();
 }
 
-void LocalMetadata::warn_of_dropped_tags(const Memory& snapshot, Effects& effects) const {
+void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const {
     cluster::Tags all = configured_tags_;
     all.insert(snapshot.live_tags.begin(), snapshot.live_tags.end());
     if (tags_.size() < all.size()) {
@@ -36,10 +36,10 @@ void LocalMetadata::warn_of_dropped_tags(const Memory& snapshot, Effects& effect
 }
 
 std::optional<Error> LocalMetadata::validate(const cluster::Tags& tags) const {
-    if (tags.find(cluster::mark_tag) != tags.end()) {
+    if (tags.find(cluster::muster_tag_name) != tags.end()) {
         return Error{"the tag 'muster' is reserved for musterd itself: leave it out"};
     }
-    const auto longest = cluster::encode_own(tags, longest_muster_tag_, /*drained=*/false);
+    const auto longest = cluster::encode_local_meta(tags, longest_muster_tag_, /*drained=*/false);
     if (!longest) {
         return longest.error();
     }
@@ -63,7 +63,7 @@ bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& eff
 
 bool LocalMetadata::set_drain(TimePoint now, RequestId request, std::optional<TimePoint> until,
                               Effects& effects) {
-    snapshot_tracker_.note_own();
+    snapshot_tracker_.mark_self_dirty();
     if (!drain_.set(until)) {
         effects.done.push_back({request, 0, {}, {}});
         return false;
@@ -112,7 +112,7 @@ TimePoint LocalMetadata::next_deadline() const {
 
 // This cannot fail, because the tags leave room for the longest muster tag and the drain flag.
 Bytes LocalMetadata::encode() const {
-    Result<Bytes> meta = cluster::encode_own(tags_, muster_tag_, drain_.active());
+    Result<Bytes> meta = cluster::encode_local_meta(tags_, muster_tag_, drain_.active());
     MUSTER_ASSERT(meta.has_value());
     return *std::move(meta);
 }
@@ -120,7 +120,7 @@ Bytes LocalMetadata::encode() const {
 // Broadcasts the current metadata. `request` completes when the broadcast has finished.
 void LocalMetadata::announce(TimePoint now, std::optional<RequestId> request, Effects& effects) {
     const Bytes meta = encode();
-    snapshot_tracker_.note_own();
+    snapshot_tracker_.mark_self_dirty();
     // Skip the alive broadcast in two cases. After a leave, peers would mark this node alive again
     // and then detect it as failed. If the metadata is unchanged, peers would mistake the new
     // incarnation for a refutation.

@@ -23,13 +23,14 @@ public:
     // Starts with the configured tags and with the live tags and drain saved in `snapshot`. The
     // tags always leave room for `longest_muster_tag`. A request completes when its broadcast has
     // been sent, or after `broadcast_timeout`.
-    LocalMetadata(const cluster::Tags& configured, const Memory& snapshot, Bytes longest_muster_tag,
-                  Duration broadcast_timeout, swim::Swim& swim, Remembering& snapshot_tracker);
+    LocalMetadata(const cluster::Tags& configured, const Snapshot& snapshot,
+                  Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
+                  SnapshotTracker& snapshot_tracker);
 
     // Returns the encoded metadata for the node's first alive message. Broadcasts nothing.
     Bytes start(TimePoint now, Bytes muster_tag);
     // Logs a warning if the live tags in `snapshot` were dropped because they did not fit.
-    void warn_of_dropped_tags(const Memory& snapshot, Effects& effects) const;
+    void warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const;
 
     // Returns an error if `tags` are too large or contain the reserved muster tag.
     std::optional<Error> validate(const cluster::Tags& tags) const;
@@ -78,13 +79,13 @@ private:
     void announce(TimePoint now, std::optional<RequestId> request, Effects& effects);
 
     swim::Swim& swim_;
-    Remembering& snapshot_tracker_;
+    SnapshotTracker& snapshot_tracker_;
     const Bytes longest_muster_tag_;
     const Duration broadcast_timeout_;
     cluster::Tags configured_tags_;
     cluster::Tags tags_;
-    Bytes muster_tag_{cluster::plain_mark};  // without the drain flag
-    Draining drain_;
+    Bytes muster_tag_{cluster::plain_muster_tag};  // without the drain flag
+    DrainTimer drain_;
     bool has_left_ = false;
     std::vector<PendingUpdate> updates_;
     std::uint64_t last_ticket_ = ticket_base;

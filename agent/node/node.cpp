@@ -30,7 +30,7 @@ constexpr std::uint64_t responder_salt = 0x72696E67;
 
 swim::Config make_swim_config(const NodeConfig& config) {
     swim::Config result = config.swim;
-    result.former = former_life(config.memory, result.name);
+    result.previous_run = previous_run(config.snapshot, result.name);
     return result;
 }
 
@@ -52,12 +52,12 @@ void move_append(std::vector<T>& from, std::vector<T>& to) {
 }
 
 MemberView make_member_view(const Bytes& name, const cluster::Member& member,
-                            const cluster::Holds& damper, BytesView self) {
+                            const cluster::FlapDamper& damper, BytesView self) {
     MemberView view{name,
                     member.endpoint,
                     member.meta,
                     member.versions,
-                    cluster::reported(member),
+                    cluster::reported_status(member),
                     member.suspect,
                     member.incarnation,
                     member.since,
@@ -65,7 +65,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
     if (member.held) {
         view.suspect = false;
         view.since = member.reported_since;
-        view.held_until = damper.release_of(name);
+        view.held_until = damper.release_time(name);
     }
     return view;
 }
@@ -76,7 +76,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
 //
 // Every input of Node has the same three steps: acquire_effects(), a call into one layer, and
 // run_to_quiescence().
-struct Node::Impl final : swim::LocalState {
+struct Node::Impl final : swim::Delegate {
     explicit Impl(NodeConfig initial);
 
     // swim::LocalState
@@ -103,8 +103,8 @@ struct Node::Impl final : swim::LocalState {
     void publish_cluster_output(Effects& effects);
 
     void restore_snapshot(TimePoint now, Effects& effects);
-    Remembering::Own snapshot_counters() const;
-    MemoryChange take_snapshot(bool full);
+    SnapshotTracker::Counters snapshot_counters() const;
+    SnapshotDelta take_snapshot(bool full);
 
     std::optional<Error> check_event_backlog() const;
     std::size_t count_absent(std::size_t failed) const;
@@ -117,7 +117,7 @@ struct Node::Impl final : swim::LocalState {
     cluster::Cluster cluster;
     cluster::Coordinates coordinates;
     ElectionDriver election;
-    Remembering snapshot_tracker;
+    SnapshotTracker snapshot_tracker;
     LocalMetadata metadata;
     JoinCoordinator joins;
     RingUpdater rings;
@@ -129,7 +129,7 @@ struct Node::Impl final : swim::LocalState {
     TimePoint last_input;
     bool has_left = false;                   // set as soon as leave() is called
     std::optional<RequestId> leave_request;  // waits here until election.may_leave()
-    std::uint64_t rejected_messages[swim::fault_count] = {};  // by the layers above SWIM
+    std::uint64_t rejected_messages[swim::reject_reason_count] = {};  // by the layers above SWIM
 
     // The last result of ReconnectList::max_failures_per_day(), which sorts the whole list.
     struct FailurePeak {
@@ -147,8 +147,8 @@ Node::Impl::Impl(NodeConfig initial)
       coordinates(config.swim.name, random.split()),
       election(config.election, config.swim.name, swim, cluster,
                config.election ? random.split() : Random(config.seed)),
-      snapshot_tracker(config.remembers),
-      metadata(config.tags, config.memory, election.longest_muster_tag(),
+      snapshot_tracker(config.saves_snapshots),
+      metadata(config.tags, config.snapshot, election.longest_muster_tag(),
                config.cluster.broadcast_timeout, swim, snapshot_tracker),
       joins(config.has_seeds, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
@@ -193,14 +193,14 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         again = feeds_swim || tag_changed || election.has_announcement();
     }
     for (const Bytes& name : cluster.take_touched()) {
-        snapshot_tracker.note(name);
+        snapshot_tracker.mark_member_dirty(name);
         rings.update_member(now, name);
         failure_peak.reset();
     }
-    rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.adoptions);
+    rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
-    effects.remember = snapshot_tracker.pending(snapshot_counters());
+    effects.snapshot_dirty = snapshot_tracker.is_dirty(snapshot_counters());
 }
 
 // ---- output of SWIM ----
@@ -223,8 +223,8 @@ void Node::Impl::drain_swim_output(TimePoint now, Effects& effects) {
 void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
     // The cluster layer must know which members the peer holds out before it sees them join.
     for (const swim::UserState& state : wire.user_states) {
-        if (state.join && state.ours) {
-            cluster.expect_held(now, state.payload);
+        if (state.join && state.our_join) {
+            cluster.import_holds(now, state.payload);
         }
     }
     for (const swim::WireEvent& event : wire.events) {
@@ -232,8 +232,9 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
         if (const swim::Member* member = swim.table().find(event.name)) {
             // During an address change, our own record may still have the old address.
             const bool ours = member == &swim.self();
-            record = {ours ? swim.here() : member->endpoint, member->meta, member->versions,
-                      member->relapses.half_broken(now, config.swim.probe_interval)};
+            record = {ours ? swim.local_endpoint() : member->endpoint, member->meta,
+                      member->versions,
+                      member->refutation_rate.is_degraded(now, config.swim.probe_interval)};
         }
         cluster.wire_event(now, event, record, cluster_out);
     }
@@ -243,7 +244,7 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
 void Node::Impl::deliver_user_messages(TimePoint now, Effects& effects) {
     for (const swim::UserMessage& message : effects.wire.user_messages) {
         if (has_unknown_election_version(message.payload)) {
-            ++rejected_messages[static_cast<std::size_t>(swim::Fault::UnknownType)];
+            ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::UnknownType)];
         }
         if (!election.receive(now, message, effects)) {
             cluster.user_message(now, message.from, message.payload, cluster_out);
@@ -269,20 +270,20 @@ void Node::Impl::update_coordinates(Effects& effects) {
 
 void Node::Impl::log_swim_problems(Effects& effects) const {
     swim::Output& wire = effects.wire;
-    for (const swim::Refusal& rejected : wire.refusals) {
+    for (const swim::RejectedState& rejected : wire.rejected_states) {
         effects.notices.push_back(
             {Notice::Level::Warning, "the state that " + rejected.peer.to_string() +
                                          " sent was not merged: " + rejected.error});
     }
-    wire.refusals.clear();
-    if (wire.lives_elsewhere) {
+    wire.rejected_states.clear();
+    if (wire.name_in_use_at) {
         effects.notices.push_back(
             {Notice::Level::Error,
              "another agent answers to the name " + config.swim.name + " at " +
-                 wire.lives_elsewhere->to_string() +
+                 wire.name_in_use_at->to_string() +
                  ", where this one believed itself to have been: its data directory is a copy of "
                  "that one's (give it another --node and an empty --data-dir)"});
-        wire.lives_elsewhere.reset();
+        wire.name_in_use_at.reset();
     }
 }
 
@@ -290,10 +291,10 @@ void Node::Impl::log_swim_problems(Effects& effects) const {
 void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
     swim::Output& wire = effects.wire;
     // Take the lists first, because the handlers below may append to them.
-    const auto push_pulls = std::exchange(wire.exchanges, {});
+    const auto push_pulls = std::exchange(wire.push_pulls, {});
     const auto pings = std::exchange(wire.pings, {});
     const auto tickets = std::exchange(wire.finished, {});
-    for (const swim::ExchangeResult& result : push_pulls) {
+    for (const swim::PushPullResult& result : push_pulls) {
         if (result.error.empty()) {
             election.on_joined(now, effects);
         }
@@ -302,8 +303,8 @@ void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
     for (const swim::PingResult& ping : pings) {
         joins.on_ping_result(now, ping, effects);
     }
-    if (std::exchange(wire.arrived, false)) {
-        cluster.arrived(now, cluster_out);
+    if (std::exchange(wire.address_changed, false)) {
+        cluster.address_changed(now, cluster_out);
     }
     joins.maybe_announce_rename(now, cluster_out, wire);
     for (const std::uint64_t ticket : tickets) {
@@ -326,7 +327,7 @@ void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
     observe_events(now, effects);
     publish_cluster_output(effects);
     if (cluster_out.left) {
-        swim.say_goodbye(effects.wire);
+        swim.send_final_leave(effects.wire);
         effects.left = true;
     }
     cluster_out.clear();
@@ -381,7 +382,7 @@ void Node::Impl::observe_events(TimePoint now, Effects& effects) {
     for (const MemberEvent& event : cluster_out.events) {
         election.on_member_event(now, event, effects);
     }
-    for (const cluster::HeardEvent& event : cluster_out.user_events) {
+    for (const cluster::IncomingEvent& event : cluster_out.user_events) {
         election.on_user_event(now, event, effects);
     }
     responder.intercept(now, cluster_out.queries);
@@ -401,7 +402,7 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
     move_append(cluster_out.conflicts, effects.conflicts);
     move_append(cluster_out.user_events, effects.user_events);
     move_append(cluster_out.queries, effects.queries);
-    move_append(cluster_out.answers, effects.answers);
+    move_append(cluster_out.replies, effects.query_replies);
     move_append(cluster_out.key_requests, effects.key_requests);
     for (cluster::KeyReport& report : cluster_out.key_reports) {
         report.gone = cluster.gone();
@@ -409,8 +410,8 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
     move_append(cluster_out.key_reports, effects.key_reports);
     move_append(cluster_out.done, effects.done);
     move_append(cluster_out.notices, effects.notices);
-    for (const swim::PacketFault& error : cluster_out.faults) {
-        ++rejected_messages[static_cast<std::size_t>(error.fault)];
+    for (const swim::PacketError& error : cluster_out.rejected) {
+        ++rejected_messages[static_cast<std::size_t>(error.reason)];
     }
     effects.resolve_seeds = effects.resolve_seeds || cluster_out.resolve_seeds;
     effects.name_lost = effects.name_lost || cluster_out.name_lost;
@@ -420,7 +421,7 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
 
 // Restores the state of the previous run and starts to look for its members.
 void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
-    const Memory snapshot = std::exchange(config.memory, {});  // large, so do not keep it
+    const Snapshot snapshot = std::exchange(config.snapshot, {});  // large, so do not keep it
     if (snapshot.empty()) {
         return;
     }
@@ -429,31 +430,32 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
         joins.retire_previous_name(now, snapshot, effects.wire);
     }
     if (snapshot.coordinate) {
-        coordinates.recall(*snapshot.coordinate);
+        coordinates.restore(*snapshot.coordinate);
     }
-    Recalled restored = recall(now, snapshot, config.swim.name, config.cluster);
+    RestoredMembers restored = restore_members(now, snapshot, config.swim.name, config.cluster);
     for (const Bytes& name : restored.forgotten) {
-        snapshot_tracker.note(name);
+        snapshot_tracker.mark_member_dirty(name);
     }
-    if (rejoins(snapshot, config.has_seeds, config.cluster.rejoin_after_leave)) {
-        cluster.recall(now, snapshot.clocks, snapshot.told, restored.members, /*reconnect=*/true);
+    if (should_rejoin(snapshot, config.has_seeds, config.cluster.rejoin_after_leave)) {
+        cluster.restore(now, snapshot.clocks, snapshot.delivered_events, restored.members,
+                        /*reconnect=*/true);
         joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
     } else {
-        cluster.recall(now, snapshot.clocks, snapshot.told, {}, /*reconnect=*/false);
+        cluster.restore(now, snapshot.clocks, snapshot.delivered_events, {}, /*reconnect=*/false);
         joins.skip_rejoin(std::move(restored.members), effects);
     }
 }
 
-Remembering::Own Node::Impl::snapshot_counters() const {
+SnapshotTracker::Counters Node::Impl::snapshot_counters() const {
     return {cluster.clocks(), swim.self().incarnation};
 }
 
-MemoryChange Node::Impl::take_snapshot(bool full) {
-    const Remembering::Own counters = snapshot_counters();
-    const std::vector<cluster::Remembered>& left_behind = joins.left_behind();
-    MemoryChange delta;
-    delta.whole = full;
-    Memory& saved = delta.now;
+SnapshotDelta Node::Impl::take_snapshot(bool full) {
+    const SnapshotTracker::Counters counters = snapshot_counters();
+    const std::vector<cluster::SavedMember>& left_behind = joins.left_behind();
+    SnapshotDelta delta;
+    delta.full = full;
+    Snapshot& saved = delta.state;
     saved.name = config.swim.name;
     saved.advertise = swim.self().endpoint;
     saved.incarnation = counters.incarnation;
@@ -475,7 +477,7 @@ MemoryChange Node::Impl::take_snapshot(bool full) {
             }
         }
         // Failed members stay on the reconnect list after they are reaped from the table.
-        cluster.address_book().each(
+        cluster.reconnect_list().for_each(
             [&](const Bytes& name, const Endpoint& endpoint, TimePoint failed) {
                 if (table.find(name) == table.end()) {
                     saved.members.push_back(
@@ -492,7 +494,7 @@ MemoryChange Node::Impl::take_snapshot(bool full) {
         const auto position = table.find(name);
         if (position != table.end()) {
             save(name, position->second);
-        } else if (!cluster.address_book().contains(name)) {
+        } else if (!cluster.reconnect_list().contains(name)) {
             delta.forgotten.push_back(name);
         }
     }
@@ -529,12 +531,12 @@ std::optional<Error> Node::Impl::check_event_backlog() const {
 // stats() may be called every second and the reconnect list can be long, so the result is cached.
 // Adding an entry touches its member, which resets the cache. Removing one changes the size.
 std::size_t Node::Impl::count_absent(std::size_t failed) const {
-    const cluster::AddressBook& list = cluster.address_book();
+    const cluster::ReconnectList& list = cluster.reconnect_list();
     if (list.size() <= failed) {
         return failed;
     }
     if (!failure_peak || failure_peak->list_size != list.size()) {
-        failure_peak = FailurePeak{list.size(), list.lost_together()};
+        failure_peak = FailurePeak{list.size(), list.max_failures_per_day()};
     }
     return std::max(failed, failure_peak->count);
 }
@@ -555,8 +557,8 @@ Effects Node::receive(TimePoint now, const Endpoint& from, BytesView packet) {
     return effects;
 }
 
-void Node::refused(swim::Fault fault) {
-    impl_->swim.refused(fault);
+void Node::count_rejected(swim::RejectReason reason) {
+    impl_->swim.count_rejected(reason);
 }
 
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
@@ -574,13 +576,13 @@ Effects Node::stream_failed(TimePoint now, swim::StreamId id, const std::string&
     return effects;
 }
 
-Effects Node::stream_refused(TimePoint now, swim::StreamId id, const swim::StreamFault& fault) {
+Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error) {
     Effects effects = impl_->acquire_effects();
     if (id.inbound) {
-        impl_->swim.stream_refused(id, fault, effects.wire);
+        impl_->swim.stream_rejected(id, error, effects.wire);
     } else {
-        impl_->swim.refused(fault.fault);
-        impl_->swim.stream_failed(now, id, "its answer cannot be read: " + fault.detail,
+        impl_->swim.count_rejected(error.reason);
+        impl_->swim.stream_failed(now, id, "its answer cannot be read: " + error.detail,
                                   effects.wire);
     }
     impl_->run_to_quiescence(now, effects);
@@ -655,7 +657,7 @@ Effects Node::leave(TimePoint now, RequestId request, bool for_good) {
     Effects effects = impl_->acquire_effects();
     const bool repeated = std::exchange(impl_->has_left, true);
     impl_->metadata.stop_announcing();
-    impl_->snapshot_tracker.note_own();
+    impl_->snapshot_tracker.mark_self_dirty();
     if (impl_->leave_request) {
         cluster::finish(request, cluster::leave_in_progress, effects.done);
     } else if (repeated) {
@@ -668,12 +670,12 @@ Effects Node::leave(TimePoint now, RequestId request, bool for_good) {
     return effects;
 }
 
-std::string Node::force_leave_refusal(BytesView name) const {
+std::string Node::force_leave_error(BytesView name) const {
     const cluster::Cluster& cluster = impl_->cluster;
     const std::optional<MemberView> known = member(name);
     if (known && known->self)
         return "";  // force_leave() returns its own error for this
-    if (!known && !cluster.address_book().contains(name))
+    if (!known && !cluster.reconnect_list().contains(name))
         return "no member is called " + Bytes(name) + " (see `muster members`)";
     if (!known || (known->status != cluster::Status::Alive && !known->held_until))
         return "";
@@ -717,9 +719,10 @@ Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView nam
         now, impl_->cluster.user_event(now, request, name, payload, coalesce, impl_->cluster_out));
 }
 
-Result<Effects> Node::query(TimePoint now, RequestId request, const cluster::QueryRequest& wanted) {
-    return impl_->finish_request(now,
-                                 impl_->cluster.query(now, request, wanted, impl_->cluster_out));
+Result<Effects> Node::query(TimePoint now, RequestId request,
+                            const cluster::QueryRequest& query_request) {
+    return impl_->finish_request(
+        now, impl_->cluster.query(now, request, query_request, impl_->cluster_out));
 }
 
 Result<Effects> Node::respond(TimePoint now, cluster::QueryHandle handle, BytesView payload) {
@@ -733,10 +736,10 @@ Result<Effects> Node::keys(TimePoint now, RequestId request, cluster::KeyAction 
         now, impl_->cluster.keys(now, request, action, key, impl_->cluster_out));
 }
 
-Effects Node::key_answer(TimePoint now, cluster::QueryHandle handle,
-                         const cluster::KeyAnswer& answer) {
+Effects Node::respond_to_key_query(TimePoint now, cluster::QueryHandle handle,
+                                   const cluster::KeyResult& result) {
     Effects effects = impl_->acquire_effects();
-    impl_->cluster.key_answer(now, handle, answer, impl_->cluster_out);
+    impl_->cluster.respond_to_key_query(now, handle, result, impl_->cluster_out);
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
@@ -760,16 +763,16 @@ Effects Node::set_rings(TimePoint now, std::vector<ring::RingSettings> settings)
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     Effects effects = impl_->acquire_effects();
     impl_->swim.move(now, advertise, effects.wire);
-    impl_->snapshot_tracker.note_own();
+    impl_->snapshot_tracker.mark_self_dirty();
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
 // ---- leadership ----
 
-Effects Node::lead(TimePoint now, RequestId request, const election::Request& wanted) {
+Effects Node::leader_request(TimePoint now, RequestId request, const election::Request& action) {
     Effects effects = impl_->acquire_effects();
-    impl_->election.submit(now, request, wanted, effects);
+    impl_->election.submit(now, request, action, effects);
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
@@ -782,8 +785,8 @@ void Node::set_wall(TimePoint now, Duration wall) {
 
 // ---- durable state ----
 
-MemoryChange Node::remember(TimePoint /*now*/, bool whole) {
-    return impl_->take_snapshot(whole);
+SnapshotDelta Node::take_snapshot(TimePoint /*now*/, bool full) {
+    return impl_->take_snapshot(full);
 }
 
 Effects Node::stored(TimePoint now, std::uint64_t ticket) {
@@ -813,7 +816,7 @@ std::size_t Node::member_count() const {
 void Node::members(std::vector<MemberView>& out) const {
     for (const auto& [name, member] : impl_->cluster.members().table()) {
         out.push_back(
-            make_member_view(name, member, impl_->cluster.holds(), impl_->config.swim.name));
+            make_member_view(name, member, impl_->cluster.flap_damper(), impl_->config.swim.name));
     }
 }
 
@@ -823,7 +826,7 @@ std::optional<MemberView> Node::member(BytesView name) const {
     if (found == table.end()) {
         return std::nullopt;
     }
-    return make_member_view(found->first, found->second, impl_->cluster.holds(),
+    return make_member_view(found->first, found->second, impl_->cluster.flap_damper(),
                             impl_->config.swim.name);
 }
 
@@ -844,7 +847,7 @@ const std::optional<TimePoint>& Node::drained_until() const {
 }
 
 Endpoint Node::advertise() const {
-    return impl_->swim.here();
+    return impl_->swim.local_endpoint();
 }
 
 std::uint32_t Node::incarnation() const {
@@ -855,7 +858,7 @@ bool Node::leaving() const {
     return impl_->cluster.phase() != cluster::GracefulLeave::Phase::Running;
 }
 
-election::LeaderView Node::leader(TimePoint now) const {
+election::LeaderStatus Node::leader(TimePoint now) const {
     return impl_->election.leader(now);
 }
 
@@ -873,7 +876,7 @@ std::vector<cluster::NamedCoordinate> Node::coordinates() const {
 
 std::optional<swim::LastHeard> Node::last_heard(BytesView name) const {
     const swim::Member* member = impl_->swim.table().find(name);
-    return member != nullptr ? std::optional(member->heard) : std::nullopt;
+    return member != nullptr ? std::optional(member->last_heard) : std::nullopt;
 }
 
 ProbePaths Node::probe_paths(TimePoint now) const {
@@ -881,8 +884,8 @@ ProbePaths Node::probe_paths(TimePoint now) const {
     constexpr Duration direct_gap = std::chrono::minutes(1);
     ProbePaths paths;
     for (const auto& member : impl_->swim.table().entries()) {
-        const swim::LastHeard& heard = member->heard;
-        const auto last = std::max({heard.direct(), heard.relayed(), heard.streamed()});
+        const swim::LastHeard& acks = member->last_heard;
+        const auto last = std::max({acks.direct(), acks.relayed(), acks.streamed()});
         if (!member->is_live() || member->name == impl_->config.swim.name) {
             continue;
         }
@@ -890,19 +893,19 @@ ProbePaths Node::probe_paths(TimePoint now) const {
         if (!last || now - *last > recent) {
             continue;
         }
-        ++paths.heard;
-        if (!heard.direct() || *last - *heard.direct() >= direct_gap) {
-            ++(last == heard.streamed() ? paths.streamed : paths.relayed);
+        ++paths.responded;
+        if (!acks.direct() || *last - *acks.direct() >= direct_gap) {
+            ++(last == acks.streamed() ? paths.streamed : paths.relayed);
         }
     }
     return paths;
 }
 
-const std::vector<RequestDone::Failure>& Node::silent_seeds() const {
+const std::vector<RequestDone::Failure>& Node::unreachable_seeds() const {
     return impl_->joins.unreachable_seeds();
 }
 
-bool Node::looks_for_nobody() const {
+bool Node::rejoin_skipped() const {
     return impl_->joins.rejoin_skipped();
 }
 
@@ -930,9 +933,9 @@ NodeStats Node::stats() const {
     stats.intent_queue = sender.queued(swim::Tier::Intent);
     stats.query_queue = sender.queued(swim::Tier::Query);
     stats.event_queue = sender.queued(swim::Tier::Event);
-    for (std::size_t i = 0; i < swim::fault_count; ++i) {
-        stats.faults[i] =
-            impl_->swim.faults(static_cast<swim::Fault>(i)) + impl_->rejected_messages[i];
+    for (std::size_t i = 0; i < swim::reject_reason_count; ++i) {
+        stats.rejected[i] =
+            impl_->swim.rejected(static_cast<swim::RejectReason>(i)) + impl_->rejected_messages[i];
     }
     stats.stalls = impl_->swim.stalls();
     stats.packets_in = impl_->swim.packets_in();
@@ -940,14 +943,14 @@ NodeStats Node::stats() const {
     stats.packets_out = sender.packets();
     stats.bytes_out = sender.bytes();
     stats.probes = impl_->swim.prober().counts();
-    stats.hears_nobody = impl_->swim.prober().hears_nobody();
+    stats.may_be_isolated = impl_->swim.prober().may_be_isolated();
     stats.messages_in = impl_->swim.messages_in();
     stats.messages_out = sender.counts();
     std::copy(impl_->churn.changes().begin(), impl_->churn.changes().end(), stats.changes);
     stats.returned = impl_->churn.returned();
     stats.flapped = impl_->churn.flapped();
-    stats.exchanges = impl_->joins.push_pulls();
-    stats.exchanges_failed = impl_->joins.push_pulls_failed();
+    stats.push_pulls = impl_->joins.push_pulls();
+    stats.push_pulls_failed = impl_->joins.push_pulls_failed();
     stats.failures_refuted = impl_->cluster.failures_refuted();
     stats.refutations = impl_->swim.refutations();
     stats.coordinate_resets = impl_->coordinates.resets();
@@ -962,7 +965,7 @@ std::uint64_t Node::view_fingerprint() const {
     std::uint64_t sum = 0;
     Bytes record;
     for (const auto& [name, member] : impl_->cluster.members().table()) {
-        if (cluster::reported(member) != cluster::Status::Alive) {
+        if (cluster::reported_status(member) != cluster::Status::Alive) {
             continue;
         }
         record.clear();
@@ -985,20 +988,21 @@ unsigned Node::health() const {
 void Node::check() const {
     impl_->swim.check();
     impl_->cluster.members().check();
-    impl_->cluster.holds().check();
+    impl_->cluster.flap_damper().check();
     impl_->rings.check(impl_->last_input);
     // The flap damper and the member table agree on which members are held out. The next loop
     // checks the other direction.
-    for (const cluster::Holds::Hold& hold : impl_->cluster.holds().list(impl_->last_input)) {
+    for (const cluster::FlapDamper::Hold& hold :
+         impl_->cluster.flap_damper().list(impl_->last_input)) {
         const cluster::Member* reported = impl_->cluster.members().find(hold.name);
         MUSTER_ASSERT(reported == nullptr || reported->held);
     }
     for (const auto& member : impl_->swim.table().entries()) {
         const cluster::Member* reported = impl_->cluster.members().find(member->name);
         MUSTER_ASSERT(reported != nullptr || member->is_gone() ||
-                      impl_->cluster.awaits(member->name));
+                      impl_->cluster.is_pruned(member->name));
         MUSTER_ASSERT(reported == nullptr || !reported->held ||
-                      impl_->cluster.holds().held(member->name));
+                      impl_->cluster.flap_damper().held(member->name));
         // A member has the status alive or leaving exactly if SWIM considers it live.
         if (reported != nullptr && member->name != impl_->config.swim.name) {
             const bool here = reported->status == cluster::Status::Alive ||

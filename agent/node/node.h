@@ -52,8 +52,8 @@ struct NodeConfig {
     cluster::Config cluster;
     cluster::Tags tags;  // configured tags, which override the snapshot's live tags
     std::vector<ring::RingSettings> rings;  // validated; empty means the default ring
-    Memory memory;                          // from the previous run, with times on this run's clock
-    bool remembers = true;                  // the owner stores what take_snapshot() returns
+    Snapshot snapshot;                      // from the previous run, with times on this run's clock
+    bool saves_snapshots = true;            // the owner stores what take_snapshot() returns
     std::optional<election::Setup> election;  // nullopt turns the election off
     bool has_seeds = false;  // the owner has seeds to resolve for Effects::resolve_seeds
     std::uint64_t seed = 1;  // for the node's RNG
@@ -81,13 +81,13 @@ struct NodeStats {
     unsigned health = 0;  // Lifeguard awareness score; 0 is healthy
     std::uint64_t member_time = 0, event_time = 0, query_time = 0;
     std::size_t intent_queue = 0, event_queue = 0, query_queue = 0, member_queue = 0;
-    std::uint64_t faults[swim::fault_count] = {};
+    std::uint64_t rejected[swim::reject_reason_count] = {};
     std::uint64_t stalls = 0, packets_in = 0, packets_out = 0, bytes_in = 0, bytes_out = 0;
     swim::ProbeCounts probes;
-    bool hears_nobody = false;  // see swim::Prober::may_be_isolated()
+    bool may_be_isolated = false;  // see swim::Prober::may_be_isolated()
     swim::MessageCounts messages_in, messages_out;
     // The push/pull counts exclude joins, rejoins and reconnects.
-    std::uint64_t refutations = 0, exchanges = 0, exchanges_failed = 0;
+    std::uint64_t refutations = 0, push_pulls = 0, push_pulls_failed = 0;
     // The number of member events, indexed by MemberEvent::Kind.
     std::uint64_t changes[member_event_kinds] = {};
     // `returned` counts joins of members that had failed. `flapped` counts those within 15 minutes
@@ -107,7 +107,7 @@ struct NodeStats {
 // Counts the paths by which members have acked this node's probes in the last ten minutes.
 struct ProbePaths {
     std::size_t others = 0;  // other members that SWIM considers live
-    std::size_t heard = 0;
+    std::size_t responded = 0;
     // Of the members that responded, those with no direct UDP ack in the minute before their last
     // ack. That ack came through another member (`relayed`) or over TCP (`streamed`).
     std::size_t relayed = 0;
@@ -126,7 +126,7 @@ public:
     // Handles a datagram from `from`. The caller has removed its label and decrypted it.
     Effects receive(TimePoint now, const Endpoint& from, BytesView packet);
     // Counts a datagram or stream that the transport has rejected.
-    void refused(swim::Fault fault);
+    void count_rejected(swim::RejectReason reason);
     // Handles a decoded stream message: a request on an inbound stream, or the response on an
     // outbound one.
     Effects receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
@@ -135,7 +135,7 @@ public:
     Effects stream_failed(TimePoint now, swim::StreamId id, const std::string& error);
     // Reports and counts a stream message that could not be decoded. An inbound stream gets an
     // error response where memberlist would send one. An outbound stream fails.
-    Effects stream_refused(TimePoint now, swim::StreamId id, const swim::StreamFault& fault);
+    Effects stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error);
 
     // ---- time ----
 
@@ -163,7 +163,7 @@ public:
     // Returns why the operator should not force `name` to leave, and what to do instead. For
     // example, a live member would refute the leave. Returns an empty string if there is no
     // objection.
-    std::string force_leave_refusal(BytesView name) const;
+    std::string force_leave_error(BytesView name) const;
     Effects force_leave(TimePoint now, RequestId request, BytesView name, bool prune);
     // Replaces this node's tags. Returns an error, and changes nothing, if they are too large or
     // contain the reserved muster tag.
@@ -180,7 +180,8 @@ public:
     // completes at once, with the query's Lamport time. Replies follow in Effects::query_replies,
     // and the last has the kind Done. Returns an error, and changes nothing, if the query is
     // rejected.
-    Result<Effects> query(TimePoint now, RequestId request, const cluster::QueryRequest& wanted);
+    Result<Effects> query(TimePoint now, RequestId request,
+                          const cluster::QueryRequest& query_request);
     // Responds to a query from Effects::queries. Returns Serf's error text if the response is too
     // late, too large or not the first.
     Result<Effects> respond(TimePoint now, cluster::QueryHandle handle, BytesView payload);
@@ -189,8 +190,8 @@ public:
     Result<Effects> keys(TimePoint now, RequestId request, cluster::KeyAction action,
                          BytesView key);
     // Sends the local result of an entry of Effects::key_requests to the member that requested it.
-    Effects key_answer(TimePoint now, cluster::QueryHandle handle,
-                       const cluster::KeyAnswer& answer);
+    Effects respond_to_key_query(TimePoint now, cluster::QueryHandle handle,
+                                 const cluster::KeyResult& result);
     // Drains this node until `until`, which may be `never`. Passing nullopt ends the drain. Other
     // members see the drain in the muster tag. The request completes when that has been broadcast.
     Effects drain(TimePoint now, RequestId request, std::optional<TimePoint> until);
@@ -203,7 +204,7 @@ public:
 
     // Starts a request (agent/election/request.h). Exactly one entry of Effects::leader_replies
     // completes it, now or later.
-    Effects lead(TimePoint now, RequestId request, const election::Request& wanted);
+    Effects leader_request(TimePoint now, RequestId request, const election::Request& action);
     // Sets the wall time since 1970, which drives calendar expiry and the probe slots. Call it
     // periodically.
     void set_wall(TimePoint now, Duration wall);
@@ -212,7 +213,7 @@ public:
 
     // Returns what has changed in the snapshot since the last call. With `full` it returns
     // everything, as needed after a failed write. Call it after Effects::snapshot_dirty was set.
-    MemoryChange remember(TimePoint now, bool whole);
+    SnapshotDelta take_snapshot(TimePoint now, bool full);
 
     // These report the outcome of the Effects::election_write with this ticket.
     Effects stored(TimePoint now, std::uint64_t ticket);
@@ -234,15 +235,15 @@ public:
     bool draining() const { return drained_until().has_value(); }
     const std::optional<TimePoint>& drained_until() const;
     // Returns the seeds that could not be joined on the last attempt.
-    const std::vector<RequestDone::Failure>& silent_seeds() const;
+    const std::vector<RequestDone::Failure>& unreachable_seeds() const;
     // Returns true if the node has no seeds and did not look for its saved members, because its
     // previous run left gracefully.
-    bool looks_for_nobody() const;
+    bool rejoin_skipped() const;
     Endpoint advertise() const;
     std::uint32_t incarnation() const;
     bool leaving() const;
     // Returns the leader as known at `now`. Do not keep the result: a lease can expire at any time.
-    election::LeaderView leader(TimePoint now) const;
+    election::LeaderStatus leader(TimePoint now) const;
     // Returns the election, or null if this node runs none. For tests and the simulator.
     const election::Election* election() const;
     // Returns the network coordinate of a member or of this node, or nullopt if no probe has

@@ -13,17 +13,17 @@
 
 namespace muster {
 
-class Renamed {
+class NodeRename {
 public:
-    Renamed(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
+    NodeRename(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
 
     // Starts pinging. The arguments describe the previous run.
     void start(TimePoint now, Bytes name, const Endpoint& endpoint, std::uint32_t incarnation,
                swim::Output& wire);
     // Handles the result of a ping by name. Returns false if this class did not send it.
-    bool pinged(TimePoint now, const swim::PingResult& ping, Effects& effects);
+    bool on_ping_result(TimePoint now, const swim::PingResult& ping, Effects& effects);
     // Broadcasts the leave once all pings have timed out and there is another member to receive it.
-    void turn(TimePoint now, cluster::Output& up, swim::Output& wire);
+    void maybe_announce_leave(TimePoint now, cluster::Output& cluster_out, swim::Output& wire);
 
 private:
     swim::Swim& swim_;

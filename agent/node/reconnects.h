@@ -11,24 +11,24 @@
 
 namespace muster {
 
-class Retries {
+class Reconnects {
 public:
-    Retries(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
+    Reconnects(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
 
     // Handles the result of a ping by name.
-    void pinged(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
+    void on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
     // Handles the result of a push/pull. Returns false if this class did not start it.
-    bool exchanged(TimePoint now, const swim::ExchangeResult& result, swim::Output& wire);
+    bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result, swim::Output& wire);
 
 private:
-    struct Retry {
+    struct Attempt {
         Bytes name;
-        bool again = false;  // this is the second push/pull
+        bool is_second = false;  // this is the second push/pull
     };
 
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
-    std::map<swim::StreamId, Retry> running_;
+    std::map<swim::StreamId, Attempt> running_;
 };
 
 }  // namespace muster

@@ -8,43 +8,45 @@ namespace {
 
 // The number of members that are contacted at a time. One healthy member is enough, but each dead
 // one costs a timeout.
-constexpr std::size_t seeds_at_once = 3;
+constexpr std::size_t max_concurrent_rejoins = 3;
 
 }  // namespace
 
-void Rejoin::start(TimePoint now, std::vector<cluster::Try> targets, swim::Output& wire) {
+void Rejoin::start(TimePoint now, std::vector<cluster::ReconnectAttempt> targets,
+                   swim::Output& wire) {
     waiting_ = std::move(targets);
-    was_begun_ = !waiting_.empty();
+    had_targets_ = !waiting_.empty();
     advance(now, wire);
 }
 
 void Rejoin::advance(TimePoint now, swim::Output& wire) {
-    while (!waiting_.empty() && pinged_.size() + exchanging_.size() < seeds_at_once) {
-        const cluster::Try target = std::move(waiting_.back());
+    while (!waiting_.empty() && pings_.size() + push_pulls_.size() < max_concurrent_rejoins) {
+        const cluster::ReconnectAttempt target = std::move(waiting_.back());
         waiting_.pop_back();
         const swim::Member* known = swim_.table().find(target.name);
         if (known == nullptr || known->is_gone()) {
-            pinged_.insert(target.name);
+            pings_.insert(target.name);
             swim_.ping_by_name(now, target.name, target.endpoint, wire);
         }
     }
 }
 
-bool Rejoin::pinged(TimePoint now, const swim::PingResult& ping, swim::Output& wire) {
-    const auto found = pinged_.find(ping.name);
-    if (found == pinged_.end()) {
+bool Rejoin::on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire) {
+    const auto found = pings_.find(ping.name);
+    if (found == pings_.end()) {
         return false;
     }
-    pinged_.erase(found);
+    pings_.erase(found);
     if (ping.answered) {
-        exchanging_.insert(swim_.exchange(now, ping.peer, /*join=*/false, wire));
+        push_pulls_.insert(swim_.push_pull(now, ping.peer, /*join=*/false, wire));
     }
     advance(now, wire);
     return true;
 }
 
-bool Rejoin::exchanged(TimePoint now, const swim::ExchangeResult& result, swim::Output& wire) {
-    if (exchanging_.erase(result.id) == 0) {
+bool Rejoin::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
+                                 swim::Output& wire) {
+    if (push_pulls_.erase(result.id) == 0) {
         return false;
     }
     if (result.error.empty()) {

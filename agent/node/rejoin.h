@@ -22,25 +22,25 @@ public:
     explicit Rejoin(swim::Swim& swim) : swim_(swim) {}
 
     // Starts contacting `targets`, from last to first.
-    void start(TimePoint now, std::vector<cluster::Try> targets, swim::Output& wire);
+    void start(TimePoint now, std::vector<cluster::ReconnectAttempt> targets, swim::Output& wire);
     // Handles the result of a ping by name. Returns false if this class did not send it.
-    bool pinged(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
+    bool on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
     // Handles the result of a push/pull. Returns false if this class did not start it.
-    bool exchanged(TimePoint now, const swim::ExchangeResult& result, swim::Output& wire);
+    bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result, swim::Output& wire);
 
     // Returns true once a push/pull has succeeded.
     bool has_succeeded() const { return has_succeeded_; }
     // Returns true if start() was given any target.
-    bool was_begun() const { return was_begun_; }
+    bool had_targets() const { return had_targets_; }
 
 private:
     void advance(TimePoint now, swim::Output& wire);
 
     swim::Swim& swim_;
-    std::vector<cluster::Try> waiting_;
-    std::set<Bytes, std::less<>> pinged_;
-    std::set<swim::StreamId> exchanging_;
-    bool was_begun_ = false;
+    std::vector<cluster::ReconnectAttempt> waiting_;
+    std::set<Bytes, std::less<>> pings_;
+    std::set<swim::StreamId> push_pulls_;
+    bool had_targets_ = false;
     bool has_succeeded_ = false;
 };
 

@@ -10,21 +10,21 @@ namespace muster {
 
 namespace {
 
-ring::Standing eligibility_of(const cluster::Member* member) {
+ring::Eligibility eligibility_of(const cluster::Member* member) {
     if (member == nullptr) {
-        return ring::Standing::Gone;
+        return ring::Eligibility::Unavailable;
     }
-    switch (cluster::reported(*member)) {
+    switch (cluster::reported_status(*member)) {
         case cluster::Status::Alive:
-            return ring::Standing::Here;
+            return ring::Eligibility::Eligible;
         case cluster::Status::Leaving:
         case cluster::Status::Left:
-            return ring::Standing::Left;
+            return ring::Eligibility::Left;
         case cluster::Status::Failed:
         case cluster::Status::None:
             break;
     }
-    return ring::Standing::Gone;
+    return ring::Eligibility::Unavailable;
 }
 
 }  // namespace
@@ -46,21 +46,21 @@ void RingUpdater::configure(TimePoint now, std::vector<ring::RingSettings> setti
 
 void RingUpdater::update_member(TimePoint now, BytesView name) {
     const cluster::Member* member = members_.find(name);
-    const ring::Standing eligibility = eligibility_of(member);
+    const ring::Eligibility eligibility = eligibility_of(member);
     cluster::Tags tags;
-    if (eligibility == ring::Standing::Here) {
+    if (eligibility == ring::Eligibility::Eligible) {
         tags = cluster::decode_tags(member->meta);
     }
-    rings_->put(now, name, eligibility, tags, cluster::is_drained(tags));
+    rings_->update_member(now, name, eligibility, tags, cluster::is_drained(tags));
 }
 
 void RingUpdater::tick(TimePoint now, bool first_join_done, bool has_join_targets,
-                       std::vector<ring::Adoption>& changes) {
+                       std::vector<ring::Change>& changes) {
     if (first_join_done && !first_join_reported_) {
         first_join_reported_ = true;
-        rings_->joined();
+        rings_->on_join_finished();
     } else if (rings_->waits_for_join() && !has_join_targets) {
-        rings_->joined();
+        rings_->on_join_finished();
     }
     rings_->tick(now, changes);
 }

@@ -25,7 +25,7 @@ public:
     // Applies the changes that have settled and appends them to `changes`. The two flags come from
     // JoinCoordinator. REQUIRES: started.
     void tick(TimePoint now, bool first_join_done, bool has_join_targets,
-              std::vector<ring::Adoption>& changes);
+              std::vector<ring::Change>& changes);
     TimePoint next_deadline() const { return rings_ ? rings_->next_deadline() : never; }
 
     // REQUIRES: started.

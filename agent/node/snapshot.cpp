@@ -6,26 +6,26 @@
 
 namespace muster {
 
-using cluster::Remembered;
+using cluster::SavedMember;
 using cluster::Status;
 
-void apply(const MemoryChange& change, Memory& memory) {
-    std::vector<Remembered> members;
-    if (!change.whole) {
-        members = std::move(memory.members);
+void apply(const SnapshotDelta& delta, Snapshot& snapshot) {
+    std::vector<SavedMember> members;
+    if (!delta.full) {
+        members = std::move(snapshot.members);
     }
     const auto find = [&](BytesView name) {
         return std::lower_bound(
             members.begin(), members.end(), name,
-            [](const Remembered& member, BytesView wanted) { return member.name < wanted; });
+            [](const SavedMember& member, BytesView key) { return member.name < key; });
     };
-    for (const Bytes& name : change.forgotten) {
+    for (const Bytes& name : delta.forgotten) {
         const auto found = find(name);
         if (found != members.end() && found->name == name) {
             members.erase(found);
         }
     }
-    for (const Remembered& member : change.now.members) {
+    for (const SavedMember& member : delta.state.members) {
         const auto found = find(member.name);
         if (found != members.end() && found->name == member.name) {
             *found = member;
@@ -33,52 +33,52 @@ void apply(const MemoryChange& change, Memory& memory) {
             members.insert(found, member);
         }
     }
-    memory = change.now;
-    memory.members = std::move(members);
+    snapshot = delta.state;
+    snapshot.members = std::move(members);
 }
 
-std::optional<swim::FormerLife> former_life(const Memory& memory, BytesView name) {
-    if (memory.empty() || memory.name != name) {
+std::optional<swim::PreviousRun> previous_run(const Snapshot& snapshot, BytesView name) {
+    if (snapshot.empty() || snapshot.name != name) {
         return std::nullopt;
     }
-    return swim::FormerLife{memory.advertise, memory.incarnation, memory.left};
+    return swim::PreviousRun{snapshot.advertise, snapshot.incarnation, snapshot.left};
 }
 
-bool rejoins(const Memory& memory, bool has_seeds, bool rejoin_after_leave) {
-    return !memory.empty() && (!memory.left || has_seeds || rejoin_after_leave);
+bool should_rejoin(const Snapshot& snapshot, bool has_seeds, bool rejoin_after_leave) {
+    return !snapshot.empty() && (!snapshot.left || has_seeds || rejoin_after_leave);
 }
 
 bool was_present(Status status) {
     return status == Status::Alive || status == Status::Leaving;
 }
 
-Recalled recall(TimePoint now, const Memory& memory, BytesView self,
-                const cluster::Config& config) {
-    Recalled out;
-    for (const Remembered& member : memory.members) {
-        Remembered one = member;
-        one.since = was_present(one.status) ? now : std::min(one.since, now);
-        const Duration limit = one.status == Status::Left
+RestoredMembers restore_members(TimePoint now, const Snapshot& snapshot, BytesView self,
+                                const cluster::Config& config) {
+    RestoredMembers out;
+    for (const SavedMember& member : snapshot.members) {
+        SavedMember entry = member;
+        entry.since = was_present(entry.status) ? now : std::min(entry.since, now);
+        const Duration limit = entry.status == Status::Left
                                    ? config.tombstone_timeout
                                    : std::max(config.reconnect_timeout, config.forget_after);
-        const bool worth = one.name != self && !one.name.empty() && one.status != Status::None &&
-                           now - one.since <= limit;
-        if (worth) {
-            out.members.push_back(std::move(one));
+        const bool keep = entry.name != self && !entry.name.empty() &&
+                          entry.status != Status::None && now - entry.since <= limit;
+        if (keep) {
+            out.members.push_back(std::move(entry));
         } else {
-            out.forgotten.push_back(std::move(one.name));
+            out.forgotten.push_back(std::move(entry.name));
         }
     }
-    const std::size_t most = config.max_members;
-    if (out.members.size() > most) {
-        const auto rest = out.members.begin() + static_cast<std::ptrdiff_t>(most);
+    const std::size_t max_members = config.max_members;
+    if (out.members.size() > max_members) {
+        const auto rest = out.members.begin() + static_cast<std::ptrdiff_t>(max_members);
         std::nth_element(
             out.members.begin(), rest, out.members.end(),
-            [](const Remembered& a, const Remembered& b) { return a.since > b.since; });
-        for (auto one = rest; one != out.members.end(); ++one) {
-            out.forgotten.push_back(one->name);
+            [](const SavedMember& a, const SavedMember& b) { return a.since > b.since; });
+        for (auto entry = rest; entry != out.members.end(); ++entry) {
+            out.forgotten.push_back(entry->name);
         }
-        out.members.resize(most);
+        out.members.resize(max_members);
     }
     return out;
 }
@@ -86,8 +86,8 @@ Recalled recall(TimePoint now, const Memory& memory, BytesView self,
 cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& current) {
     cluster::Tags live;
     for (const auto& [key, value] : current) {
-        const auto said = configured.find(key);
-        if (said == configured.end() || said->second != value) {
+        const auto found = configured.find(key);
+        if (found == configured.end() || found->second != value) {
             live.emplace(key, value);
         }
     }
@@ -95,22 +95,22 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
 }
 
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
-                                const cluster::Tags& now) {
+                                const cluster::Tags& after) {
     cluster::Tags tags = current;
-    for (const auto& [key, value] : live_tags(now, before)) {  // removed or changed
+    for (const auto& [key, value] : live_tags(after, before)) {  // removed or changed
         tags.erase(key);
     }
-    for (const auto& [key, value] : live_tags(before, now)) {  // added or changed
+    for (const auto& [key, value] : live_tags(before, after)) {  // added or changed
         tags[key] = value;
     }
     return tags;
 }
 
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView mark) {
+                            BytesView muster_tag) {
     cluster::Tags tags = configured;
     tags.insert(live.begin(), live.end());  // does not overwrite configured tags
-    return cluster::encode_own(tags, mark, /*drained=*/false) ? tags : configured;
+    return cluster::encode_local_meta(tags, muster_tag, /*drained=*/false) ? tags : configured;
 }
 
 }  // namespace muster

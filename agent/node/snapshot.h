@@ -27,7 +27,7 @@
 
 namespace muster {
 
-struct Memory {
+struct Snapshot {
     Bytes name;          // empty if there is no snapshot
     Endpoint advertise;  // in the exact form that was announced
     std::uint32_t incarnation = 0;
@@ -35,42 +35,42 @@ struct Memory {
     cluster::Clocks clocks;
     // The user events that were delivered after `clocks` was saved, in order. They come from the
     // journal and are not stored with the snapshot.
-    std::vector<cluster::HeardEvent> told;
+    std::vector<cluster::IncomingEvent> delivered_events;
     std::optional<cluster::Coordinate> coordinate;
     cluster::Tags live_tags;
-    std::optional<TimePoint> drained_until;    // nullopt if not drained; may be `never`
-    std::vector<cluster::Remembered> members;  // excluding this node
+    std::optional<TimePoint> drained_until;     // nullopt if not drained; may be `never`
+    std::vector<cluster::SavedMember> members;  // excluding this node
 
     bool empty() const { return name.empty(); }
 };
 
 // One write of the snapshot. It has all of this node's own state, but only the members that
 // changed.
-struct MemoryChange {
-    bool whole = false;  // `state.members` is complete, so delete all other stored members
-    Memory now;          // `members` has only the new and changed members, unless `full`
+struct SnapshotDelta {
+    bool full = false;  // `state.members` is complete, so delete all other stored members
+    Snapshot state;     // `members` has only the new and changed members, unless `full`
     std::vector<Bytes> forgotten;  // names of the members to delete
     std::int64_t wall_offset = 0;  // offset in ns from TimePoint to wall time, when this was taken
 };
 
 // Applies `delta` to `snapshot`, as a store does to its file. Keeps the members sorted by name.
-void apply(const MemoryChange& change, Memory& memory);
+void apply(const SnapshotDelta& delta, Snapshot& snapshot);
 
 // ---- the previous run ----
 
 // Returns the previous run for SWIM, or nullopt if there was none under this name. SWIM starts
 // above that run's incarnation, so that no old message overrides the new run
 // (docs/protocol/memberlist.md section 7.7).
-std::optional<swim::FormerLife> former_life(const Memory& memory, BytesView name);
+std::optional<swim::PreviousRun> previous_run(const Snapshot& snapshot, BytesView name);
 
 // Returns true if the node should look for its saved members at start. After a graceful leave it
 // does so only if it has seeds or `rejoin_after_leave` is set.
-bool rejoins(const Memory& memory, bool has_seeds, bool rejoin_after_leave);
+bool should_rejoin(const Snapshot& snapshot, bool has_seeds, bool rejoin_after_leave);
 
 // ---- members ----
 
-struct Recalled {
-    std::vector<cluster::Remembered> members;
+struct RestoredMembers {
+    std::vector<cluster::SavedMember> members;
     std::vector<Bytes> forgotten;
 };
 // Splits the saved members into those to restore and those to forget. It forgets this node itself,
@@ -79,7 +79,8 @@ struct Recalled {
 //
 // `since` becomes `now` for members that were present, because nothing is known about them since
 // the shutdown. The same applies if a wall clock change has put `since` in the future.
-Recalled recall(TimePoint now, const Memory& memory, BytesView self, const cluster::Config& config);
+RestoredMembers restore_members(TimePoint now, const Snapshot& snapshot, BytesView self,
+                                const cluster::Config& config);
 // Returns true if a member with this saved status was in the cluster at shutdown. Such members are
 // contacted first.
 bool was_present(cluster::Status status);
@@ -91,10 +92,10 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
 // Returns the tags after a reload. It applies to `current` only what changed between the
 // configurations `before` and `after`, so other run-time changes are kept.
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
-                                const cluster::Tags& now);
+                                const cluster::Tags& after);
 // Returns the tags to announce at start: the live tags, overridden by the configured ones. Returns
 // only the configured tags if both together leave no room for `muster_tag`.
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView mark = cluster::plain_mark);
+                            BytesView muster_tag = cluster::plain_muster_tag);
 
 }  // namespace muster

@@ -4,16 +4,16 @@
 
 namespace muster {
 
-void Remembering::note(BytesView member) {
-    if (wanted_ && members_.find(member) == members_.end()) {
-        members_.emplace(member);
+void SnapshotTracker::mark_member_dirty(BytesView member) {
+    if (enabled_ && dirty_members_.find(member) == dirty_members_.end()) {
+        dirty_members_.emplace(member);
     }
 }
 
-std::set<Bytes, std::less<>> Remembering::take(const Own& own) {
-    noted_own_ = false;
-    taken_ = own;
-    return std::exchange(members_, {});
+std::set<Bytes, std::less<>> SnapshotTracker::take(const Counters& counters) {
+    self_dirty_ = false;
+    taken_ = counters;
+    return std::exchange(dirty_members_, {});
 }
 
 }  // namespace muster

@@ -13,37 +13,37 @@
 
 namespace muster {
 
-class Remembering {
+class SnapshotTracker {
 public:
     // The parts of the node's own state whose changes are detected by comparison.
-    struct Own {
+    struct Counters {
         cluster::Clocks clocks;
         std::uint32_t incarnation = 0;
-        bool operator==(const Own&) const = default;
+        bool operator==(const Counters&) const = default;
     };
 
     // Pass `enabled` only if take() is called regularly. A disabled tracker records no names,
     // because they would accumulate without limit.
-    explicit Remembering(bool wanted) : wanted_(wanted) {}
+    explicit SnapshotTracker(bool enabled) : enabled_(enabled) {}
 
     // Records that a member has changed or has been removed.
-    void note(BytesView member);
+    void mark_member_dirty(BytesView member);
     // Records a change to the node's own state that Counters does not cover.
-    void note_own() { noted_own_ = true; }
+    void mark_self_dirty() { self_dirty_ = true; }
 
     // Returns true if anything has changed since the last take().
-    bool pending(const Own& own) const {
-        return wanted_ && (noted_own_ || !members_.empty() || own != taken_);
+    bool is_dirty(const Counters& counters) const {
+        return enabled_ && (self_dirty_ || !dirty_members_.empty() || counters != taken_);
     }
 
     // Returns the names of the changed members and marks everything as clean.
-    std::set<Bytes, std::less<>> take(const Own& own);
+    std::set<Bytes, std::less<>> take(const Counters& counters);
 
 private:
-    bool wanted_;
-    std::set<Bytes, std::less<>> members_;
-    bool noted_own_ = true;  // the first snapshot is always written
-    Own taken_;
+    bool enabled_;
+    std::set<Bytes, std::less<>> dirty_members_;
+    bool self_dirty_ = true;  // the first snapshot is always written
+    Counters taken_;
 };
 
 }  // namespace muster

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-namespace muster::net {
+namespace muster::os {
 
 namespace {
 
-class Kernel final : public ClockSource {
+class KernelClockSource final : public ClockSource {
 public:
     Duration read(clockid_t clock) override {
         timespec at{};
@@ -15,7 +15,7 @@ public:
     }
 };
 
-Kernel kernel;
+KernelClockSource kernel;
 
 // A sample whose readings are further apart than this was interrupted, and is retried.
 constexpr Duration sample_spread = std::chrono::milliseconds(1);
@@ -42,8 +42,8 @@ Duration Clock::suspended() {
 }
 
 TimePoint Clock::now() {
-    const Duration off = suspended();
-    last_ = std::max(last_, TimePoint(source_.read(CLOCK_MONOTONIC_RAW) + off));
+    const Duration suspend_time = suspended();
+    last_ = std::max(last_, TimePoint(source_.read(CLOCK_MONOTONIC_RAW) + suspend_time));
     return last_;
 }
 
@@ -51,11 +51,11 @@ std::int64_t Clock::wall(TimePoint at) {
     return (source_.read(CLOCK_REALTIME) + (at - now())).count();
 }
 
-std::int64_t Clock::date(TimePoint at) {
+std::int64_t Clock::stable_wall(TimePoint at) {
     const Duration offset = Duration(wall(at)) - at.time_since_epoch();
-    if (std::chrono::abs(offset - date_offset_) >= std::chrono::seconds(1))
-        date_offset_ = offset;
-    return (at.time_since_epoch() + date_offset_).count();
+    if (std::chrono::abs(offset - stable_offset_) >= std::chrono::seconds(1))
+        stable_offset_ = offset;
+    return (at.time_since_epoch() + stable_offset_).count();
 }
 
-}  // namespace muster::net
+}  // namespace muster::os

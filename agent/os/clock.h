@@ -15,7 +15,7 @@
 
 #include "swim/base/time.h"
 
-namespace muster::net {
+namespace muster::os {
 
 // Reads the kernel's clocks. Tests substitute a fake.
 class ClockSource {
@@ -36,7 +36,7 @@ public:
     std::int64_t wall(TimePoint at);
     // Like wall(), but returns the same value for the same time until the wall clock has moved by a
     // second relative to this clock. Use it for timestamps that users or programs compare.
-    std::int64_t date(TimePoint at);
+    std::int64_t stable_wall(TimePoint at);
 
 private:
     // Returns BOOTTIME - MONOTONIC, the time spent in suspend.
@@ -44,7 +44,7 @@ private:
 
     ClockSource& source_;
     TimePoint last_{};
-    Duration date_offset_{};  // stable_wall(at) = at + this offset
+    Duration stable_offset_{};  // stable_wall(at) = at + this offset
 };
 
-}  // namespace muster::net
+}  // namespace muster::os

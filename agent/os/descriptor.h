@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-namespace muster::process {
+namespace muster::os {
 
 class Descriptor {
 public:
@@ -48,4 +48,4 @@ inline bool write_all(int descriptor, std::string_view bytes) {
     return true;
 }
 
-}  // namespace muster::process
+}  // namespace muster::os

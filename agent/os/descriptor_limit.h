@@ -5,13 +5,13 @@
 
 #include <cstddef>
 
-namespace muster::process {
+namespace muster::os {
 
 // Raises the soft limit to `target`, or to the hard limit if that is lower. Never lowers it.
 // Returns the resulting limit, or 0 if it cannot be read. Call before starting any child.
-std::size_t raise_descriptor_limit(std::size_t wanted);
+std::size_t raise_descriptor_limit(std::size_t target);
 
 // Restores the original limit. Call in a child, between fork() and exec().
 void restore_descriptor_limit();
 
-}  // namespace muster::process
+}  // namespace muster::os

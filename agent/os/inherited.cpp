@@ -6,9 +6,9 @@
 #include <csignal>
 #include <initializer_list>
 
-namespace muster::process {
+namespace muster::os {
 
-void mend_inherited() {
+void repair_inherited_state() {
     std::signal(SIGCHLD, SIG_DFL);
     // open() returns the lowest free descriptor, which is the closed one. It is opened in the
     // opposite direction, so that using it still fails.
@@ -18,4 +18,4 @@ void mend_inherited() {
     }
 }
 
-}  // namespace muster::process
+}  // namespace muster::os

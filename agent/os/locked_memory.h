@@ -3,10 +3,10 @@
 
 #include <span>
 
-namespace muster {
+namespace muster::os {
 
 // Locks the pages that contain `memory` until the process exits. Returns false if the limit on
 // locked memory (ulimit -l, LimitMEMLOCK=) is reached or a container forbids locking.
 bool lock_memory(std::span<const char> memory);
 
-}  // namespace muster
+}  // namespace muster::os

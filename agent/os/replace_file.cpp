@@ -11,7 +11,7 @@
 #include "agent/os/descriptor.h"
 #include "swim/base/errno_text.h"
 
-namespace muster::process {
+namespace muster::os {
 
 namespace {
 
@@ -44,12 +44,12 @@ std::optional<Error> write_new(const std::string& path, BytesView content, mode_
 
 std::optional<Error> replace_file(const std::string& path, BytesView content, mode_t mode) {
     const std::string target = real_path(path);
-    const std::string fresh = target + ".new";
-    std::optional<Error> error = write_new(fresh, content, mode);
-    if (!error && std::rename(fresh.c_str(), target.c_str()) != 0)
+    const std::string temp_path = target + ".new";
+    std::optional<Error> error = write_new(temp_path, content, mode);
+    if (!error && std::rename(temp_path.c_str(), target.c_str()) != 0)
         error = Error{"cannot replace " + target + ": " + errno_text(errno)};
     if (error) {
-        ::unlink(fresh.c_str());
+        ::unlink(temp_path.c_str());
         return error;
     }
     // Sync the directory, so that the rename survives a crash.
@@ -67,4 +67,4 @@ std::optional<Error> can_replace(const std::string& path) {
     return std::nullopt;
 }
 
-}  // namespace muster::process
+}  // namespace muster::os

@@ -10,7 +10,7 @@
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 
-namespace muster::process {
+namespace muster::os {
 
 // Replaces the file and blocks until it is synced to disk. The new file has the permissions `mode`,
 // less the umask. An error names the file and the step that failed. The old content is then intact,
@@ -21,4 +21,4 @@ std::optional<Error> replace_file(const std::string& path, BytesView content, mo
 // nothing.
 std::optional<Error> can_replace(const std::string& path);
 
-}  // namespace muster::process
+}  // namespace muster::os

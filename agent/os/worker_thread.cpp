@@ -6,22 +6,22 @@
 #include <thread>
 #include <utility>
 
-namespace muster::store {
+namespace muster::os {
 
 namespace {
 
-constexpr Duration patience_at_end = std::chrono::seconds(1);
+constexpr Duration worker_exit_timeout = std::chrono::seconds(1);
 
 }  // namespace
 
 // The thread co-owns this state, because a hung write can make it outlive the WorkerThread.
-struct Worker::Shared {
+struct WorkerThread::Shared {
     struct Item {
         std::uint64_t ticket = 0;
         Job job;
     };
 
-    Shared(std::size_t a_most, Done a_done) : most(a_most), done(std::move(a_done)) {}
+    Shared(std::size_t a_max_jobs, Done a_done) : max_jobs(a_max_jobs), done(std::move(a_done)) {}
 
     bool idle() const { return jobs.empty() && !busy; }
 
@@ -42,40 +42,40 @@ struct Worker::Shared {
             if (!stopping)
                 done(item.ticket, error);
             if (idle())
-                rest.notify_all();
+                drained.notify_all();
         }
-        ended = true;
-        rest.notify_all();
+        exited = true;
+        drained.notify_all();
     }
 
-    const std::size_t most;
+    const std::size_t max_jobs;
     const Done done;
     std::mutex mutex;
-    std::condition_variable wake;  // a job was queued, or `stopping` was set
-    std::condition_variable rest;  // all jobs have finished, or the thread has exited
+    std::condition_variable wake;     // a job was queued, or `stopping` was set
+    std::condition_variable drained;  // all jobs have finished, or the thread has exited
     std::deque<Item> jobs;
     bool busy = false;
     bool stopping = false;
-    bool ended = false;
+    bool exited = false;
 };
 
-Worker::Worker(std::size_t most, Done done)
-    : shared_(std::make_shared<Shared>(most, std::move(done))) {
+WorkerThread::WorkerThread(std::size_t max_jobs, Done done)
+    : shared_(std::make_shared<Shared>(max_jobs, std::move(done))) {
     std::thread([shared = shared_] { shared->run(); }).detach();
 }
 
-Worker::~Worker() {
+WorkerThread::~WorkerThread() {
     std::unique_lock lock(shared_->mutex);
     shared_->stopping = true;
     shared_->jobs.clear();
     shared_->wake.notify_one();
-    shared_->rest.wait_for(lock, patience_at_end, [this] { return shared_->ended; });
+    shared_->drained.wait_for(lock, worker_exit_timeout, [this] { return shared_->exited; });
 }
 
-bool Worker::submit(std::uint64_t ticket, Job job) {
+bool WorkerThread::submit(std::uint64_t ticket, Job job) {
     {
         const std::lock_guard lock(shared_->mutex);
-        if (shared_->jobs.size() + (shared_->busy ? 1 : 0) >= shared_->most)
+        if (shared_->jobs.size() + (shared_->busy ? 1 : 0) >= shared_->max_jobs)
             return false;
         shared_->jobs.push_back({ticket, std::move(job)});
     }
@@ -84,9 +84,9 @@ bool Worker::submit(std::uint64_t ticket, Job job) {
     return true;
 }
 
-bool Worker::flush(Duration patience) {
+bool WorkerThread::flush(Duration timeout) {
     std::unique_lock lock(shared_->mutex);
-    return shared_->rest.wait_for(lock, patience, [this] { return shared_->idle(); });
+    return shared_->drained.wait_for(lock, timeout, [this] { return shared_->idle(); });
 }
 
-}  // namespace muster::store
+}  // namespace muster::os

@@ -16,9 +16,9 @@
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 
-namespace muster::store {
+namespace muster::os {
 
-class Worker {
+class WorkerThread {
 public:
     using Job = std::function<std::optional<Error>()>;  // returns nullopt on success
     // Called on the worker thread once for each finished job, in order. It must return quickly and
@@ -26,20 +26,20 @@ public:
     using Done = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
 
     // Holds at most `max_jobs` jobs, including the running one.
-    Worker(std::size_t most, Done done);
+    WorkerThread(std::size_t max_jobs, Done done);
     // Drops the queued jobs and waits up to one second for the running job.
-    ~Worker();
-    Worker(const Worker&) = delete;
-    Worker& operator=(const Worker&) = delete;
+    ~WorkerThread();
+    WorkerThread(const WorkerThread&) = delete;
+    WorkerThread& operator=(const WorkerThread&) = delete;
 
     // Queues `job`. Returns false and does nothing if the queue is full.
     [[nodiscard]] bool submit(std::uint64_t ticket, Job job);
     // Waits up to `timeout` for all jobs to finish. Returns true if they did.
-    bool flush(Duration patience);
+    bool flush(Duration timeout);
 
 private:
     struct Shared;
     std::shared_ptr<Shared> shared_;
 };
 
-}  // namespace muster::store
+}  // namespace muster::os

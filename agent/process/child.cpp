@@ -26,8 +26,8 @@ namespace muster::process {
 namespace {
 
 constexpr int second_input = 3;
-constexpr std::size_t turn_bytes = 64 * 1024;
-constexpr int patience_ms = 10;
+constexpr std::size_t max_read_bytes = 64 * 1024;
+constexpr int reap_timeout_ms = 10;
 // Reported if other code has already reaped the child.
 constexpr int unknown_status = 255;
 
@@ -48,25 +48,25 @@ Error error_of(const std::string& what, const Command& command, int error) {
 }
 
 struct Pipe {
-    Descriptor reading;
-    Descriptor writing;
+    os::Descriptor reading;
+    os::Descriptor writing;
 
     // Returns false and sets errno on failure.
     bool open() {
         int ends[2];
         if (pipe2(ends, O_CLOEXEC) != 0)
             return false;
-        reading = Descriptor(ends[0]);
-        writing = Descriptor(ends[1]);
+        reading = os::Descriptor(ends[0]);
+        writing = os::Descriptor(ends[1]);
         return lift(reading) && lift(writing);
     }
 
     // Moves a descriptor above 0 to 3, which the child receives. If the parent has closed one of
     // those, a pipe could get its number and be overwritten by an earlier dup2() in the child.
-    static bool lift(Descriptor& end) {
+    static bool lift(os::Descriptor& end) {
         if (end.get() > second_input)
             return true;
-        Descriptor lifted(fcntl(end.get(), F_DUPFD_CLOEXEC, second_input + 1));
+        os::Descriptor lifted(fcntl(end.get(), F_DUPFD_CLOEXEC, second_input + 1));
         const bool done = static_cast<bool>(lifted);
         end = std::move(lifted);
         return done;
@@ -74,29 +74,29 @@ struct Pipe {
 };
 
 // Affects only this end of the pipe. The other end is a separate open file description.
-void do_not_block(const Descriptor& end) {
+void set_nonblocking(const os::Descriptor& end) {
     if (end)
         fcntl(end.get(), F_SETFL, O_NONBLOCK);
 }
 
 // Blocks all signals in the calling thread for the object's lifetime.
-class SignalsHeld {
+class SignalsBlocked {
 public:
-    SignalsHeld() {
+    SignalsBlocked() {
         sigset_t all;
         sigfillset(&all);
         pthread_sigmask(SIG_SETMASK, &all, &before_);
     }
-    ~SignalsHeld() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-    SignalsHeld(const SignalsHeld&) = delete;
-    SignalsHeld& operator=(const SignalsHeld&) = delete;
+    ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+    SignalsBlocked(const SignalsBlocked&) = delete;
+    SignalsBlocked& operator=(const SignalsBlocked&) = delete;
 
 private:
     sigset_t before_{};
 };
 
 // Processes that were killed but had not exited when their Child was destroyed.
-class LeftBehind {
+class UnreapedChildren {
 public:
     void add(pid_t pid) {
         const std::lock_guard lock(mutex_);
@@ -112,13 +112,13 @@ private:
     std::vector<pid_t> pids_;
 };
 
-LeftBehind& left_behind() {
-    static LeftBehind all;
+UnreapedChildren& unreaped_children() {
+    static UnreapedChildren all;
     return all;
 }
 
 // The descriptors to pass to the child, or -1 for none.
-struct Given {
+struct ChildDescriptors {
     int input = -1;
     int output = -1;
     int second = -1;
@@ -129,29 +129,29 @@ void close_from(unsigned first) {
         return;
     // close_range() is missing before Linux 5.9, and may be forbidden.
     rlimit limit{};
-    constexpr rlim_t most = 65536;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur > most)
-        limit.rlim_cur = most;
+    constexpr rlim_t max_descriptors = 65536;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur > max_descriptors)
+        limit.rlim_cur = max_descriptors;
     for (unsigned fd = first; fd < limit.rlim_cur; ++fd)
         close(static_cast<int>(fd));
 }
 
 // Runs in the child and uses only async-signal-safe calls. Signals are unblocked last, because the
 // parent's handlers would write to descriptors that the parent uses.
-[[noreturn]] void become(Program& program, const Given& given) {
+[[noreturn]] void exec_child(Program& program, const ChildDescriptors& fds) {
     setpgid(0, 0);
-    struct sigaction as_usual {};
-    as_usual.sa_handler = SIG_DFL;
+    struct sigaction default_action {};
+    default_action.sa_handler = SIG_DFL;
     for (int signal = 1; signal < NSIG; ++signal)
-        sigaction(signal, &as_usual, nullptr);
-    dup2(given.input, STDIN_FILENO);
-    if (given.output >= 0) {
-        dup2(given.output, STDOUT_FILENO);
-        dup2(given.output, STDERR_FILENO);
+        sigaction(signal, &default_action, nullptr);
+    dup2(fds.input, STDIN_FILENO);
+    if (fds.output >= 0) {
+        dup2(fds.output, STDOUT_FILENO);
+        dup2(fds.output, STDERR_FILENO);
     }
-    if (given.second >= 0)
-        dup2(given.second, second_input);
-    close_from(given.second >= 0 ? second_input + 1 : second_input);
+    if (fds.second >= 0)
+        dup2(fds.second, second_input);
+    close_from(fds.second >= 0 ? second_input + 1 : second_input);
     sigset_t none;
     sigemptyset(&none);
     pthread_sigmask(SIG_SETMASK, &none, nullptr);
@@ -161,15 +161,15 @@ void close_from(unsigned first) {
 // Returns a descriptor that already holds all of `bytes`, so the child cannot see partial input if
 // the parent is killed. Uses a pipe, which programs expect, or a memfd if the input does not fit in
 // a pipe. Returns an invalid descriptor and sets errno on failure.
-Descriptor filled(BytesView bytes) {
+os::Descriptor make_input(BytesView bytes) {
     Pipe pipe;
     if (!pipe.open())
         return {};
-    do_not_block(pipe.writing);
-    if (write_all(pipe.writing.get(), bytes))
+    set_nonblocking(pipe.writing);
+    if (os::write_all(pipe.writing.get(), bytes))
         return std::move(pipe.reading);
-    Descriptor file(memfd_create("input", MFD_CLOEXEC));
-    if (!file || !Pipe::lift(file) || !write_all(file.get(), bytes) ||
+    os::Descriptor file(memfd_create("input", MFD_CLOEXEC));
+    if (!file || !Pipe::lift(file) || !os::write_all(file.get(), bytes) ||
         lseek(file.get(), 0, SEEK_SET) != 0)
         return {};
     return file;
@@ -177,60 +177,60 @@ Descriptor filled(BytesView bytes) {
 
 }  // namespace
 
-struct Child::Parts {
-    explicit Parts(std::size_t output_limit) : tail(output_limit) {}
-    ~Parts();
-    Parts(const Parts&) = delete;
-    Parts& operator=(const Parts&) = delete;
+struct Child::Impl {
+    explicit Impl(std::size_t output_limit) : tail(output_limit) {}
+    ~Impl();
+    Impl(const Impl&) = delete;
+    Impl& operator=(const Impl&) = delete;
 
     std::optional<int> status();
-    void read_output(std::size_t most);
+    void read_output(std::size_t max_bytes);
 
     pid_t pid = -1;
-    Descriptor end;  // readable once the child has exited
-    Descriptor output;
+    os::Descriptor pidfd;  // readable once the child has exited
+    os::Descriptor output;
     Tail tail;
-    bool ended = false;
-    bool waited_for = false;  // reaped by other code, so the pid may have been reused
+    bool exited = false;
+    bool reaped_elsewhere = false;  // reaped by other code, so the pid may have been reused
 };
 
-std::string failure_of(const End& end) {
+std::string describe_failure(const ExitResult& result) {
     constexpr int last_signal = 64;  // higher values are plain exit codes, such as ssh's 255
-    if (end.status > signalled_status && end.status <= signalled_status + last_signal)
-        return "ended by signal " + std::to_string(end.status - signalled_status);
-    return end.status == 0 ? "" : "exit status " + std::to_string(end.status);
+    if (result.status > signalled_status && result.status <= signalled_status + last_signal)
+        return "ended by signal " + std::to_string(result.status - signalled_status);
+    return result.status == 0 ? "" : "exit status " + std::to_string(result.status);
 }
 
-Child::Parts::~Parts() {
-    left_behind().reap();
-    if (pid < 0 || waited_for)
+Child::Impl::~Impl() {
+    unreaped_children().reap();
+    if (pid < 0 || reaped_elsewhere)
         return;
-    if (!ended) {
+    if (!exited) {
         kill(-pid, SIGKILL);
         kill(pid, SIGKILL);  // the child may have moved to another group
     }
-    pollfd gone{end.get(), POLLIN, 0};
-    poll(&gone, 1, patience_ms);
+    pollfd gone{pidfd.get(), POLLIN, 0};
+    poll(&gone, 1, reap_timeout_ms);
     if (waitpid(pid, nullptr, WNOHANG) == 0)
-        left_behind().add(pid);
+        unreaped_children().add(pid);
 }
 
 // Returns nullopt while the child runs. Does not reap it, so the pid stays reserved.
-std::optional<int> Child::Parts::status() {
-    siginfo_t how{};
-    if (waitid(P_PID, static_cast<id_t>(pid), &how, WEXITED | WNOHANG | WNOWAIT) != 0) {
-        waited_for = true;
+std::optional<int> Child::Impl::status() {
+    siginfo_t info{};
+    if (waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0) {
+        reaped_elsewhere = true;
         return unknown_status;
     }
-    if (how.si_pid == 0)
+    if (info.si_pid == 0)
         return std::nullopt;
-    return how.si_code == CLD_EXITED ? how.si_status : signalled_status + how.si_status;
+    return info.si_code == CLD_EXITED ? info.si_status : signalled_status + info.si_status;
 }
 
-void Child::Parts::read_output(std::size_t most) {
+void Child::Impl::read_output(std::size_t max_bytes) {
     char buffer[16 * 1024];
-    while (output && most > 0) {
-        const ssize_t size = read(output.get(), buffer, std::min(sizeof buffer, most));
+    while (output && max_bytes > 0) {
+        const ssize_t size = read(output.get(), buffer, std::min(sizeof buffer, max_bytes));
         if (size < 0 && errno == EINTR)
             continue;
         if (size < 0 && errno == EAGAIN)
@@ -241,97 +241,98 @@ void Child::Parts::read_output(std::size_t most) {
         }
         const auto count = static_cast<std::size_t>(size);
         tail.add({buffer, count});
-        most -= count;
+        max_bytes -= count;
     }
 }
 
 Result<Child> Child::start(const Command& command) {
-    left_behind().reap();
+    unreaped_children().reap();
     Result<Program> program =
         Program::prepare(command.arguments, command.environment, command.directory);
     if (!program)
         return program.error();
     // Before forking, check that pidfds are supported and reserve a descriptor for the child's.
-    Descriptor room(open_pidfd(getpid()));
-    if (!room)
+    os::Descriptor reserved(open_pidfd(getpid()));
+    if (!reserved)
         return error_of("cannot watch a process", command, errno);
-    const Descriptor input = filled(command.input);
+    const os::Descriptor input = make_input(command.input);
     if (!input)
         return error_of("cannot make an input", command, errno);
-    const Descriptor second = command.second_input ? filled(*command.second_input) : Descriptor();
+    const os::Descriptor second =
+        command.second_input ? make_input(*command.second_input) : os::Descriptor();
     if (command.second_input && !second)
         return error_of("cannot make an input", command, errno);
     Pipe output;
-    if (command.keeps_output && !output.open())
+    if (command.capture_output && !output.open())
         return error_of("cannot make a pipe", command, errno);
-    do_not_block(output.reading);
-    auto parts = std::make_unique<Parts>(command.output_limit);
+    set_nonblocking(output.reading);
+    auto impl = std::make_unique<Impl>(command.output_limit);
     {
-        const SignalsHeld held;
-        parts->pid = fork();
-        if (parts->pid == 0)
-            become(*program, {input.get(), output.writing.get(), second.get()});
-        if (parts->pid < 0)
+        const SignalsBlocked blocked;
+        impl->pid = fork();
+        if (impl->pid == 0)
+            exec_child(*program, {input.get(), output.writing.get(), second.get()});
+        if (impl->pid < 0)
             return error_of("cannot start a process", command, errno);
     }
     // Parent and child both call setpgid(), so the group exists whichever runs first.
-    setpgid(parts->pid, parts->pid);
-    room.close();
-    parts->end = Descriptor(open_pidfd(parts->pid));
-    if (!parts->end)
+    setpgid(impl->pid, impl->pid);
+    reserved.close();
+    impl->pidfd = os::Descriptor(open_pidfd(impl->pid));
+    if (!impl->pidfd)
         return error_of("cannot watch a process", command, errno);
-    parts->output = std::move(output.reading);
-    return Child(std::move(parts));
+    impl->output = std::move(output.reading);
+    return Child(std::move(impl));
 }
 
-Child::Child(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
+Child::Child(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Child::~Child() = default;
 Child::Child(Child&& other) noexcept = default;
 Child& Child::operator=(Child&& other) noexcept = default;
 
 std::vector<int> Child::descriptors() const {
-    std::vector<int> wanted;
-    if (parts_->ended)
-        return wanted;
-    wanted.push_back(parts_->end.get());
-    if (parts_->output)
-        wanted.push_back(parts_->output.get());
-    return wanted;
+    std::vector<int> fds;
+    if (impl_->exited)
+        return fds;
+    fds.push_back(impl_->pidfd.get());
+    if (impl_->output)
+        fds.push_back(impl_->output.get());
+    return fds;
 }
 
-std::optional<End> Child::serve() {
-    if (parts_->ended)
+std::optional<ExitResult> Child::process_events() {
+    if (impl_->exited)
         return std::nullopt;
     // Check for exit before reading, so that all output written before the exit is in the pipe.
-    const std::optional<int> status = parts_->status();
+    const std::optional<int> status = impl_->status();
     if (!status) {
-        parts_->read_output(turn_bytes);
+        impl_->read_output(max_read_bytes);
         return std::nullopt;
     }
     // Read only what is buffered now, because other processes may keep writing forever.
     int left = 0;
-    if (parts_->output && ioctl(parts_->output.get(), FIONREAD, &left) == 0)
-        parts_->read_output(static_cast<std::size_t>(left) + 1);  // + 1 to detect EOF
-    parts_->ended = true;
-    const std::uint64_t written = parts_->tail.written();
-    return End{*status, parts_->tail.take(), written};
+    if (impl_->output && ioctl(impl_->output.get(), FIONREAD, &left) == 0)
+        impl_->read_output(static_cast<std::size_t>(left) + 1);  // + 1 to detect EOF
+    impl_->exited = true;
+    const std::uint64_t written = impl_->tail.written();
+    return ExitResult{*status, impl_->tail.take(), written};
 }
 
 void Child::signal(int number) const {
-    if (!parts_->waited_for)
-        kill(-parts_->pid, number);
+    if (!impl_->reaped_elsewhere)
+        kill(-impl_->pid, number);
 }
 
-bool Child::has_left_others() const {
-    return others_in_group(parts_->pid);
+bool Child::has_orphans() const {
+    return others_in_group(impl_->pid);
 }
 
-Descriptor Child::take_output() {
-    return std::move(parts_->output);
+os::Descriptor Child::take_output() {
+    return std::move(impl_->output);
 }
 
 pid_t Child::pid() const {
-    return parts_->pid;
+    return impl_->pid;
 }
 
 }  // namespace muster::process

@@ -33,20 +33,20 @@ struct Command {
     std::string directory;                 // working directory; inherited if empty
     Bytes input;                           // standard input, followed by EOF
     std::optional<Bytes> second_input;     // descriptor 3; closed if nullopt
-    bool keeps_output = true;              // if false, stdout and stderr are inherited
+    bool capture_output = true;            // if false, stdout and stderr are inherited
     std::size_t output_limit = 8192;       // how many trailing bytes of output to keep
 };
 
 // How a child exited. As in a shell, `status` is 128 plus the signal number if a signal killed it,
 // and 126 or 127 if the program could not be executed.
-struct End {
+struct ExitResult {
     int status = 0;
     Bytes output;               // the tail of standard output and standard error
     std::uint64_t written = 0;  // total bytes of output
 };
 
 // Returns a description such as "ended by signal 9" or "exit status 3". Empty on success.
-std::string failure_of(const End& end);
+std::string describe_failure(const ExitResult& result);
 
 class Child {
 public:
@@ -69,20 +69,20 @@ public:
     // Reads the available output. Returns the result exactly once, when the child itself has
     // exited, even if other processes still hold its output open. descriptors() is empty after
     // that.
-    std::optional<End> serve();
+    std::optional<ExitResult> process_events();
     // Signals the whole process group. Also reaches processes that remain after the child exits.
     void signal(int number) const;
     // Returns true if other processes remain in the child's group. Scans every process in /proc.
-    bool has_left_others() const;
+    bool has_orphans() const;
     // Returns the output pipe if other processes still hold it open. Call after the child has
     // exited. Once the pipe is closed, their next write raises SIGPIPE.
-    Descriptor take_output();
+    os::Descriptor take_output();
     pid_t pid() const;
 
 private:
-    struct Parts;
-    explicit Child(std::unique_ptr<Parts> parts);
-    std::unique_ptr<Parts> parts_;
+    struct Impl;
+    explicit Child(std::unique_ptr<Impl> impl);
+    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace muster::process

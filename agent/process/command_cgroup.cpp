@@ -22,12 +22,12 @@ namespace {
 
 constexpr const char* prefix = "muster-run-";
 
-std::string text_of(const char* path) {
+std::string read_text(const char* path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
-bool put(const std::string& path, std::string_view text) {
+bool write_text(const std::string& path, std::string_view text) {
     const int fd = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -42,7 +42,7 @@ bool is_delegated(const std::string& path, const char* attribute) {
 }
 
 // A cgroup must have a single writer, so systemd's cgroups are left alone unless delegated.
-bool is_ours(const std::string& path) {
+bool may_subdivide(const std::string& path) {
     struct stat found {};
     if (stat(path.c_str(), &found) != 0)
         return false;
@@ -53,7 +53,7 @@ bool is_ours(const std::string& path) {
 }
 
 // Returns true if the guard whose pid is in the cgroup's name is still running.
-bool is_guarded(std::string_view name) {
+bool guard_is_running(std::string_view name) {
     pid_t guard = 0;
     name.remove_prefix(std::string_view(prefix).size());
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), guard);
@@ -62,12 +62,12 @@ bool is_guarded(std::string_view name) {
 }
 
 // Removes the cgroups left behind by killed guards. Cgroups that are in use remain.
-void sweep(const std::string& parent) {
+void remove_stale_cgroups(const std::string& parent) {
     const std::unique_ptr<DIR, int (*)(DIR*)> folder(opendir(parent.c_str()), &closedir);
     // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* entry = folder ? readdir(folder.get()) : nullptr) {
         const std::string_view name = entry->d_name;
-        if (name.starts_with(prefix) && !is_guarded(name))
+        if (name.starts_with(prefix) && !guard_is_running(name))
             rmdir((parent + "/" + entry->d_name).c_str());
     }
 }
@@ -100,30 +100,30 @@ std::optional<std::string> own_cgroup(const std::string& cgroup, const std::stri
 
 CommandCgroup CommandCgroup::make() {
     const std::optional<std::string> parent =
-        own_cgroup(text_of("/proc/self/cgroup"), text_of("/proc/self/mountinfo"));
-    if (!parent || !is_ours(*parent))
+        own_cgroup(read_text("/proc/self/cgroup"), read_text("/proc/self/mountinfo"));
+    if (!parent || !may_subdivide(*parent))
         return {};
-    sweep(*parent);
+    remove_stale_cgroups(*parent);
     const std::string path = *parent + "/" + prefix + std::to_string(getpid());
     constexpr mode_t mode = 0755;
     if (mkdir(path.c_str(), mode) != 0)
         return {};
-    CommandCgroup made(path);
+    CommandCgroup created(path);
     // cgroup.kill requires Linux 5.14.
     if (access((path + "/cgroup.kill").c_str(), W_OK) != 0) {
-        made.remove();
+        created.remove();
         return {};
     }
-    return made;
+    return created;
 }
 
 bool CommandCgroup::enter() const {
-    return put(path_ + "/cgroup.procs", "0");
+    return write_text(path_ + "/cgroup.procs", "0");
 }
 
 void CommandCgroup::kill() const {
     if (!path_.empty())
-        put(path_ + "/cgroup.kill", "1");
+        write_text(path_ + "/cgroup.kill", "1");
 }
 
 void CommandCgroup::remove() {

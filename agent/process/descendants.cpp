@@ -16,7 +16,7 @@ namespace muster::process {
 
 namespace {
 
-std::optional<pid_t> number(std::string_view text) {
+std::optional<pid_t> parse_pid(std::string_view text) {
     pid_t value = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     if (error != std::errc{} || end == text.data())
@@ -25,13 +25,13 @@ std::optional<pid_t> number(std::string_view text) {
 }
 
 // Calls `visit` with the pid of each process.
-template <class Look>
-void each_process(Look look) {
+template <class Visitor>
+void for_each_process(Visitor visit) {
     const std::unique_ptr<DIR, int (*)(DIR*)> proc(opendir("/proc"), &closedir);
     // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* entry = proc ? readdir(proc.get()) : nullptr) {
-        if (const std::optional<pid_t> pid = number(entry->d_name))
-            look(*pid);
+        if (const std::optional<pid_t> pid = parse_pid(entry->d_name))
+            visit(*pid);
     }
 }
 
@@ -52,19 +52,19 @@ pid_t parent_in_stat(const std::string& stat) {
     constexpr std::size_t state = 4;  // ") S "
     if (name_end == std::string::npos || stat.size() < name_end + state)
         return 0;
-    return number(std::string_view(stat).substr(name_end + state)).value_or(0);
+    return parse_pid(std::string_view(stat).substr(name_end + state)).value_or(0);
 }
 
-std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& others) {
+std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded) {
     std::multimap<pid_t, pid_t> children;
-    each_process([&](pid_t pid) { children.emplace(parent_in_stat(stat_of(pid)), pid); });
+    for_each_process([&](pid_t pid) { children.emplace(parent_in_stat(stat_of(pid)), pid); });
     std::vector<pid_t> found;
     std::vector<pid_t> next{root};
     while (!next.empty()) {
         const auto [begin, end] = children.equal_range(next.back());
         next.pop_back();
         for (auto child = begin; child != end; ++child) {
-            if (std::find(others.begin(), others.end(), child->second) != others.end())
+            if (std::find(excluded.begin(), excluded.end(), child->second) != excluded.end())
                 continue;
             found.push_back(child->second);
             next.push_back(child->second);
@@ -75,7 +75,7 @@ std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& others) 
 
 bool others_in_group(pid_t leader) {
     bool found = false;
-    each_process([&](pid_t pid) {
+    for_each_process([&](pid_t pid) {
         if (found || pid == leader || getpgid(pid) != leader)
             return;
         const std::string stat = stat_of(pid);
@@ -84,8 +84,8 @@ bool others_in_group(pid_t leader) {
     return found;
 }
 
-std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& others) {
-    const std::vector<pid_t> all = descendants_of(root, others);
+std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded) {
+    const std::vector<pid_t> all = descendants_of(root, excluded);
     for (const pid_t pid : all)
         kill(pid, signal);
     return all.size();

@@ -16,10 +16,10 @@ pid_t parent_in_stat(const std::string& stat);
 
 // Returns the descendants of `root` in no particular order, omitting `excluded` and their
 // descendants. A concurrent fork may be missed, so repeat the call until none remain.
-std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& others = {});
+std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded = {});
 
 // Sends `signal` to each process that descendants_of() returns, and returns their number.
-std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& others = {});
+std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded = {});
 
 // Returns true if the process group contains a live process other than its leader.
 bool others_in_group(pid_t leader);

@@ -21,12 +21,12 @@ namespace {
 constexpr std::string_view path_variable = "PATH=";
 
 std::vector<char*> pointers(std::vector<std::string>& texts) {
-    std::vector<char*> made;
-    made.reserve(texts.size() + 1);
+    std::vector<char*> result;
+    result.reserve(texts.size() + 1);
     for (std::string& text : texts)
-        made.push_back(text.data());
-    made.push_back(nullptr);
-    return made;
+        result.push_back(text.data());
+    result.push_back(nullptr);
+    return result;
 }
 
 std::string path_of(const std::vector<std::string>& environment) {
@@ -38,24 +38,24 @@ std::string path_of(const std::vector<std::string>& environment) {
 }
 
 // Returns the paths to try for `name`. As in a shell, an empty entry means the current directory.
-std::vector<std::string> candidates(std::string_view searched, const std::string& name) {
+std::vector<std::string> candidates(std::string_view search_path, const std::string& name) {
     std::vector<std::string> found;
     for (;;) {
-        const std::size_t colon = searched.find(':');
-        const std::string_view place = searched.substr(0, colon);
-        found.push_back(place.empty() ? name : std::string(place) + "/" + name);
+        const std::size_t colon = search_path.find(':');
+        const std::string_view entry = search_path.substr(0, colon);
+        found.push_back(entry.empty() ? name : std::string(entry) + "/" + name);
         if (colon == std::string_view::npos)
             return found;
-        searched.remove_prefix(colon + 1);
+        search_path.remove_prefix(colon + 1);
     }
 }
 
-bool holds_nul(const std::string& text) {
+bool contains_nul(const std::string& text) {
     return text.find('\0') != std::string::npos;
 }
 
 // Returns true if the PATH search should continue: the file is absent or inaccessible here.
-bool is_elsewhere(int error) {
+bool should_try_next(int error) {
     return error == ENOENT || error == ENOTDIR || error == EACCES || error == ESTALE ||
            error == ENODEV || error == ETIMEDOUT;
 }
@@ -67,14 +67,14 @@ std::string_view text_of(int error) {
 }
 
 // Writes to standard error in one call, because other processes may share it. Does not allocate.
-void say(std::initializer_list<std::string_view> words) {
-    constexpr std::size_t most = 8;
-    iovec pieces[most];
+void write_stderr(std::initializer_list<std::string_view> parts) {
+    constexpr std::size_t max_parts = 8;
+    iovec pieces[max_parts];
     int count = 0;
-    for (const std::string_view word : words) {
-        MUSTER_ASSERT(static_cast<std::size_t>(count) < most);
+    for (const std::string_view part : parts) {
+        MUSTER_ASSERT(static_cast<std::size_t>(count) < max_parts);
         // writev() only reads the buffer. NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
-        pieces[count++] = {const_cast<char*>(word.data()), word.size()};
+        pieces[count++] = {const_cast<char*>(part.data()), part.size()};
     }
     (void)!writev(STDERR_FILENO, pieces, count);
 }
@@ -87,38 +87,39 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
         return Error{"cannot run a command without a program: name one as its first word"};
     const std::string name = arguments.front();
     for (std::size_t i = 0; i < arguments.size(); ++i) {
-        if (holds_nul(arguments[i]))
+        if (contains_nul(arguments[i]))
             return Error{"cannot run " + name.substr(0, name.find('\0')) + ": its word " +
                          std::to_string(i + 1) + " holds a NUL byte, which ends a word: encode it"};
     }
     for (const std::string& variable : environment) {
-        if (holds_nul(variable))
+        if (contains_nul(variable))
             return Error{"cannot run " + name + ": the variable " +
                          variable.substr(0, variable.find_first_of(std::string_view("=\0", 2))) +
                          " holds a NUL byte, which ends a value: encode it"};
     }
-    if (holds_nul(directory))
+    if (contains_nul(directory))
         return Error{"cannot run " + name + ": the path of its directory holds a NUL byte"};
 
-    Program made;
+    Program program;
     if (name.find('/') == std::string::npos) {
-        made.searched_ = path_of(environment);
-        made.paths_ = candidates(made.searched_, name);
+        program.search_path_ = path_of(environment);
+        program.paths_ = candidates(program.search_path_, name);
     } else {
-        made.paths_ = {name};
+        program.paths_ = {name};
     }
-    made.arguments_ = std::move(arguments);
-    made.environment_ = std::move(environment);
-    made.directory_ = std::move(directory);
-    made.words_ = pointers(made.arguments_);
-    made.variables_ = pointers(made.environment_);
+    program.arguments_ = std::move(arguments);
+    program.environment_ = std::move(environment);
+    program.directory_ = std::move(directory);
+    program.argv_ = pointers(program.arguments_);
+    program.envp_ = pointers(program.environment_);
     static char shell[] = "/bin/sh";
-    made.script_ = {shell};
-    made.script_.insert(made.script_.end(), made.words_.begin(), made.words_.end());
-    return made;
+    program.shell_argv_ = {shell};
+    program.shell_argv_.insert(program.shell_argv_.end(), program.argv_.begin(),
+                               program.argv_.end());
+    return program;
 }
 
-int Program::missing() const {
+int Program::check_executable() const {
     int error = ENOENT;
     for (const std::string& path : paths_) {
         struct stat file {};
@@ -133,30 +134,31 @@ int Program::missing() const {
 
 // The rest of this file may use only calls that are safe between fork() and exec.
 void Program::execute() {
-    restore_descriptor_limit();
+    os::restore_descriptor_limit();
     if (!directory_.empty() && chdir(directory_.c_str()) != 0) {
-        say({"muster: cannot run ", arguments_.front(), " in ", directory_, ": ", text_of(errno),
-             "\n"});
+        write_stderr({"muster: cannot run ", arguments_.front(), " in ", directory_, ": ",
+                      text_of(errno), "\n"});
         _exit(cannot_execute);
     }
     int error = ENOENT;
     for (std::string& path : paths_) {
-        execve(path.c_str(), words_.data(), variables_.data());
+        execve(path.c_str(), argv_.data(), envp_.data());
         if (errno == ENOEXEC) {
-            script_[1] = path.data();
-            execve(script_[0], script_.data(), variables_.data());
+            shell_argv_[1] = path.data();
+            execve(shell_argv_[0], shell_argv_.data(), envp_.data());
         }
         // Report EACCES in preference to a later "not found", because it is the more useful error.
-        if (error != EACCES || !is_elsewhere(errno))
+        if (error != EACCES || !should_try_next(errno))
             error = errno;
-        if (!is_elsewhere(errno))
+        if (!should_try_next(errno))
             break;
     }
-    if (error == ENOENT && !searched_.empty())
-        say({"muster: cannot run ", arguments_.front(), ": ", text_of(error),
-             " (it was looked for in PATH: ", searched_, ")\n"});
+    if (error == ENOENT && !search_path_.empty())
+        write_stderr({"muster: cannot run ", arguments_.front(), ": ", text_of(error),
+                      " (it was looked for in PATH: ", search_path_, ")\n"});
     else
-        say({"muster: cannot run ", arguments_.front(), ": ", text_of(error), hint(error), "\n"});
+        write_stderr(
+            {"muster: cannot run ", arguments_.front(), ": ", text_of(error), hint(error), "\n"});
     _exit(error == ENOENT ? not_found : cannot_execute);
 }
 

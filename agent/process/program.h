@@ -34,7 +34,7 @@ public:
 
     // Returns 0 if one of the candidate paths is an executable file, otherwise ENOENT or EACCES.
     // Lets the caller fail before it starts anything.
-    int missing() const;
+    int check_executable() const;
 
     // Replaces the process with the program. Call in the child after fork(). On failure, writes a
     // message to standard error and exits with 126 or 127. The caller sets up signals and
@@ -48,11 +48,11 @@ private:
     std::vector<std::string> arguments_;
     std::vector<std::string> environment_;
     std::string directory_;
-    std::string searched_;  // the PATH that is searched; empty if there is no search
+    std::string search_path_;  // the PATH that is searched; empty if there is no search
     std::vector<std::string> paths_;
-    std::vector<char*> words_;
-    std::vector<char*> variables_;
-    std::vector<char*> script_;  // argv for running a script without a #! line in /bin/sh
+    std::vector<char*> argv_;
+    std::vector<char*> envp_;
+    std::vector<char*> shell_argv_;  // argv for running a script without a #! line in /bin/sh
 };
 
 }  // namespace muster::process

@@ -25,7 +25,7 @@ namespace {
 
 // The pause between rounds of SIGKILL. A process forked during one round is killed in the next.
 constexpr int kill_round_ms = 5;
-constexpr int longest_wait_ms = 1000;
+constexpr int max_wait_ms = 1000;
 
 int shell_status(int wait_status) {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status)
@@ -63,14 +63,15 @@ std::vector<std::string> environment_of(const SupervisedCommand& command) {
 }
 
 // A message from the guard to the supervisor.
-struct Order {
+struct ControlMessage {
     std::int64_t terminate_at = 0;
     std::int64_t kill_at = 0;
     int signal = 0;  // if nonzero, send this signal and leave the deadlines unchanged
 };
 
-Order order_of(const Moments& until) {
-    return {until.terminate.time_since_epoch().count(), until.kill.time_since_epoch().count(), 0};
+ControlMessage make_message(const KillDeadlines& deadlines) {
+    return {deadlines.terminate.time_since_epoch().count(),
+            deadlines.kill.time_since_epoch().count(), 0};
 }
 
 // The supervisor's main loop, which runs in its own process.
@@ -80,8 +81,8 @@ public:
                int report)
         : program_(program), grace_(grace), cgroup_(cgroup), control_(control), report_(report) {}
 
-    [[noreturn]] void run(const Order& first) {
-        take(first);
+    [[noreturn]] void run(const ControlMessage& first) {
+        apply(first);
         setsid();
         prctl(PR_SET_CHILD_SUBREAPER, 1);
         sigset_t all;
@@ -90,26 +91,26 @@ public:
         sigset_t children;
         sigemptyset(&children);
         sigaddset(&children, SIGCHLD);
-        const int deaths = signalfd(-1, &children, SFD_NONBLOCK | SFD_CLOEXEC);
+        const int sigchld_fd = signalfd(-1, &children, SFD_NONBLOCK | SFD_CLOEXEC);
         main_ = fork();
         if (main_ == 0)
             execute(program_, cgroup_);
         if (main_ < 0)
             finish(cannot_execute);
         while (!reap())
-            turn(deaths);
+            tick(sigchld_fd);
         finish(status_);
     }
 
 private:
-    void take(const Order& order) {
-        if (order.signal != 0) {
-            signal_descendants(getpid(), order.signal);
+    void apply(const ControlMessage& message) {
+        if (message.signal != 0) {
+            signal_descendants(getpid(), message.signal);
             return;
         }
-        if (!ending_) {
-            terminate_at_ = TimePoint(Duration(order.terminate_at));
-            kill_at_ = TimePoint(Duration(order.kill_at));
+        if (!terminating_) {
+            terminate_at_ = TimePoint(Duration(message.terminate_at));
+            kill_at_ = TimePoint(Duration(message.kill_at));
         }
     }
 
@@ -120,7 +121,7 @@ private:
             const pid_t pid = waitpid(-1, &status, WNOHANG);
             if (pid == main_) {
                 status_ = shell_status(status);
-                main_ended_ = true;
+                main_exited_ = true;
             }
             if (pid == 0)
                 return false;
@@ -129,47 +130,47 @@ private:
         }
     }
 
-    void turn(int deaths) {
+    void tick(int sigchld_fd) {
         const TimePoint now = clock_.now();
         const bool due = now >= terminate_at_;
-        if (!ending_ && (due || guard_gone_ || main_ended_)) {
-            ending_ = true;
-            lost_ = !main_ended_;
+        if (!terminating_ && (due || guard_gone_ || main_exited_)) {
+            terminating_ = true;
+            lost_ = !main_exited_;
             if (!due)
                 kill_at_ = std::min(kill_at_, now + grace_);
             signal_descendants(getpid(), SIGTERM);
             signal_descendants(getpid(), SIGCONT);
         }
-        const bool killing = ending_ && now >= kill_at_;
+        const bool killing = terminating_ && now >= kill_at_;
         if (killing) {
             cgroup_.kill();
             signal_descendants(getpid(), SIGKILL);
         }
-        const Duration left = (ending_ ? kill_at_ : terminate_at_) - now;
+        const Duration left = (terminating_ ? kill_at_ : terminate_at_) - now;
         const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-        pollfd fds[] = {{guard_gone_ ? -1 : control_, POLLIN, 0}, {deaths, POLLIN, 0}};
+        pollfd fds[] = {{guard_gone_ ? -1 : control_, POLLIN, 0}, {sigchld_fd, POLLIN, 0}};
         poll(fds, 2,
              killing ? kill_round_ms
-                     : static_cast<int>(std::clamp<std::int64_t>(ms, 0, longest_wait_ms)));
+                     : static_cast<int>(std::clamp<std::int64_t>(ms, 0, max_wait_ms)));
         signalfd_siginfo ignored[8];
-        while (read(deaths, ignored, sizeof ignored) > 0) {
+        while (read(sigchld_fd, ignored, sizeof ignored) > 0) {
         }
         if ((fds[0].revents & (POLLIN | POLLHUP)) != 0)
-            listen();
+            read_control();
     }
 
-    void listen() {
-        Order order;
-        const ssize_t size = read(control_, &order, sizeof order);
-        if (size == static_cast<ssize_t>(sizeof order))
-            take(order);
+    void read_control() {
+        ControlMessage message;
+        const ssize_t size = read(control_, &message, sizeof message);
+        if (size == static_cast<ssize_t>(sizeof message))
+            apply(message);
         else if (size == 0 || errno != EINTR)
             guard_gone_ = true;
     }
 
     [[noreturn]] void finish(int status) const {
-        const CommandEnd end{status, lost_};
-        (void)!write(report_, &end, sizeof end);
+        const CommandExit result{status, lost_};
+        (void)!write(report_, &result, sizeof result);
         _exit(0);
     }
 
@@ -178,26 +179,27 @@ private:
     const CommandCgroup& cgroup_;
     const int control_;
     const int report_;
-    net::Clock clock_;
+    os::Clock clock_;
     pid_t main_ = -1;
     TimePoint terminate_at_;
     TimePoint kill_at_;
     int status_ = 0;
-    bool main_ended_ = false;
+    bool main_exited_ = false;
     bool guard_gone_ = false;
-    bool ending_ = false;
+    bool terminating_ = false;
     bool lost_ = false;
 };
 
 }  // namespace
 
-Supervised::~Supervised() {
+SupervisedProcess::~SupervisedProcess() {
     cgroup_.remove();
     close_if_open(control_);
     close_if_open(report_);
 }
 
-std::optional<Error> Supervised::start(const SupervisedCommand& command, const Moments& until) {
+std::optional<Error> SupervisedProcess::start(const SupervisedCommand& command,
+                                              const KillDeadlines& deadlines) {
     Result<Program> program = Program::prepare(command.arguments, environment_of(command), "");
     if (!program)
         return program.error();
@@ -214,13 +216,14 @@ std::optional<Error> Supervised::start(const SupervisedCommand& command, const M
     }
     // If the supervisor is killed, this process adopts its children.
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    others_ = descendants_of(getpid());
+    preexisting_ = descendants_of(getpid());
     cgroup_ = CommandCgroup::make();
     pid_ = fork();
     if (pid_ == 0) {
         close(control[1]);
         close(report[0]);
-        Supervisor(*program, command.grace, cgroup_, control[0], report[1]).run(order_of(until));
+        Supervisor(*program, command.grace, cgroup_, control[0], report[1])
+            .run(make_message(deadlines));
     }
     const int error = errno;
     close(control[0]);
@@ -233,39 +236,39 @@ std::optional<Error> Supervised::start(const SupervisedCommand& command, const M
 }
 
 // Neither send blocks. A stopped supervisor reads nothing, and the guard must be able to take over.
-void Supervised::renewed(const Moments& until) const {
-    const Order order = order_of(until);
-    (void)send(control_, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+void SupervisedProcess::set_deadlines(const KillDeadlines& deadlines) const {
+    const ControlMessage message = make_message(deadlines);
+    (void)send(control_, &message, sizeof message, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-void Supervised::ask_to_end(int signal) const {
-    const Order order{0, 0, signal};
-    (void)send(control_, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+void SupervisedProcess::send_signal(int signal) const {
+    const ControlMessage message{0, 0, signal};
+    (void)send(control_, &message, sizeof message, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-std::optional<CommandEnd> Supervised::take_end() {
-    CommandEnd end;
-    const ssize_t size = read(report_, &end, sizeof end);
+std::optional<CommandExit> SupervisedProcess::read_exit() {
+    CommandExit result;
+    const ssize_t size = read(report_, &result, sizeof result);
     if (size < 0)
         return std::nullopt;
-    if (size != static_cast<ssize_t>(sizeof end)) {
+    if (size != static_cast<ssize_t>(sizeof result)) {
         // The supervisor was killed before it could report. This process has adopted its children.
-        end = {signalled_status + SIGKILL, /*lost=*/true, /*orphaned=*/true};
+        result = {signalled_status + SIGKILL, /*lost=*/true, /*orphaned=*/true};
     }
     kill_all();
-    return end;
+    return result;
 }
 
-void Supervised::kill_all() {
+void SupervisedProcess::kill_all() {
     for (;;) {
         cgroup_.kill();
-        const std::size_t killed = signal_descendants(getpid(), SIGKILL, others_);
+        const std::size_t killed = signal_descendants(getpid(), SIGKILL, preexisting_);
         pid_t pid = 0;
         // A reaped pid may be reused, so stop excluding it.
         while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
-            std::erase(others_, pid);
-        const bool is_alone = pid < 0 && errno == ECHILD;
-        if (is_alone || (killed == 0 && !others_.empty()))
+            std::erase(preexisting_, pid);
+        const bool no_children = pid < 0 && errno == ECHILD;
+        if (no_children || (killed == 0 && !preexisting_.empty()))
             return;
         poll(nullptr, 0, kill_round_ms);
     }

@@ -34,44 +34,44 @@ struct SupervisedCommand {
 };
 
 // When to signal the command unless the lease is renewed.
-struct Moments {
+struct KillDeadlines {
     TimePoint terminate;  // SIGTERM
     TimePoint kill;       // SIGKILL
 };
 
 // How the command exited.
-struct CommandEnd {
+struct CommandExit {
     int status = 0;         // the exit code, or 128 plus the signal number
     bool lost = false;      // terminated because the lease was lost
     bool orphaned = false;  // terminated because the supervisor was killed; implies `lost`
 };
 
 // The guard's handle to one supervised command.
-class Supervised {
+class SupervisedProcess {
 public:
-    Supervised() = default;
-    ~Supervised();
-    Supervised(const Supervised&) = delete;
-    Supervised& operator=(const Supervised&) = delete;
+    SupervisedProcess() = default;
+    ~SupervisedProcess();
+    SupervisedProcess(const SupervisedProcess&) = delete;
+    SupervisedProcess& operator=(const SupervisedProcess&) = delete;
 
     // Starts the command with the given deadlines. Returns a human-readable error on failure.
     // REQUIRES: SIGCHLD is not ignored, and the signals that the guard waits for are blocked.
-    std::optional<Error> start(const SupervisedCommand& command, const Moments& until);
+    std::optional<Error> start(const SupervisedCommand& command, const KillDeadlines& deadlines);
     // Replaces the deadlines. Has no effect once termination has started.
-    void renewed(const Moments& until) const;
+    void set_deadlines(const KillDeadlines& deadlines) const;
     // Sends `signal` to the command and its descendants.
-    void ask_to_end(int signal) const;
+    void send_signal(int signal) const;
     // Returns a descriptor that becomes readable when the supervisor reports or exits.
     int descriptor() const { return report_; }
     // Reads the supervisor's report and kills any remaining processes. Returns nullopt if no report
     // could be read. REQUIRES: descriptor() is readable.
-    std::optional<CommandEnd> take_end();
+    std::optional<CommandExit> read_exit();
     // Kills the remaining processes until none is left. Use when the supervisor fails to do so.
     void kill_all();
 
 private:
     CommandCgroup cgroup_;
-    std::vector<pid_t> others_;  // the guard's descendants from before start()
+    std::vector<pid_t> preexisting_;  // the guard's descendants from before start()
     pid_t pid_ = -1;
     int control_ = -1;
     int report_ = -1;

@@ -20,17 +20,17 @@ public:
         kept_ += bytes;
         // Trim rarely, so that each byte moves once on average. The size stays within 3 * limit_.
         if (kept_.size() > 2 * limit_)
-            shorten();
+            trim();
     }
     std::uint64_t written() const { return written_; }
     // Returns the retained bytes and empties the buffer.
     Bytes take() {
-        shorten();
+        trim();
         return std::exchange(kept_, {});
     }
 
 private:
-    void shorten() {
+    void trim() {
         if (kept_.size() > limit_)
             kept_.erase(0, kept_.size() - limit_);
     }

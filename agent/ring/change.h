@@ -12,7 +12,7 @@ namespace muster::ring {
 class MemberSet;
 using SharedMembers = std::shared_ptr<const MemberSet>;
 
-struct Adoption {
+struct Change {
     Bytes ring;  // the ring's name
     SharedMembers before;
     SharedMembers after;

@@ -13,9 +13,9 @@
 namespace muster::ring {
 
 struct Move {
-    std::uint32_t from = nobody;  // rank in the old ring; no_rank if that ring is empty
-    std::uint32_t to = nobody;    // rank in the new ring; no_rank if that ring is empty
-    std::uint64_t share = 0;      // out of circle_size
+    std::uint32_t from = no_rank;  // rank in the old ring; no_rank if that ring is empty
+    std::uint32_t to = no_rank;    // rank in the new ring; no_rank if that ring is empty
+    std::uint64_t share = 0;       // out of circle_size
 
     bool operator==(const Move&) const = default;
 };
@@ -31,7 +31,7 @@ struct Difference {
 
 inline constexpr std::size_t max_moves = 1U << 20;  // 16 MiB
 
-Difference difference(const Ring& before, const Ring& after, std::size_t most_moves = max_moves);
+Difference difference(const Ring& before, const Ring& after, std::size_t move_limit = max_moves);
 // Returns Difference::moved without building the list of moves. Used for ring-changed events.
 std::uint64_t moved_share(const Ring& before, const Ring& after);
 

@@ -32,19 +32,19 @@ void normalize(std::vector<Member>& members) {
     members.resize(kept);
 }
 
-std::uint64_t fingerprint_of(const Function& function, const std::vector<Member>& members) {
-    Bytes said = "muster-ring-1\n";
-    said.push_back(static_cast<char>(function.algorithm));
-    append_u32(function.vnodes, said);
-    append_u32(members.size(), said);
+std::uint64_t fingerprint_of(const Placement& placement, const std::vector<Member>& members) {
+    Bytes input = "muster-ring-1\n";
+    input.push_back(static_cast<char>(placement.algorithm));
+    append_u32(placement.vnodes, input);
+    append_u32(members.size(), input);
     for (const Member& member : members) {
-        append_u16(member.name.size(), said);
-        said += member.name;
-        append_u32(member.weight, said);
-        append_u16(member.zone.size(), said);
-        said += member.zone;
+        append_u16(member.name.size(), input);
+        input += member.name;
+        append_u32(member.weight, input);
+        append_u16(member.zone.size(), input);
+        input += member.zone;
     }
-    return xxh3_64(said);
+    return xxh3_64(input);
 }
 
 }  // namespace
@@ -67,14 +67,15 @@ std::optional<std::uint32_t> parse_weight(BytesView text) {
     return weight <= max_weight ? std::optional(weight) : std::nullopt;
 }
 
-Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& which, bool drained) {
+Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& tag_names,
+                 bool drained) {
     Member member;
     member.name = name;
-    if (const auto zone = tags.find(which.zone); zone != tags.end()) {
+    if (const auto zone = tags.find(tag_names.zone); zone != tags.end()) {
         member.zone = zone->second;
     }
-    if (const auto said = tags.find(which.weight); said != tags.end()) {
-        const auto weight = parse_weight(said->second);
+    if (const auto weight_tag = tags.find(tag_names.weight); weight_tag != tags.end()) {
+        const auto weight = parse_weight(weight_tag->second);
         member.weight = weight.value_or(1);
         member.bad_weight = !weight.has_value();
     }
@@ -84,33 +85,33 @@ Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& wh
     return member;
 }
 
-MemberSet::MemberSet(Function function, std::vector<Member> members)
-    : function_(function), members_(std::move(members)) {
-    if (function_.algorithm == Algorithm::Rendezvous) {
-        function_.vnodes = 0;
+MemberSet::MemberSet(Placement placement, std::vector<Member> members)
+    : placement_(placement), members_(std::move(members)) {
+    if (placement_.algorithm == Algorithm::Rendezvous) {
+        placement_.vnodes = 0;
     }
     normalize(members_);
     for (const Member& member : members_) {
         total_weight_ += member.weight;
     }
-    fingerprint_ = fingerprint_of(function_, members_);
+    fingerprint_ = fingerprint_of(placement_, members_);
 }
 
 std::uint32_t MemberSet::find(BytesView name) const {
     const auto at = std::lower_bound(
         members_.begin(), members_.end(), name,
-        [](const Member& member, BytesView wanted) { return member.name < wanted; });
+        [](const Member& member, BytesView target) { return member.name < target; });
     return at != members_.end() && at->name == name
                ? static_cast<std::uint32_t>(at - members_.begin())
-               : nobody;
+               : no_rank;
 }
 
 std::size_t MemberSet::memory() const {
-    const std::size_t inside = Bytes().capacity();  // small-string capacity
+    const std::size_t inline_capacity = Bytes().capacity();  // small-string capacity
     std::size_t bytes = sizeof(MemberSet) + members_.capacity() * sizeof(Member);
     for (const Member& member : members_) {
         for (const Bytes* text : {&member.name, &member.zone}) {
-            bytes += text->capacity() > inside ? text->capacity() + 1 : 0;
+            bytes += text->capacity() > inline_capacity ? text->capacity() + 1 : 0;
         }
     }
     return bytes;

@@ -33,14 +33,14 @@ inline constexpr std::size_t max_text_size = 65535;  // bytes in a name or a zon
 inline constexpr std::uint64_t max_points = 1U << 25;
 
 // A sentinel that is not the rank of any member.
-inline constexpr std::uint32_t nobody = 0xFFFFFFFF;
+inline constexpr std::uint32_t no_rank = 0xFFFFFFFF;
 
 // How keys are assigned to members.
-struct Function {
+struct Placement {
     Algorithm algorithm = Algorithm::Vnodes;
     std::uint32_t vnodes = default_vnodes;  // points per unit of weight; 0 with Rendezvous
 
-    bool operator==(const Function&) const = default;
+    bool operator==(const Placement&) const = default;
 };
 
 struct Member {
@@ -62,15 +62,16 @@ struct MemberTags {
 };
 // Builds a Member from its tags. The weight defaults to 1 and the zone to "". A drained member has
 // weight 0 regardless of its tags.
-Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& which, bool drained);
+Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& tag_names,
+                 bool drained);
 
 class MemberSet {
 public:
     // `members` may be in any order. If a name repeats, the last entry wins. A member whose name or
     // zone exceeds max_text_size is dropped, because the fingerprint encodes lengths in 16 bits.
-    MemberSet(Function function, std::vector<Member> members);
+    MemberSet(Placement placement, std::vector<Member> members);
 
-    const Function& function() const { return function_; }
+    const Placement& placement() const { return placement_; }
     // Returns the members sorted bytewise by name. A member's rank is its index in this vector.
     const std::vector<Member>& members() const { return members_; }
     std::uint64_t fingerprint() const { return fingerprint_; }
@@ -82,7 +83,7 @@ public:
     bool operator==(const MemberSet&) const = default;
 
 private:
-    Function function_;
+    Placement placement_;
     std::vector<Member> members_;
     std::uint64_t total_weight_ = 0;
     std::uint64_t fingerprint_ = 0;

@@ -4,17 +4,18 @@
 
 namespace muster::ring {
 
-Choice::Choice(const Field& field, Wanted wanted, std::vector<std::uint32_t>& chosen)
-    : field_(&field),
+OwnerSelector::OwnerSelector(const CandidatePool& pool, OwnerRequest request,
+                             std::vector<std::uint32_t>& chosen)
+    : pool_(&pool),
       chosen_(&chosen),
-      seen_(field.zones->size()),
-      taken_(field.zones->size()),
-      wanted_(std::min(wanted.owners, field.members)),
-      zones_left_(wanted.distinct_zones ? field.distinct_zones : 0) {
+      seen_(pool.zones->size()),
+      zone_taken_(pool.zones->size()),
+      target_count_(std::min(request.owners, pool.members)),
+      zones_left_(request.distinct_zones ? pool.distinct_zones : 0) {
     chosen.clear();
 }
 
-void Choice::offer(std::uint32_t rank) {
+void OwnerSelector::offer(std::uint32_t rank) {
     if (complete() || seen_[rank]) {
         return;
     }
@@ -23,15 +24,15 @@ void Choice::offer(std::uint32_t rank) {
         chosen_->push_back(rank);
         return;
     }
-    const std::uint32_t zone = (*field_->zones)[rank];
-    if (taken_[zone]) {
-        passed_over_.push_back(rank);
+    const std::uint32_t zone = (*pool_->zones)[rank];
+    if (zone_taken_[zone]) {
+        skipped_.push_back(rank);
         return;
     }
-    taken_[zone] = true;
+    zone_taken_[zone] = true;
     chosen_->push_back(rank);
     if (--zones_left_ == 0) {
-        for (const std::uint32_t next : passed_over_) {
+        for (const std::uint32_t next : skipped_) {
             if (!complete()) {
                 chosen_->push_back(next);
             }

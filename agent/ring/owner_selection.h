@@ -11,34 +11,35 @@
 
 namespace muster::ring {
 
-struct Wanted {
+struct OwnerRequest {
     std::size_t owners = 1;  // capped at the number of members with a positive weight
     bool distinct_zones = false;
 };
 
 // Describes the members that can be selected.
-struct Field {
+struct CandidatePool {
     const std::vector<std::uint32_t>* zones = nullptr;  // zone number by rank
     std::size_t members = 0;                            // members with a positive weight
     std::size_t distinct_zones = 0;                     // zones among those members
 };
 
-class Choice {
+class OwnerSelector {
 public:
-    Choice(const Field& field, Wanted wanted, std::vector<std::uint32_t>& chosen);
+    OwnerSelector(const CandidatePool& pool, OwnerRequest request,
+                  std::vector<std::uint32_t>& chosen);
 
     // Considers the next candidate. Members that were already offered are ignored.
     void offer(std::uint32_t rank);
-    bool complete() const { return chosen_->size() == wanted_; }
+    bool complete() const { return chosen_->size() == target_count_; }
 
 private:
-    const Field* field_;
+    const CandidatePool* pool_;
     std::vector<std::uint32_t>* chosen_;
     // Candidates whose zone was taken, in the order offered.
-    std::vector<std::uint32_t> passed_over_;
-    std::vector<bool> seen_;   // by rank
-    std::vector<bool> taken_;  // by zone
-    std::size_t wanted_;
+    std::vector<std::uint32_t> skipped_;
+    std::vector<bool> seen_;        // by rank
+    std::vector<bool> zone_taken_;  // by zone
+    std::size_t target_count_;
     std::size_t zones_left_;  // zones without an owner; at 0, zones are ignored
 };
 

@@ -24,9 +24,9 @@ void append_points(BytesView name, std::uint32_t rank, std::uint32_t first, std:
 
 // The points that differ between two member sets. Removed points carry their old ranks and added
 // points their new ranks. Both lists are sorted and end with the sentinel no_point.
-struct Changes {
-    Packed gone;
-    Packed fresh;
+struct PointDelta {
+    Packed removed;
+    Packed added;
     Packed new_rank;  // indexed by old rank; 0 for a removed member
 };
 constexpr std::uint64_t no_point = ~std::uint64_t{0};  // no member has the rank 0xFFFF
@@ -34,49 +34,49 @@ constexpr std::uint64_t no_point = ~std::uint64_t{0};  // no member has the rank
 // Records the effect of a weight change. A lower weight removes the member's highest-numbered
 // points, and a higher weight adds points after them.
 void compare_member(const Member& member, std::uint32_t vnodes, std::uint32_t old_rank,
-                    std::uint32_t new_rank, std::uint32_t old_weight, Changes& changes) {
+                    std::uint32_t new_rank, std::uint32_t old_weight, PointDelta& delta) {
     const std::uint32_t before = vnodes * old_weight;
     const std::uint32_t after = vnodes * member.weight;
-    append_points(member.name, old_rank, std::min(before, after), before, changes.gone);
-    append_points(member.name, new_rank, std::min(before, after), after, changes.fresh);
+    append_points(member.name, old_rank, std::min(before, after), before, delta.removed);
+    append_points(member.name, new_rank, std::min(before, after), after, delta.added);
 }
 
-Changes compare(const MemberSet& before, const MemberSet& after) {
-    Changes changes;
+PointDelta compare(const MemberSet& before, const MemberSet& after) {
+    PointDelta delta;
     const std::vector<Member>& old_members = before.members();
     const std::vector<Member>& new_members = after.members();
-    const std::uint32_t vnodes = after.function().vnodes;
-    changes.new_rank.resize(old_members.size());
+    const std::uint32_t vnodes = after.placement().vnodes;
+    delta.new_rank.resize(old_members.size());
     std::uint32_t o = 0;
     std::uint32_t n = 0;
     while (o < old_members.size() || n < new_members.size()) {
-        const bool ended = o == old_members.size();
-        const int order = ended ? 1
+        const bool old_done = o == old_members.size();
+        const int order = old_done ? 1
                           : n == new_members.size()
                               ? -1
                               : old_members[o].name.compare(new_members[n].name);
         if (order < 0) {
-            append_points(old_members[o].name, o, 0, vnodes * old_members[o].weight, changes.gone);
+            append_points(old_members[o].name, o, 0, vnodes * old_members[o].weight, delta.removed);
             ++o;
         } else if (order > 0) {
-            append_points(new_members[n].name, n, 0, vnodes * new_members[n].weight, changes.fresh);
+            append_points(new_members[n].name, n, 0, vnodes * new_members[n].weight, delta.added);
             ++n;
         } else {
-            compare_member(new_members[n], vnodes, o, n, old_members[o].weight, changes);
-            changes.new_rank[o++] = n++;
+            compare_member(new_members[n], vnodes, o, n, old_members[o].weight, delta);
+            delta.new_rank[o++] = n++;
         }
     }
-    for (Packed* list : {&changes.gone, &changes.fresh}) {
+    for (Packed* list : {&delta.removed, &delta.added}) {
         std::sort(list->begin(), list->end());
         list->push_back(no_point);
     }
-    return changes;
+    return delta;
 }
 
 }  // namespace
 
 std::uint64_t count_points(const MemberSet& set) {
-    return set.function().vnodes * set.total_weight();
+    return set.placement().vnodes * set.total_weight();
 }
 
 Points::Points(const MemberSet& set) {
@@ -85,17 +85,17 @@ Points::Points(const MemberSet& set) {
     unsorted.reserve(count_points(set));
     std::uint32_t rank = 0;
     for (const Member& member : set.members()) {
-        append_points(member.name, rank++, 0, set.function().vnodes * member.weight, unsorted);
+        append_points(member.name, rank++, 0, set.placement().vnodes * member.weight, unsorted);
     }
-    scatter(unsorted);
+    bucket_sort(unsorted);
 }
 
 // Sorts the points with a bucket sort and builds the index. The hash spreads positions evenly, so
 // each bucket is short.
-void Points::scatter(const Packed& unsorted) {
-    size_index(unsorted.size());
+void Points::bucket_sort(const Packed& unsorted) {
+    resize_index(unsorted.size());
     for (const std::uint64_t point : unsorted) {
-        ++index_[stretch_of(point)];
+        ++index_[bucket_of(point)];
     }
     std::uint32_t start = 0;
     for (std::uint32_t& first : index_) {
@@ -103,7 +103,7 @@ void Points::scatter(const Packed& unsorted) {
     }
     points_.resize(unsorted.size());
     for (const std::uint64_t point : unsorted) {
-        points_[index_[stretch_of(point)]++] = point;
+        points_[index_[bucket_of(point)]++] = point;
     }
     // Each index entry now holds the start of the following bucket. Shift the entries back.
     start = 0;
@@ -114,56 +114,56 @@ void Points::scatter(const Packed& unsorted) {
     }
 }
 
-Points Points::changed(const MemberSet& before, const MemberSet& after) const {
+Points Points::updated(const MemberSet& before, const MemberSet& after) const {
     MUSTER_ASSERT(after.members().size() <= max_members && count_points(after) <= max_points);
-    if (before.function() != after.function()) {
+    if (before.placement() != after.placement()) {
         return Points(after);
     }
-    const Changes changes = compare(before, after);
+    const PointDelta delta = compare(before, after);
     // Merging visits every point, so with many changes a full rebuild is just as fast.
-    if (changes.gone.size() + changes.fresh.size() > points_.size() / 2) {
+    if (delta.removed.size() + delta.added.size() > points_.size() / 2) {
         return Points(after);
     }
-    Points made;
-    made.points_.resize(points_.size() - (changes.gone.size() - 1) + (changes.fresh.size() - 1));
-    auto out = made.points_.begin();
-    auto gone = changes.gone.begin();
-    auto fresh = changes.fresh.begin();
-    const std::uint64_t* const new_rank = changes.new_rank.data();
+    Points result;
+    result.points_.resize(points_.size() - (delta.removed.size() - 1) + (delta.added.size() - 1));
+    auto out = result.points_.begin();
+    auto removed = delta.removed.begin();
+    auto added = delta.added.begin();
+    const std::uint64_t* const new_rank = delta.new_rank.data();
     // Renumbering preserves the order of ranks, so the remaining points stay sorted.
     for (const std::uint64_t point : points_) {
-        if (point == *gone) {
-            ++gone;
+        if (point == *removed) {
+            ++removed;
             continue;
         }
         const std::uint64_t renumbered = (point & ~rank_mask) | new_rank[point & rank_mask];
-        while (*fresh < renumbered) {
-            *out++ = *fresh++;
+        while (*added < renumbered) {
+            *out++ = *added++;
         }
         *out++ = renumbered;
     }
-    std::copy(fresh, changes.fresh.end() - 1, out);
-    made.index();
-    return made;
+    std::copy(added, delta.added.end() - 1, out);
+    result.build_index();
+    return result;
 }
 
 // Sizes the index to a power of two that gives 8 to 16 points per bucket on average.
-void Points::size_index(std::size_t points) {
+void Points::resize_index(std::size_t points) {
     const auto bits = static_cast<unsigned>(std::bit_width(points / 8 | 1U)) - 1;
     index_shift_ = position_bits - bits;
     index_.assign(std::size_t{1} << bits, 0);
 }
 
-void Points::index() {
-    size_index(points_.size());
-    std::size_t stretch = 0;
+void Points::build_index() {
+    resize_index(points_.size());
+    std::size_t bucket = 0;
     for (std::size_t i = 0; i < points_.size(); ++i) {
-        for (const std::size_t last = stretch_of(points_[i]); stretch <= last; ++stretch) {
-            index_[stretch] = static_cast<std::uint32_t>(i);
+        for (const std::size_t last = bucket_of(points_[i]); bucket <= last; ++bucket) {
+            index_[bucket] = static_cast<std::uint32_t>(i);
         }
     }
-    for (; stretch < index_.size(); ++stretch) {
-        index_[stretch] = static_cast<std::uint32_t>(points_.size());
+    for (; bucket < index_.size(); ++bucket) {
+        index_[bucket] = static_cast<std::uint32_t>(points_.size());
     }
 }
 
@@ -173,10 +173,10 @@ std::size_t Points::memory() const {
 
 void Points::check() const {
     MUSTER_ASSERT(std::is_sorted(points_.begin(), points_.end()));
-    Points again;
-    again.points_ = points_;
-    again.index();
-    MUSTER_ASSERT(index_ == again.index_ && index_shift_ == again.index_shift_);
+    Points rebuilt;
+    rebuilt.points_ = points_;
+    rebuilt.build_index();
+    MUSTER_ASSERT(index_ == rebuilt.index_ && index_shift_ == rebuilt.index_shift_);
 }
 
 }  // namespace muster::ring

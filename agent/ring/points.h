@@ -18,7 +18,8 @@
 namespace muster::ring {
 
 inline constexpr unsigned position_bits = 48;
-inline constexpr std::uint64_t circle = std::uint64_t{1} << position_bits;  // number of positions
+inline constexpr std::uint64_t circle_size = std::uint64_t{1}
+                                             << position_bits;  // number of positions
 
 // Returns the position of `hash` on the circle.
 constexpr std::uint64_t position_of(std::uint64_t hash) {
@@ -34,7 +35,7 @@ public:
     // Returns the points of `after` by merging the differences into these points. The result equals
     // Points(after), but is faster to compute when few members differ.
     // REQUIRES: these are the points of `before`.
-    Points changed(const MemberSet& before, const MemberSet& after) const;
+    Points updated(const MemberSet& before, const MemberSet& after) const;
 
     std::size_t size() const { return points_.size(); }
     std::uint64_t position(std::size_t i) const { return points_[i] >> rank_bits; }
@@ -45,9 +46,9 @@ public:
     // Returns the index of the first point at or after `position`, wrapping around at the end.
     // REQUIRES: size() > 0
     std::size_t first_at(std::uint64_t position) const {
-        const std::uint64_t wanted = position << rank_bits;
+        const std::uint64_t target = position << rank_bits;
         std::size_t i = index_[position >> index_shift_];
-        while (i < points_.size() && points_[i] < wanted) {
+        while (i < points_.size() && points_[i] < target) {
             ++i;
         }
         return i < points_.size() ? i : 0;
@@ -60,12 +61,12 @@ private:
     static constexpr unsigned rank_bits = 64 - position_bits;
     static constexpr std::uint64_t rank_mask = (std::uint64_t{1} << rank_bits) - 1;
 
-    std::size_t stretch_of(std::uint64_t point) const {
+    std::size_t bucket_of(std::uint64_t point) const {
         return static_cast<std::size_t>(point >> rank_bits >> index_shift_);
     }
-    void scatter(const std::vector<std::uint64_t>& unsorted);
-    void index();
-    void size_index(std::size_t points);
+    void bucket_sort(const std::vector<std::uint64_t>& unsorted);
+    void build_index();
+    void resize_index(std::size_t points);
 
     std::vector<std::uint64_t> points_;
     // The index of the first point of each bucket. Positions in a bucket share their top bits.

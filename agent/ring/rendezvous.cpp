@@ -9,9 +9,9 @@ namespace muster::ring {
 namespace {
 
 // Computes the members' scores for one key.
-class Scores {
+class Scorer {
 public:
-    explicit Scores(std::uint64_t key) { append_u64(key, key_); }
+    explicit Scorer(std::uint64_t key) { append_u64(key, key_); }
 
     // REQUIRES: member.weight > 0
     std::uint64_t operator()(const Member& member) {
@@ -30,15 +30,15 @@ private:
 
 }  // namespace
 
-std::uint32_t highest(const MemberSet& set, std::uint64_t key) {
-    Scores score_of(key);
-    std::uint32_t best = nobody;
+std::uint32_t rendezvous_owner(const MemberSet& set, std::uint64_t key) {
+    Scorer score_of(key);
+    std::uint32_t best = no_rank;
     std::uint64_t best_score = 0;
     std::uint32_t rank = 0;
     for (const Member& member : set.members()) {
         if (member.weight > 0) {
             const std::uint64_t score = score_of(member);
-            if (best == nobody || score > best_score) {
+            if (best == no_rank || score > best_score) {
                 best = rank;
                 best_score = score;
             }
@@ -48,8 +48,8 @@ std::uint32_t highest(const MemberSet& set, std::uint64_t key) {
     return best;
 }
 
-std::vector<std::uint32_t> ranking(const MemberSet& set, std::uint64_t key) {
-    Scores score_of(key);
+std::vector<std::uint32_t> rendezvous_order(const MemberSet& set, std::uint64_t key) {
+    Scorer score_of(key);
     std::vector<std::pair<std::uint64_t, std::uint32_t>> scored;
     scored.reserve(set.members().size());
     std::uint32_t rank = 0;

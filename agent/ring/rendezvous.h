@@ -12,8 +12,8 @@ namespace muster::ring {
 
 // Returns the rank of the member with the highest score, or no_rank if no member has a positive
 // weight. `key` is the hash of the key.
-std::uint32_t highest(const MemberSet& set, std::uint64_t key);
+std::uint32_t rendezvous_owner(const MemberSet& set, std::uint64_t key);
 // Returns the ranks of all members with a positive weight, by descending score and then by name.
-std::vector<std::uint32_t> ranking(const MemberSet& set, std::uint64_t key);
+std::vector<std::uint32_t> rendezvous_order(const MemberSet& set, std::uint64_t key);
 
 }  // namespace muster::ring

@@ -12,10 +12,10 @@ namespace muster::ring {
 namespace {
 
 bool has_points(const MemberSet& set) {
-    return set.function().algorithm == Algorithm::Vnodes;
+    return set.placement().algorithm == Algorithm::Vnodes;
 }
 
-std::optional<Error> refuse(const MemberSet& set) {
+std::optional<Error> check_limits(const MemberSet& set) {
     const std::size_t members = set.members().size();
     if (members > max_members) {
         return Error{"the ring would have " + std::to_string(members) + " members, more than " +
@@ -40,13 +40,13 @@ Ring::Ring(SharedMembers set, Points points) : set_(std::move(set)), points_(std
         // Members of weight 0 are never candidates, so their zones must not be counted.
         const auto next = static_cast<std::uint32_t>(numbers.size());
         zones_.push_back(member.weight == 0 ? 0 : numbers.emplace(member.zone, next).first->second);
-        field_.members += member.weight > 0 ? 1U : 0U;
+        pool_.members += member.weight > 0 ? 1U : 0U;
     }
-    field_.distinct_zones = numbers.size();
+    pool_.distinct_zones = numbers.size();
 }
 
 Result<SharedRing> Ring::build(SharedMembers set) {
-    if (auto error = refuse(*set)) {
+    if (auto error = check_limits(*set)) {
         return *std::move(error);
     }
     Points points = has_points(*set) ? Points(*set) : Points();
@@ -57,37 +57,37 @@ Result<SharedRing> Ring::build(SharedMembers set, const Ring& before) {
     if (!has_points(*set) || !has_points(before.set())) {
         return build(std::move(set));
     }
-    if (auto error = refuse(*set)) {
+    if (auto error = check_limits(*set)) {
         return *std::move(error);
     }
-    Points points = before.points_.changed(before.set(), *set);
+    Points points = before.points_.updated(before.set(), *set);
     return SharedRing(new Ring(std::move(set), std::move(points)));
 }
 
 std::uint32_t Ring::owner(BytesView key) const {
     const std::uint64_t hash = xxh3_64(key);
     if (!has_points(*set_)) {
-        return highest(*set_, hash);
+        return rendezvous_owner(*set_, hash);
     }
-    return points_.size() == 0 ? nobody : points_.rank(points_.first_at(position_of(hash)));
+    return points_.size() == 0 ? no_rank : points_.rank(points_.first_at(position_of(hash)));
 }
 
-void Ring::owners(BytesView key, Wanted wanted, std::vector<std::uint32_t>& out) const {
-    Field field = field_;
-    field.zones = &zones_;
-    Choice choice(field, wanted, out);
+void Ring::owners(BytesView key, OwnerRequest request, std::vector<std::uint32_t>& out) const {
+    CandidatePool pool = pool_;
+    pool.zones = &zones_;
+    OwnerSelector selector(pool, request, out);
     const std::uint64_t hash = xxh3_64(key);
     if (!has_points(*set_)) {
-        for (const std::uint32_t rank : ranking(*set_, hash)) {
-            choice.offer(rank);
+        for (const std::uint32_t rank : rendezvous_order(*set_, hash)) {
+            selector.offer(rank);
         }
         return;
     }
-    if (choice.complete()) {
+    if (selector.complete()) {
         return;
     }
-    for (std::size_t i = points_.first_at(position_of(hash)); !choice.complete();) {
-        choice.offer(points_.rank(i));
+    for (std::size_t i = points_.first_at(position_of(hash)); !selector.complete();) {
+        selector.offer(points_.rank(i));
         i = i + 1 == points_.size() ? 0 : i + 1;
     }
 }
@@ -96,7 +96,7 @@ std::vector<std::uint64_t> Ring::shares() const {
     std::vector<std::uint64_t> shares(set_->members().size());
     if (!has_points(*set_)) {
         for (std::size_t rank = 0; rank < shares.size() && set_->total_weight() > 0; ++rank) {
-            shares[rank] = circle * set_->members()[rank].weight / set_->total_weight();
+            shares[rank] = circle_size * set_->members()[rank].weight / set_->total_weight();
         }
         return shares;
     }
@@ -108,7 +108,7 @@ std::vector<std::uint64_t> Ring::shares() const {
         next = points_.position(i) + 1;
     }
     if (points_.size() > 0) {
-        shares[points_.rank(0)] += circle - next;
+        shares[points_.rank(0)] += circle_size - next;
     }
     return shares;
 }

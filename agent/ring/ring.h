@@ -37,7 +37,7 @@ public:
     std::uint32_t owner(BytesView key) const;
     // Replaces `out` with the ranks of the key's owners, the primary owner first. There are fewer
     // than requested if the ring has too few members.
-    void owners(BytesView key, Wanted wanted, std::vector<std::uint32_t>& out) const;
+    void owners(BytesView key, OwnerRequest request, std::vector<std::uint32_t>& out) const;
     // Returns each rank's share of circle_size. With vnodes the shares are exact and sum to
     // circle_size. With rendezvous they are the expected values, weight / total weight, rounded
     // down.
@@ -52,7 +52,7 @@ private:
     SharedMembers set_;
     Points points_;
     std::vector<std::uint32_t> zones_;  // zone number by rank
-    Field field_;
+    CandidatePool pool_;
 };
 using SharedRing = std::shared_ptr<const Ring>;
 

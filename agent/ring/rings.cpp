@@ -7,81 +7,81 @@
 
 namespace muster::ring {
 
-Rings::Rings(std::vector<RingSettings> settings, TimePoint born) : born_(born) {
+Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) : start_time_(start_time) {
     if (settings.empty()) {
         settings.emplace_back();
     }
     for (RingSettings& each : settings) {
-        views_.emplace_back(std::move(each), born);
+        trackers_.emplace_back(std::move(each), start_time);
     }
 }
 
-void Rings::put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
-                bool drained) {
-    for (View& view : views_) {
-        view.put(now, name, standing, tags, drained);
+void Rings::update_member(TimePoint now, BytesView name, Eligibility eligibility,
+                          const cluster::Tags& tags, bool drained) {
+    for (Tracker& tracker : trackers_) {
+        tracker.update_member(now, name, eligibility, tags, drained);
     }
 }
 
-void Rings::joined() {
-    waits_ = false;
-    for (View& view : views_) {
-        view.joined();
+void Rings::on_join_finished() {
+    waiting_for_join_ = false;
+    for (Tracker& tracker : trackers_) {
+        tracker.on_join_finished();
     }
 }
 
 void Rings::configure(TimePoint now, std::vector<RingSettings> settings) {
     MUSTER_ASSERT(!settings.empty());
-    std::vector<View> views;
+    std::vector<Tracker> trackers;
     for (RingSettings& each : settings) {
-        const auto kept = std::find_if(views_.begin(), views_.end(), [&each](const View& view) {
-            return view.settings().name == each.name;
-        });
-        if (kept == views_.end()) {
-            views.emplace_back(std::move(each), born_);
+        const auto existing = std::find_if(
+            trackers_.begin(), trackers_.end(),
+            [&each](const Tracker& tracker) { return tracker.settings().name == each.name; });
+        if (existing == trackers_.end()) {
+            trackers.emplace_back(std::move(each), start_time_);
         } else {
-            views.push_back(std::move(*kept));
-            views.back().configure(now, std::move(each));
-            views_.erase(kept);
+            trackers.push_back(std::move(*existing));
+            trackers.back().configure(now, std::move(each));
+            trackers_.erase(existing);
         }
     }
-    views_ = std::move(views);
+    trackers_ = std::move(trackers);
 }
 
-void Rings::tick(TimePoint now, std::vector<Adoption>& adoptions) {
-    waits_ = waits_ && now < born_ + first_life;
-    if (waits_) {
+void Rings::tick(TimePoint now, std::vector<Change>& ring_changes) {
+    waiting_for_join_ = waiting_for_join_ && now < start_time_ + startup_period;
+    if (waiting_for_join_) {
         return;
     }
-    for (View& view : views_) {
-        view.tick(now, adoptions);
+    for (Tracker& tracker : trackers_) {
+        tracker.tick(now, ring_changes);
     }
 }
 
 TimePoint Rings::next_deadline() const {
-    if (waits_) {
-        return born_ + first_life;
+    if (waiting_for_join_) {
+        return start_time_ + startup_period;
     }
     TimePoint next = never;
-    for (const View& view : views_) {
-        next = std::min(next, view.next_deadline());
+    for (const Tracker& tracker : trackers_) {
+        next = std::min(next, tracker.next_deadline());
     }
     return next;
 }
 
-const View* Rings::find(BytesView name) const {
-    const auto found = std::find_if(views_.begin(), views_.end(), [name](const View& view) {
-        return view.settings().name == name;
-    });
-    return found == views_.end() ? nullptr : &*found;
+const Tracker* Rings::find(BytesView name) const {
+    const auto found =
+        std::find_if(trackers_.begin(), trackers_.end(),
+                     [name](const Tracker& tracker) { return tracker.settings().name == name; });
+    return found == trackers_.end() ? nullptr : &*found;
 }
 
 void Rings::check(TimePoint now) const {
-    if (waits_) {
+    if (waiting_for_join_) {
         return;
     }
-    for (const View& view : views_) {
-        view.check(now);
+    for (const Tracker& tracker : trackers_) {
+        tracker.check(now);
     }
 }
 

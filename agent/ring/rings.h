@@ -12,35 +12,35 @@ class Rings {
 public:
     // Creates the default ring if `settings` is empty.
     // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
-    Rings(std::vector<RingSettings> settings, TimePoint born);
+    Rings(std::vector<RingSettings> settings, TimePoint start_time);
 
     // Reports a member's current state to every ring. `tags` is read only if the member is
     // eligible.
-    void put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
-             bool drained);
+    void update_member(TimePoint now, BytesView name, Eligibility eligibility,
+                       const cluster::Tags& tags, bool drained);
     // Keeps all rings empty until on_join_finished() is called or startup_period has passed. An
     // agent that has not joined yet knows only itself and would otherwise own every key.
-    void wait_for_join() { waits_ = true; }
-    bool waits_for_join() const { return waits_; }
+    void wait_for_join() { waiting_for_join_ = true; }
+    bool waits_for_join() const { return waiting_for_join_; }
     // Call when this agent's first join has succeeded or failed, or if there is no member to join.
-    void joined();
+    void on_join_finished();
     // Applies reloaded settings. A ring whose name is unchanged keeps its members until the set
     // that is eligible under the new settings has settled. The caller must call update_member() for
     // every member before the next tick().
     void configure(TimePoint now, std::vector<RingSettings> settings);
 
-    void tick(TimePoint now, std::vector<Adoption>& adoptions);
+    void tick(TimePoint now, std::vector<Change>& ring_changes);
     TimePoint next_deadline() const;
 
     // Returns the trackers in configuration order. Never empty.
-    const std::vector<View>& all() const { return views_; }
-    const View* find(BytesView name) const;
+    const std::vector<Tracker>& all() const { return trackers_; }
+    const Tracker* find(BytesView name) const;
     void check(TimePoint now) const;
 
 private:
-    std::vector<View> views_;
-    TimePoint born_;
-    bool waits_ = false;
+    std::vector<Tracker> trackers_;
+    TimePoint start_time_;
+    bool waiting_for_join_ = false;
 };
 
 }  // namespace muster::ring

@@ -7,20 +7,20 @@ namespace muster::ring {
 namespace {
 
 // An error message, or nullopt if the value was accepted.
-using Refusal = std::optional<std::string>;
+using ParseError = std::optional<std::string>;
 
-Refusal take_number(const std::string& text, std::uint32_t most, std::uint32_t& out) {
+ParseError parse_number(const std::string& text, std::uint32_t max, std::uint32_t& out) {
     std::uint32_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > most) {
-        return "'" + text + "' is not possible (a whole number from 1 to " + std::to_string(most) +
+    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max) {
+        return "'" + text + "' is not possible (a whole number from 1 to " + std::to_string(max) +
                ")";
     }
     out = number;
     return std::nullopt;
 }
 
-Refusal take_name(const std::string& text, Bytes& out) {
+ParseError parse_name(const std::string& text, Bytes& out) {
     const auto allowed = [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                c == '-' || c == '_' || c == '.';
@@ -34,7 +34,7 @@ Refusal take_name(const std::string& text, Bytes& out) {
     return std::nullopt;
 }
 
-Refusal take_tag(const std::string& text, Bytes& out) {
+ParseError parse_tag(const std::string& text, Bytes& out) {
     if (text.empty()) {
         return "a tag needs a name";
     }
@@ -42,8 +42,8 @@ Refusal take_tag(const std::string& text, Bytes& out) {
     return std::nullopt;
 }
 
-Refusal take_filter(const std::vector<std::pair<std::string, std::string>>& filter,
-                    cluster::Tags& out) {
+ParseError parse_filter(const std::vector<std::pair<std::string, std::string>>& filter,
+                        cluster::Tags& out) {
     for (const auto& [tag, value] : filter) {
         if (tag.empty()) {
             return "a tag needs a name";
@@ -55,7 +55,7 @@ Refusal take_filter(const std::vector<std::pair<std::string, std::string>>& filt
     return std::nullopt;
 }
 
-Refusal take_algorithm(const std::string& text, Function& out) {
+ParseError parse_algorithm(const std::string& text, Placement& out) {
     for (const Algorithm algorithm : {Algorithm::Vnodes, Algorithm::Rendezvous}) {
         if (text == to_string(algorithm)) {
             out.algorithm = algorithm;
@@ -65,14 +65,14 @@ Refusal take_algorithm(const std::string& text, Function& out) {
     return "'" + text + "' is not an algorithm (vnodes or rendezvous)";
 }
 
-Refusal take_vnodes(const std::string& text, Function& out) {
+ParseError parse_vnodes(const std::string& text, Placement& out) {
     if (out.algorithm == Algorithm::Rendezvous) {
         return "rendezvous has no virtual nodes: leave it out, or use algorithm = \"vnodes\"";
     }
-    return take_number(text, max_vnodes, out.vnodes);
+    return parse_number(text, max_vnodes, out.vnodes);
 }
 
-Refusal take_settle(Duration settle, Duration& out) {
+ParseError parse_settle(Duration settle, Duration& out) {
     if (settle < Duration::zero() || settle > max_settle) {
         return "must be from 0s to 1m: a ring that never follows its members helps nobody";
     }
@@ -81,74 +81,74 @@ Refusal take_settle(Duration settle, Duration& out) {
 }
 
 // Parses optional fields and keeps the first error, prefixed with its key.
-class Taking {
+class FieldParser {
 public:
-    template <class Value, class Take>
-    void operator()(const char* key, const std::optional<Value>& value, Take take) {
-        if (!refusal && value) {
-            refusal = take(*value);
-            if (refusal) {
-                refusal = std::string(key) + ": " + *refusal;
+    template <class Value, class Parse>
+    void operator()(const char* key, const std::optional<Value>& value, Parse parse) {
+        if (!error && value) {
+            error = parse(*value);
+            if (error) {
+                error = std::string(key) + ": " + *error;
             }
         }
     }
 
-    Refusal refusal;
+    ParseError error;
 };
 
 }  // namespace
 
-bool RingSettings::passes(const cluster::Tags& member) const {
-    return std::all_of(filter.begin(), filter.end(), [&member](const auto& wanted) {
-        const auto found = member.find(wanted.first);
-        return found == member.end() ? wanted.second.empty() : found->second == wanted.second;
+bool RingSettings::matches_filter(const cluster::Tags& member) const {
+    return std::all_of(filter.begin(), filter.end(), [&member](const auto& required) {
+        const auto found = member.find(required.first);
+        return found == member.end() ? required.second.empty() : found->second == required.second;
     });
 }
 
-Result<RingSettings> settings_of(const RingText& text) {
+Result<RingSettings> settings_of(const RawRingSettings& text) {
     if (!text.name) {
         return Error{"a [[ring]] needs a name"};
     }
     RingSettings settings;
-    Taking take;
-    take("name", text.name, [&](const auto& value) { return take_name(value, settings.name); });
-    take("filter", text.filter,
-         [&](const auto& value) { return take_filter(value, settings.filter); });
-    take("algorithm", text.algorithm,
-         [&](const auto& value) { return take_algorithm(value, settings.function); });
-    take("vnodes", text.vnodes,
-         [&](const auto& value) { return take_vnodes(value, settings.function); });
-    take("replicas", text.replicas,
-         [&](const auto& value) { return take_number(value, max_replicas, settings.replicas); });
-    take("zone_tag", text.zone_tag,
-         [&](const auto& value) { return take_tag(value, settings.tags.zone); });
-    take("weight_tag", text.weight_tag,
-         [&](const auto& value) { return take_tag(value, settings.tags.weight); });
-    take("settle", text.settle,
-         [&](Duration value) { return take_settle(value, settings.settle); });
-    if (!take.refusal && settings.tags.weight == settings.tags.zone) {
-        take.refusal = "weight_tag: '" + settings.tags.weight + "' is its zone_tag as well";
+    FieldParser parse;
+    parse("name", text.name, [&](const auto& value) { return parse_name(value, settings.name); });
+    parse("filter", text.filter,
+          [&](const auto& value) { return parse_filter(value, settings.filter); });
+    parse("algorithm", text.algorithm,
+          [&](const auto& value) { return parse_algorithm(value, settings.placement); });
+    parse("vnodes", text.vnodes,
+          [&](const auto& value) { return parse_vnodes(value, settings.placement); });
+    parse("replicas", text.replicas,
+          [&](const auto& value) { return parse_number(value, max_replicas, settings.replicas); });
+    parse("zone_tag", text.zone_tag,
+          [&](const auto& value) { return parse_tag(value, settings.tags.zone); });
+    parse("weight_tag", text.weight_tag,
+          [&](const auto& value) { return parse_tag(value, settings.tags.weight); });
+    parse("settle", text.settle,
+          [&](Duration value) { return parse_settle(value, settings.settle); });
+    if (!parse.error && settings.tags.weight == settings.tags.zone) {
+        parse.error = "weight_tag: '" + settings.tags.weight + "' is its zone_tag as well";
     }
-    if (take.refusal) {
-        return Error{"ring '" + *text.name + "': " + *take.refusal};
+    if (parse.error) {
+        return Error{"ring '" + *text.name + "': " + *parse.error};
     }
-    if (settings.function.algorithm == Algorithm::Rendezvous) {
-        settings.function.vnodes = 0;
+    if (settings.placement.algorithm == Algorithm::Rendezvous) {
+        settings.placement.vnodes = 0;
     }
     return settings;
 }
 
-Result<std::vector<RingSettings>> rings_of(const std::vector<RingText>& texts) {
+Result<std::vector<RingSettings>> rings_of(const std::vector<RawRingSettings>& texts) {
     std::vector<RingSettings> rings;
-    for (const RingText& text : texts) {
+    for (const RawRingSettings& text : texts) {
         Result<RingSettings> ring = settings_of(text);
         if (!ring) {
             return ring.error();
         }
-        const bool known = std::any_of(rings.begin(), rings.end(), [&ring](const auto& other) {
+        const bool duplicate = std::any_of(rings.begin(), rings.end(), [&ring](const auto& other) {
             return other.name == ring->name;
         });
-        if (known) {
+        if (duplicate) {
             return Error{"ring '" + ring->name + "': there are two of this name"};
         }
         rings.push_back(*std::move(ring));

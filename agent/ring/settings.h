@@ -24,16 +24,16 @@ inline constexpr Duration max_settle = std::chrono::minutes(1);
 struct RingSettings {
     Bytes name = "default";
     cluster::Tags filter;  // required tag values; a missing tag counts as empty
-    Function function;
+    Placement placement;
     std::uint32_t replicas = 1;  // owners per key, unless the request specifies a number
     MemberTags tags;
     Duration settle = std::chrono::seconds(3);
 
-    bool passes(const cluster::Tags& member) const;
+    bool matches_filter(const cluster::Tags& member) const;
 };
 
 // A [[ring]] table from the configuration file, before validation.
-struct RingText {
+struct RawRingSettings {
     std::optional<std::string> name;
     std::optional<std::vector<std::pair<std::string, std::string>>> filter;  // tags and values
     std::optional<std::string> algorithm, vnodes, replicas, zone_tag, weight_tag;
@@ -41,9 +41,9 @@ struct RingText {
 };
 
 // Validates one ring. An error names the ring, the key and the allowed values.
-Result<RingSettings> settings_of(const RingText& text);
+Result<RingSettings> settings_of(const RawRingSettings& text);
 // Validates all rings of a configuration, and rejects duplicate names and more than max_rings.
 // Returns the default ring if `texts` is empty.
-Result<std::vector<RingSettings>> rings_of(const std::vector<RingText>& texts);
+Result<std::vector<RingSettings>> rings_of(const std::vector<RawRingSettings>& texts);
 
 }  // namespace muster::ring

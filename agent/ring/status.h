@@ -27,33 +27,33 @@ inline constexpr const char* status_query = "muster:ring";
 struct RingState {
     std::uint64_t in_use = 0;              // fingerprint
     std::optional<std::uint64_t> pending;  // fingerprint of the set that will be used next
-    Duration until{};                      // time until `pending` is used, if it is set
+    Duration pending_in{};                 // time until `pending` is used, if it is set
 
     bool operator==(const RingState&) const = default;
 };
 
-struct StatusAnswer {
+struct StatusResponse {
     std::map<Bytes, RingState, std::less<>> rings;
     std::vector<Bytes> held;    // members that the responder holds out
     std::size_t held_more = 0;  // number of held-out members that did not fit
 
-    bool operator==(const StatusAnswer&) const = default;
+    bool operator==(const StatusResponse&) const = default;
 };
 
 // Builds the response to a status query with the given payload.
-StatusAnswer answer_status(TimePoint now, const Rings& rings, BytesView payload,
-                           std::vector<Bytes> held);
+StatusResponse make_status_response(TimePoint now, const Rings& rings, BytesView payload,
+                                    std::vector<Bytes> held);
 // Returns a random delay for the response, so that the responses of many agents do not arrive
 // together. It is drawn from
 //
 //     [0, min(timeout / 4, members * 1 ms))
-Duration answer_delay(Duration timeout, std::size_t members, Random& random);
+Duration response_delay(Duration timeout, std::size_t members, Random& random);
 
 // Encodes a response in at most `limit` bytes. Rings get the space first, then held-out names.
 // Entries that do not fit are omitted.
-Bytes encode_status(const StatusAnswer& answer, std::size_t limit);
+Bytes encode_status(const StatusResponse& response, std::size_t limit);
 // Decodes a response. An error names the field, what was expected and what was found.
-Result<StatusAnswer> decode_status(BytesView payload);
+Result<StatusResponse> decode_status(BytesView payload);
 
 inline constexpr std::size_t max_held_names = 1024;  // limit when decoding a response
 
@@ -74,25 +74,25 @@ struct Agreement {
 };
 
 // Collects the responses to one status query.
-class Tally {
+class AgreementCount {
 public:
     // `expected` holds the alive members that have the muster tag. Serf agents do not know this
     // query and must not be reported as silent.
-    Tally(Bytes ring, std::set<Bytes, std::less<>> expected);
+    AgreementCount(Bytes ring, std::set<Bytes, std::less<>> expected);
 
     // Records a response. Further responses from the same member are ignored.
-    void take(BytesView from, BytesView payload);
+    void add_response(BytesView from, BytesView payload);
     // Returns true once every expected member has responded.
     bool complete() const { return waiting_.empty(); }
     // Returns the expected members that have not responded.
     const std::set<Bytes, std::less<>>& silent() const { return waiting_; }
     // Compares the responses with the fingerprint that this agent currently uses.
-    Agreement finish(std::uint64_t ours) const;
+    Agreement finish(std::uint64_t local_fingerprint) const;
 
 private:
     Bytes ring_;
     std::set<Bytes, std::less<>> waiting_;
-    std::map<Bytes, Result<StatusAnswer>, std::less<>> answers_;
+    std::map<Bytes, Result<StatusResponse>, std::less<>> responses_;
 };
 
 }  // namespace muster::ring

@@ -7,50 +7,50 @@
 
 namespace muster::ring {
 
-View::View(RingSettings settings, TimePoint born)
+Tracker::Tracker(RingSettings settings, TimePoint start_time)
     : settings_(std::move(settings)),
-      settled_from_(born + first_life),
-      in_use_(std::make_shared<const MemberSet>(settings_.function, std::vector<Member>())),
-      since_(born) {}
+      startup_end_(start_time + startup_period),
+      in_use_(std::make_shared<const MemberSet>(settings_.placement, std::vector<Member>())),
+      since_(start_time) {}
 
 // ---- Inputs ----
 
-void View::put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
-               bool drained) {
+void Tracker::update_member(TimePoint now, BytesView name, Eligibility eligibility,
+                            const cluster::Tags& tags, bool drained) {
     const auto position = eligible_.find(name);
-    if (standing == Standing::Here && settings_.passes(tags)) {
+    if (eligibility == Eligibility::Eligible && settings_.matches_filter(tags)) {
         Member member = member_of(name, tags, settings_.tags, drained);
         if (position == eligible_.end()) {
             eligible_.emplace(Bytes(name), std::move(member));
-            changed(now);
+            record_change(now);
         } else if (position->second != member) {
             position->second = std::move(member);
-            changed(now);
+            record_change(now);
         }
         return;
     }
     if (position != eligible_.end()) {
         eligible_.erase(position);
-        changed(now);
+        record_change(now);
     }
     // This also covers a member that failed earlier and is still in use.
-    if (standing == Standing::Left && in_use_->find(name) != nobody) {
+    if (eligibility == Eligibility::Left && in_use_->find(name) != no_rank) {
         left_.emplace(name);
-        changed(now);
+        record_change(now);
     }
 }
 
-void View::joined() {
-    at_once_ = true;
+void Tracker::on_join_finished() {
+    apply_immediately_ = true;
 }
 
-void View::configure(TimePoint now, RingSettings settings) {
+void Tracker::configure(TimePoint now, RingSettings settings) {
     settings_ = std::move(settings);
     eligible_.clear();
-    changed(now);
+    record_change(now);
 }
 
-void View::changed(TimePoint now) {
+void Tracker::record_change(TimePoint now) {
     if (first_change_ == never) {
         first_change_ = now;
     }
@@ -59,37 +59,37 @@ void View::changed(TimePoint now) {
 
 // ---- Timing ----
 
-TimePoint View::settled_at() const {
+TimePoint Tracker::settled_at() const {
     if (first_change_ == never) {
         return never;
     }
-    if (at_once_) {
+    if (apply_immediately_) {
         return last_change_;
     }
-    if (last_change_ < settled_from_) {
-        return std::max(last_change_, since_ + breath);
+    if (last_change_ < startup_end_) {
+        return std::max(last_change_, since_ + min_change_interval);
     }
     return std::min(last_change_ + settings_.settle,
-                    first_change_ + longest_unquiet * settings_.settle);
+                    first_change_ + max_settle_factor * settings_.settle);
 }
 
-TimePoint View::next_deadline() const {
-    return left_.empty() ? settled_at() : std::min(settled_at(), since_ + breath);
+TimePoint Tracker::next_deadline() const {
+    return left_.empty() ? settled_at() : std::min(settled_at(), since_ + min_change_interval);
 }
 
-void View::tick(TimePoint now, std::vector<Adoption>& adoptions) {
+void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
     if (settled_at() <= now) {
-        adopt(now, eligible_now(), adoptions);
+        apply(now, eligible_now(), ring_changes);
         first_change_ = last_change_ = never;
         left_.clear();
-    } else if (since_ + breath <= now) {
-        drop_left(now, adoptions);
+    } else if (since_ + min_change_interval <= now) {
+        drop_left(now, ring_changes);
     }
-    at_once_ = false;
+    apply_immediately_ = false;
 }
 
 // Removes the members that left from the set in use. Other pending changes keep waiting.
-void View::drop_left(TimePoint now, std::vector<Adoption>& adoptions) {
+void Tracker::drop_left(TimePoint now, std::vector<Change>& ring_changes) {
     std::erase_if(left_, [this](const Bytes& name) { return eligible_.count(name) > 0; });
     if (left_.empty()) {
         return;
@@ -97,27 +97,27 @@ void View::drop_left(TimePoint now, std::vector<Adoption>& adoptions) {
     std::vector<Member> members = in_use_->members();
     std::erase_if(members, [this](const Member& member) { return left_.count(member.name) > 0; });
     left_.clear();
-    adopt(now, std::make_shared<const MemberSet>(in_use_->function(), std::move(members)),
-          adoptions);
+    apply(now, std::make_shared<const MemberSet>(in_use_->placement(), std::move(members)),
+          ring_changes);
     if (in_use_is_eligible()) {
         first_change_ = last_change_ = never;
     }
 }
 
 // Returns whether eligible_now() would equal the set in use, without building it.
-bool View::in_use_is_eligible() const {
-    return in_use_->function() == settings_.function &&
+bool Tracker::in_use_is_eligible() const {
+    return in_use_->placement() == settings_.placement &&
            std::equal(eligible_.begin(), eligible_.end(), in_use_->members().begin(),
                       in_use_->members().end(), [](const auto& entry, const Member& member) {
                           return entry.second == member;
                       });
 }
 
-void View::adopt(TimePoint now, SharedMembers after, std::vector<Adoption>& adoptions) {
+void Tracker::apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes) {
     if (*after == *in_use_) {
         return;
     }
-    adoptions.push_back({settings_.name, in_use_, after});
+    ring_changes.push_back({settings_.name, in_use_, after});
     in_use_ = std::move(after);
     since_ = now;
     ++changes_;
@@ -125,33 +125,33 @@ void View::adopt(TimePoint now, SharedMembers after, std::vector<Adoption>& adop
 
 // ---- Accessors ----
 
-SharedMembers View::eligible_now() const {
+SharedMembers Tracker::eligible_now() const {
     std::vector<Member> members;
     members.reserve(eligible_.size());
     for (const auto& [name, member] : eligible_) {
         members.push_back(member);
     }
-    return std::make_shared<const MemberSet>(settings_.function, std::move(members));
+    return std::make_shared<const MemberSet>(settings_.placement, std::move(members));
 }
 
-SharedMembers View::pending() const {
+SharedMembers Tracker::pending() const {
     if (first_change_ == never || in_use_is_eligible()) {
         return nullptr;
     }
     return eligible_now();
 }
 
-void View::check(TimePoint now) const {
+void Tracker::check(TimePoint now) const {
     MUSTER_ASSERT((first_change_ == never) == (last_change_ == never));
-    MUSTER_ASSERT(!at_once_);
+    MUSTER_ASSERT(!apply_immediately_);
     if (first_change_ == never) {
         MUSTER_ASSERT(left_.empty());
         MUSTER_ASSERT(in_use_is_eligible());
     } else {
         MUSTER_ASSERT(next_deadline() > now);
-        MUSTER_ASSERT(
-            next_deadline() <=
-            std::max(first_change_ + longest_unquiet * settings_.settle, since_ + breath));
+        MUSTER_ASSERT(next_deadline() <=
+                      std::max(first_change_ + max_settle_factor * settings_.settle,
+                               since_ + min_change_interval));
     }
 }
 

@@ -27,41 +27,41 @@
 namespace muster::ring {
 
 // Whether a member may be in a ring, according to this agent's view.
-enum class Standing : std::uint8_t {
-    Here,  // alive or suspect, and neither leaving nor held out
-    Left,  // leaving or left, gracefully or by force-leave
-    Gone,  // failed, held out or unknown
+enum class Eligibility : std::uint8_t {
+    Eligible,     // alive or suspect, and neither leaving nor held out
+    Left,         // leaving or left, gracefully or by force-leave
+    Unavailable,  // failed, held out or unknown
 };
 
 // For this long after starting, an agent is still discovering members and applies changes
 // immediately.
-inline constexpr Duration first_life = std::chrono::seconds(10);
+inline constexpr Duration startup_period = std::chrono::seconds(10);
 // Continuous churn delays a change by at most this many times `settle`.
-inline constexpr int longest_unquiet = 5;
+inline constexpr int max_settle_factor = 5;
 // The minimum interval between immediate changes. It batches members that arrive one by one, so
 // that thousands of them do not produce thousands of sets.
-inline constexpr Duration breath = std::chrono::milliseconds(50);
+inline constexpr Duration min_change_interval = std::chrono::milliseconds(50);
 
-class View {
+class Tracker {
 public:
     // Starts with an empty set. Members reported before the first tick() are applied by that tick.
     // `start_time` is when this agent started.
-    View(RingSettings settings, TimePoint born);
+    Tracker(RingSettings settings, TimePoint start_time);
 
     // ---- Inputs: each may cause a Change at the next tick() ----
 
     // Reports a member's current state. `tags` is read only if the member is eligible.
-    void put(TimePoint now, BytesView name, Standing standing, const cluster::Tags& tags,
-             bool drained);
+    void update_member(TimePoint now, BytesView name, Eligibility eligibility,
+                       const cluster::Tags& tags, bool drained);
     // Call when this agent's first join has succeeded or failed. The next tick() applies the
     // eligible set without waiting.
-    void joined();
+    void on_join_finished();
     // Applies reloaded settings. The caller must then call update_member() for every member.
     void configure(TimePoint now, RingSettings settings);
 
     // Applies the changes that are due and appends them to `ring_changes`. Call after each input
     // and at next_deadline().
-    void tick(TimePoint now, std::vector<Adoption>& adoptions);
+    void tick(TimePoint now, std::vector<Change>& ring_changes);
     // Returns when the next change is due, or `never`. A time in the past means the next tick().
     TimePoint next_deadline() const;
 
@@ -81,17 +81,17 @@ public:
     void check(TimePoint now) const;
 
 private:
-    void changed(TimePoint now);
+    void record_change(TimePoint now);
     // Returns when the whole eligible set is due to be applied. Members that left are dropped
     // earlier.
     TimePoint settled_at() const;
-    void drop_left(TimePoint now, std::vector<Adoption>& adoptions);
-    void adopt(TimePoint now, SharedMembers after, std::vector<Adoption>& adoptions);
+    void drop_left(TimePoint now, std::vector<Change>& ring_changes);
+    void apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes);
     SharedMembers eligible_now() const;
     bool in_use_is_eligible() const;
 
     RingSettings settings_;
-    TimePoint settled_from_;  // changes before this time are applied immediately
+    TimePoint startup_end_;  // changes before this time are applied immediately
     std::map<Bytes, Member, std::less<>> eligible_;
     std::set<Bytes, std::less<>> left_;  // members to drop from the set in use
     SharedMembers in_use_;
@@ -99,7 +99,7 @@ private:
     std::uint64_t changes_ = 0;
     TimePoint first_change_ = never;  // earliest unapplied change; `never` if there is none
     TimePoint last_change_ = never;
-    bool at_once_ = true;
+    bool apply_immediately_ = true;
 };
 
 }  // namespace muster::ring

@@ -39,18 +39,19 @@ std::optional<Error> Discovery::open(const Endpoint& bound,
     if (const Result<net::AdvertiseChoice> choice = address_->choose(); !choice)
         return choice.error();
     const bool dual_stack = !bound.is_ipv4() && bound.is_wildcard();
-    resolver_.emplace(loop_.io(), net::Reach{bound.is_ipv4() || dual_stack, !bound.is_ipv4()},
+    resolver_.emplace(loop_.io(),
+                      net::AddressFamilies{bound.is_ipv4() || dual_stack, !bound.is_ipv4()},
                       bound.port());
     return std::nullopt;
 }
 
 void Discovery::restore_address(const Endpoint& previous) {
     if (!std::all_of(seeds_.begin(), seeds_.end(), is_ip_address))
-        address_->recall(previous);
+        address_->restore(previous);
 }
 
 void Discovery::start(TimePoint now) {
-    if (address_->follows())
+    if (address_->is_automatic())
         next_address_check_ = now + address_check_interval;
 }
 
@@ -93,12 +94,12 @@ void Discovery::on_seeds_resolved(const std::vector<net::Resolved>& seeds) {
     const bool all_resolved = unresolved_seeds_.empty() && seeds.size() == seeds_.size();
     address_->set_seeds(endpoints);
     if (all_resolved)
-        address_->know_all_seeds();
+        address_->on_seeds_resolved();
     check_address();
     std::vector<Endpoint> peers;
     for (const net::Resolved& seed : seeds) {
         const std::vector<Endpoint> others =
-            address_->others_behind(seed.endpoints, /*is_name=*/!is_ip_address(seed.seed));
+            address_->exclude_self(seed.endpoints, /*is_name=*/!is_ip_address(seed.seed));
         peers.insert(peers.end(), others.begin(), others.end());
     }
     all_seeds_are_self_ = all_resolved && !endpoints.empty() && peers.empty();
@@ -106,16 +107,16 @@ void Discovery::on_seeds_resolved(const std::vector<net::Resolved>& seeds) {
 }
 
 void Discovery::on_peer_reached(const Endpoint& peer) {
-    if (address_->answered(peer))
+    if (address_->record_response(peer))
         check_address();
 }
 
 void Discovery::check_address() {
-    if (!address_->follows())
+    if (!address_->is_automatic())
         return;
     next_address_check_ = loop_.now() + address_check_interval;
     const Endpoint before = address_->choice().endpoint;
-    const std::optional<net::AdvertiseChoice> choice = address_->look_again();
+    const std::optional<net::AdvertiseChoice> choice = address_->refresh();
     if (!choice)
         return;
     log_.warn("advertising " + choice->endpoint.plain().to_string() + " from now on (" +
@@ -126,7 +127,7 @@ void Discovery::check_address() {
 }
 
 std::vector<std::string> Discovery::silent_seeds(bool alone) const {
-    const auto& failures = driver_.node().silent_seeds();
+    const auto& failures = driver_.node().unreachable_seeds();
     const auto responds = [&](const Endpoint& endpoint) {
         return !address_->is_self(endpoint) &&
                std::none_of(failures.begin(), failures.end(),

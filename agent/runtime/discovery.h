@@ -40,7 +40,7 @@ public:
                  std::function<void(std::vector<net::Resolved>)> done);
     void on_peer_reached(const Endpoint& peer);
 
-    const Advertised& address() const { return *address_; }
+    const net::AdvertiseAddress& address() const { return *address_; }
     // Returns whether there is no peer to join: there are no seeds, or all of them are this agent.
     bool has_no_peers() const { return seeds_.empty() || all_seeds_are_self_; }
     // Returns "SEED: ERROR" for each seed whose last lookup failed.
@@ -60,7 +60,7 @@ private:
     const std::vector<std::string> seeds_;
 
     std::optional<net::Resolver> resolver_;
-    std::optional<Advertised> address_;
+    std::optional<net::AdvertiseAddress> address_;
     TimePoint next_address_check_ = never;
     bool resolving_ = false;
     bool all_seeds_are_self_ = false;

@@ -75,7 +75,7 @@ void EventLoop::rearm() {
 
 void EventLoop::begin_tick() {
     const TimePoint began = now();
-    lag_.note(began, std::exchange(armed_for_, began));
+    lag_.record(began, std::exchange(armed_for_, began));
 }
 
 Duration EventLoop::overdue() const {

@@ -46,10 +46,10 @@ public:
     void begin_tick();
     // Returns how long ago the timer should have fired, or zero.
     Duration overdue() const;
-    const LoopLag& lag() const { return lag_; }
+    const diagnostics::LoopLag& lag() const { return lag_; }
 
     asio::io_context& io() { return *io_; }
-    net::Clock& clock() const { return clock_; }
+    os::Clock& clock() const { return clock_; }
     TimePoint now() const { return clock_.now(); }
 
 private:
@@ -57,10 +57,10 @@ private:
 
     const std::function<TimePoint()> next_deadline_;
     const std::unique_ptr<asio::io_context> io_;
-    mutable net::Clock clock_;
+    mutable os::Clock clock_;
     net::Timer timer_;
     TimePoint armed_for_ = never;
-    LoopLag lag_;
+    diagnostics::LoopLag lag_;
     std::vector<std::shared_ptr<Watch>> watches_;
 };
 

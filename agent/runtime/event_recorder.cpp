@@ -27,7 +27,7 @@ std::string election_log_line(const election::Event& event) {
     return "";
 }
 
-std::string ring_log_line(const ring::Adoption& change) {
+std::string ring_log_line(const ring::Change& change) {
     const std::size_t members = change.after->members().size();
     return "ring " + change.ring + ": " + std::to_string(members) +
            (members == 1 ? " member" : " members") + ", fingerprint " +
@@ -53,26 +53,26 @@ void EventRecorder::record_start(const std::string& version) {
 void EventRecorder::record(const MemberEvent& event) {
     history::Change change = history::change_of(event);
     log_.write(event.kind == MemberEvent::Kind::Failed ? LogLevel::Warn : LogLevel::Info,
-               describe(event, driver_.node().name()), fields_of(change));
+               events::describe(event, driver_.node().name()), events::log_fields_of(change));
     append(std::move(change));
     bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_member_event(event); });
 }
 
 void EventRecorder::record(const NameConflict& conflict) {
     history::Change change = history::change_of(conflict);
-    notices_.write({Notice::Level::Error, describe(conflict, driver_.node().name())},
-                   fields_of(change));
+    notices_.write({Notice::Level::Error, events::describe(conflict, driver_.node().name())},
+                   events::log_fields_of(change));
     append(std::move(change));
 }
 
-void EventRecorder::record(const cluster::HeardEvent& event) {
+void EventRecorder::record(const cluster::IncomingEvent& event) {
     notices_.write({Notice::Level::Debug, "heard the user event " + event.name + " (" +
                                               std::to_string(event.payload.size()) + " bytes)"});
     append(history::change_of(event));
     bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_user_event(event); });
 }
 
-void EventRecorder::record(const cluster::HeardQuery& query) {
+void EventRecorder::record(const cluster::IncomingQuery& query) {
     notices_.write(
         {Notice::Level::Debug, "heard the query " + query.name + " of " +
                                    (query.source.empty() ? "an old agent" : query.source)});
@@ -84,17 +84,17 @@ void EventRecorder::record(const election::Event& event) {
     const bool is_loss = event.kind == Kind::LeaderLost || event.kind == Kind::QuorumLost;
     history::Change change = history::change_of(event);
     log_.write(is_loss ? LogLevel::Warn : LogLevel::Info, election_log_line(event),
-               fields_of(change));
+               events::log_fields_of(change));
     append(std::move(change));
     bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_leadership(event); });
 }
 
-void EventRecorder::record(const ring::Adoption& change) {
+void EventRecorder::record(const ring::Change& change) {
     log_.info(ring_log_line(change));
     append(history::change_of(change));
 }
 
-void EventRecorder::record(const api::Turnout& reachability) {
+void EventRecorder::record(const events::Reachability& reachability) {
     const bool too_few = reachability.fewer_than_half();
     const std::string counts = std::to_string(reachability.alive) + " of " +
                                std::to_string(reachability.known) + " known members are reachable";

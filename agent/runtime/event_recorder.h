@@ -17,20 +17,20 @@ namespace muster {
 
 class EventRecorder {
 public:
-    EventRecorder(const NodeDriver& driver, Log& log, NoticeLog& notices, Journaling& journal,
+    EventRecorder(const NodeDriver& driver, Log& log, NoticeLog& notices, journal::Journal& journal,
                   events::EventBus& bus)
         : driver_(driver), log_(log), notices_(notices), journal_(journal), bus_(bus) {}
 
     void record_start(const std::string& version);
     void record(const MemberEvent& event);
     void record(const NameConflict& conflict);
-    void record(const cluster::HeardEvent& event);
+    void record(const cluster::IncomingEvent& event);
     // Queries are not journaled.
-    void record(const cluster::HeardQuery& query);
+    void record(const cluster::IncomingQuery& query);
     void record(const election::Event& event);
     // Does not publish the change. RingController does, once it knows how many keys moved.
-    void record(const ring::Adoption& change);
-    void record(const api::Turnout& reachability);
+    void record(const ring::Change& change);
+    void record(const events::Reachability& reachability);
 
 private:
     void append(history::Change change);
@@ -38,7 +38,7 @@ private:
     const NodeDriver& driver_;
     Log& log_;
     NoticeLog& notices_;
-    Journaling& journal_;
+    journal::Journal& journal_;
     events::EventBus& bus_;
 };
 

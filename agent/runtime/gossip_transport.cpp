@@ -73,19 +73,20 @@ void GossipTransport::receive_waiting() {
 
 void GossipTransport::on_datagram(TimePoint now, const Endpoint& from, BytesView datagram) {
     const swim::Opened opened = seal_.open_packet(datagram);
-    if (opened.fault)
-        return reject_datagram(now, from, *opened.fault);
+    if (opened.reject_reason)
+        return reject_datagram(now, from, *opened.reject_reason);
     if (!decrypt_failures_.empty())
-        decrypt_failures_.opened(from);
+        decrypt_failures_.record_success(from);
     driver_.receive(now, from, opened.content);
 }
 
-void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from, swim::Fault reason) {
+void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
+                                      swim::RejectReason reason) {
     driver_.count_rejected(reason);
-    if (reason == swim::Fault::Decrypt)
-        decrypt_failures_.count(now, from);
+    if (reason == swim::RejectReason::Decrypt)
+        decrypt_failures_.record_failure(now, from);
     notices_.warn("a packet from " + from.to_string() +
-                  (reason == swim::Fault::Decrypt
+                  (reason == swim::RejectReason::Decrypt
                        ? " was refused: none of our keys opens it (is its key current?)"
                        : " was refused: it carries another label"));
 }
@@ -102,18 +103,19 @@ void GossipTransport::stream_failed(TimePoint now, swim::StreamId id, const Endp
     driver_.stream_failed(now, id, error);
 }
 
-void GossipTransport::stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
-                                     const swim::StreamFault& error) {
-    if (id.inbound && error.fault == swim::Fault::Decrypt) {
+void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const Endpoint& from,
+                                      const swim::StreamError& error) {
+    if (id.inbound && error.reason == swim::RejectReason::Decrypt) {
         // A stream's source port is ephemeral, so the sender is identified by its host.
-        const auto sender = only_member_at(from, driver_.members());
-        decrypt_failures_.count(now, sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
+        const auto sender = diagnostics::only_member_at(from, driver_.members());
+        decrypt_failures_.record_failure(now,
+                                         sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
     }
     notices_.warn("a stream from " + from.to_string() + " was refused: " + error.detail);
     driver_.stream_rejected(now, id, error);
 }
 
-void GossipTransport::stream_mislabelled(const Endpoint& from, swim::Fault reason) {
+void GossipTransport::stream_mislabelled(const Endpoint& from, swim::RejectReason reason) {
     driver_.count_rejected(reason);
     notices_.warn("a stream from " + from.to_string() + " was refused: it carries another label");
 }

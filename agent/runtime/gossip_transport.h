@@ -18,7 +18,7 @@
 
 namespace muster {
 
-class GossipTransport final : private net::StreamUser {
+class GossipTransport final : private net::StreamHandler {
 public:
     // `on_peer_reached` is called when a peer responds on a stream that this agent opened.
     GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog& notices, swim::Seal& seal,
@@ -39,25 +39,25 @@ public:
     const Endpoint& bound() const { return bound_; }
     const net::UdpCounters& udp_counters() const { return udp_.counters(); }
     const net::StreamCounters& stream_counters() const { return streams_.counters(); }
-    const Undeciphered& decrypt_failures() const { return decrypt_failures_; }
+    const diagnostics::DecryptFailures& decrypt_failures() const { return decrypt_failures_; }
 
 private:
     void on_datagram(TimePoint now, const Endpoint& from, BytesView datagram);
-    void reject_datagram(TimePoint now, const Endpoint& from, swim::Fault reason);
+    void reject_datagram(TimePoint now, const Endpoint& from, swim::RejectReason reason);
 
     void stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                         const swim::StreamMessage& message) override;
     void stream_failed(TimePoint now, swim::StreamId id, const Endpoint& to,
                        const std::string& error) override;
-    void stream_refused(TimePoint now, swim::StreamId id, const Endpoint& from,
-                        const swim::StreamFault& error) override;
-    void stream_mislabelled(const Endpoint& from, swim::Fault reason) override;
+    void stream_rejected(TimePoint now, swim::StreamId id, const Endpoint& from,
+                         const swim::StreamError& error) override;
+    void stream_mislabelled(const Endpoint& from, swim::RejectReason reason) override;
 
     NodeDriver& driver_;
     NoticeLog& notices_;
     swim::Seal& seal_;
     const std::function<void(const Endpoint&)> on_peer_reached_;
-    Undeciphered decrypt_failures_;
+    diagnostics::DecryptFailures decrypt_failures_;
     net::Udp udp_;
     net::Streams streams_;
     Endpoint bound_;

@@ -11,17 +11,17 @@ constexpr Duration min_reachability_interval = std::chrono::seconds(1);
 
 }  // namespace
 
-bool can_elect(const election::LeaderView& status) {
-    return status.missing.empty() && !status.unfounded;
+bool can_elect(const election::LeaderStatus& status) {
+    return status.missing.empty() && !status.awaiting_bootstrap;
 }
 
-std::vector<std::string> unreachable_voters(const election::LeaderView& status, BytesView self) {
+std::vector<std::string> unreachable_voters(const election::LeaderStatus& status, BytesView self) {
     std::vector<std::string> names;
     bool is_voter = false;
-    for (const election::LeaderView::VoterSeen& voter : status.voters) {
+    for (const election::LeaderStatus::VoterStatus& voter : status.voters) {
         is_voter = is_voter || voter.name == self;
         if (!voter.reachable)
-            names.push_back(in_words(voter.name));
+            names.push_back(events::quote_name(voter.name));
     }
     return is_voter ? names : std::vector<std::string>{};
 }
@@ -37,26 +37,27 @@ void HealthMonitor::tick(TimePoint now) {
 void HealthMonitor::check_reachability(TimePoint now) {
     next_reachability_check_ = now + min_reachability_interval;
     checked_index_ = driver_.node().index();
-    if (const std::optional<api::Turnout> crossing = partition_.look(now, driver_.reachability()))
+    if (const std::optional<events::Reachability> crossing =
+            partition_.check(now, driver_.reachability()))
         recorder_.record(*crossing);
 }
 
 void HealthMonitor::sample(TimePoint now) {
-    const election::LeaderView status = driver_.leader();
-    window_.note_voters(now, can_elect(status),
-                        unreachable_voters(status, driver_.node().name()).empty());
+    const election::LeaderStatus status = driver_.leader();
+    window_.record_voters(now, can_elect(status),
+                          unreachable_voters(status, driver_.node().name()).empty());
     // A non-voter's list of voters may be stale or still empty. Looking the leader up refreshes it.
     const bool leader_unknown = status.mode == election::Mode::Quorum && !status.leader;
     if (leader_unknown || !can_elect(status))
-        driver_.leader_request(election::AskLeader{}, [](const election::Answer& /*reply*/) {});
-    window_.look(now, loop_.clock().wall(now), counters());
+        driver_.leader_request(election::QueryLeader{}, [](const election::Reply& /*reply*/) {});
+    window_.sample(now, loop_.clock().wall(now), counters());
 }
 
-Counters HealthMonitor::counters() const {
+diagnostics::HealthCounters HealthMonitor::counters() const {
     const NodeStats stats = driver_.node().stats();
     return {stats.probes.begun,  stats.probes.failed, stats.refutations,
             stats.stalls,        log_.dropped(),      journal_.lost(),
-            stats.missed_events, stats.exchanges,     stats.exchanges_failed};
+            stats.missed_events, stats.push_pulls,    stats.push_pulls_failed};
 }
 
 }  // namespace muster

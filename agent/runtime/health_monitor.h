@@ -19,41 +19,43 @@
 
 namespace muster {
 
-bool can_elect(const election::LeaderView& status);
+bool can_elect(const election::LeaderStatus& status);
 // Returns the quoted names of the unreachable voters. Returns none unless `self` is a voter,
 // because only a voter observes the others directly.
-std::vector<std::string> unreachable_voters(const election::LeaderView& status, BytesView self);
+std::vector<std::string> unreachable_voters(const election::LeaderStatus& status, BytesView self);
 
 class HealthMonitor {
 public:
     HealthMonitor(const EventLoop& loop, NodeDriver& driver, EventRecorder& recorder,
-                  const Log& log, const Journaling& journal)
+                  const Log& log, const journal::Journal& journal)
         : loop_(loop), driver_(driver), recorder_(recorder), log_(log), journal_(journal) {}
 
     // Reachability is not judged before `settled`, while members are still being found again.
-    void start(TimePoint settled) { partition_.judge_from(settled); }
+    void start(TimePoint settled) { partition_.enable_at(settled); }
     void tick(TimePoint now);
-    void on_conflict(const NameConflict& conflict) { window_.note(loop_.now(), conflict); }
+    void on_conflict(const NameConflict& conflict) {
+        window_.record_conflict(loop_.now(), conflict);
+    }
 
-    const Checkup& window() const { return window_; }
+    const diagnostics::HealthWindow& window() const { return window_; }
     // Returns how much each counter has risen recently.
-    Counters recent_counters() const { return window_.recent(counters()); }
+    diagnostics::HealthCounters recent_counters() const { return window_.recent(counters()); }
     // Returns since when fewer than half of the known members have been reachable.
     const std::optional<TimePoint>& partitioned_since() const { return partition_.since(); }
 
 private:
     void check_reachability(TimePoint now);
     void sample(TimePoint now);
-    Counters counters() const;
+    diagnostics::HealthCounters counters() const;
 
     const EventLoop& loop_;
     NodeDriver& driver_;
     EventRecorder& recorder_;
     const Log& log_;
-    const Journaling& journal_;
+    const journal::Journal& journal_;
 
-    Checkup window_;
-    Missing partition_;
+    diagnostics::HealthWindow window_;
+    diagnostics::PartitionDetector partition_;
     TimePoint next_reachability_check_{};
     std::uint64_t checked_index_ = 0;  // the view's index at the last reachability check
 };

@@ -7,7 +7,7 @@ namespace muster {
 
 namespace {
 
-bool has_quorum(const election::LeaderView& status) {
+bool has_quorum(const election::LeaderStatus& status) {
     return status.needed > 0 && status.reachable >= status.needed;
 }
 
@@ -24,7 +24,7 @@ hooks::Caller hook_caller(const NodeDriver& driver, const Bytes& name,
     if (!driver.has_node())
         return caller;
     caller.tags = driver.node().tags();
-    const election::LeaderView status = driver.leader();
+    const election::LeaderStatus status = driver.leader();
     if (const auto presumed = status.presumed()) {
         caller.leader = presumed->name;
         caller.term = presumed->term;
@@ -35,14 +35,14 @@ hooks::Caller hook_caller(const NodeDriver& driver, const Bytes& name,
 }
 
 hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate) {
-    const election::LeaderView status = driver.leader();
+    const election::LeaderStatus status = driver.leader();
     const bool by_quorum = status.mode == election::Mode::Quorum;
     hooks::Conditions conditions;
-    conditions.leads = status.self;
+    conditions.is_leader = status.self;
     // An agent that cannot become leader need not wait to learn who is. A member of the voter set
     // can, even if it is no longer configured to vote.
     const bool is_voter = std::any_of(status.voters.begin(), status.voters.end(),
-                                      [&](const election::LeaderView::VoterSeen& voter) {
+                                      [&](const election::LeaderStatus::VoterStatus& voter) {
                                           return voter.name == driver.node().name();
                                       });
     conditions.leader_known =
@@ -50,9 +50,9 @@ hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate) {
     conditions.quorum = by_quorum && has_quorum(status);
     // Suspects count as unreachable, because after a partition members fail only one by one.
     const NodeStats stats = driver.node().stats();
-    api::Turnout reachability = driver.reachability();
+    events::Reachability reachability = driver.reachability();
     reachability.alive -= std::min(reachability.alive, stats.suspect);
-    conditions.hears_nobody = stats.hears_nobody;
+    conditions.isolated = stats.may_be_isolated;
     conditions.majority = !reachability.fewer_than_half();
     return conditions;
 }

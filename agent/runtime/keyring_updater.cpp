@@ -15,7 +15,7 @@ namespace muster {
 namespace {
 
 // Bounds the queue, because any peer that has a key can send requests at any rate.
-constexpr std::size_t max_waiting = 64;
+constexpr std::size_t max_queued = 64;
 // Without a file, a restart would bring back a key that the other members have removed.
 constexpr char no_file[] =
     "this agent has no keyring file, and would have its old key after a restart (put that into a "
@@ -23,10 +23,10 @@ constexpr char no_file[] =
 
 }  // namespace
 
-struct Keys::State : std::enable_shared_from_this<State> {
+struct KeyringUpdater::State : std::enable_shared_from_this<State> {
     State(asio::io_context& a_loop, swim::Seal& a_seal, swim::Keyring a_ring, std::string a_file)
         : loop(a_loop), seal(a_seal), ring(std::move(a_ring)), file(std::move(a_file)) {
-        use();
+        install_keys();
     }
 
     struct Job {
@@ -34,12 +34,12 @@ struct Keys::State : std::enable_shared_from_this<State> {
         Done done;
     };
 
-    void use();
+    void install_keys();
     void begin_next();
-    void write(const swim::Keyring& wanted, const cluster::KeyAnswer& answer);
-    void written(const swim::Keyring& wanted, const cluster::KeyAnswer& answer,
-                 const std::optional<Error>& error);
-    void finish(const cluster::KeyAnswer& answer);
+    void write(const swim::Keyring& updated, const cluster::KeyResult& response);
+    void on_written(const swim::Keyring& updated, const cluster::KeyResult& response,
+                    const std::optional<Error>& error);
+    void finish(const cluster::KeyResult& response);
 
     asio::io_context& loop;
     swim::Seal& seal;
@@ -52,80 +52,84 @@ struct Keys::State : std::enable_shared_from_this<State> {
 };
 
 // Installs the current keyring in the seal and locks the key material in memory.
-void Keys::State::use() {
+void KeyringUpdater::State::install_keys() {
     seal.set_keys(ring);
     const std::span<const swim::Key> keys = ring.keys();
-    locked = lock_memory({reinterpret_cast<const char*>(keys.data()), keys.size_bytes()});
+    locked = os::lock_memory({reinterpret_cast<const char*>(keys.data()), keys.size_bytes()});
     const std::span<const swim::Cipher> ciphers = seal.ciphers();
-    locked = lock_memory({reinterpret_cast<const char*>(ciphers.data()), ciphers.size_bytes()}) &&
-             locked;
+    locked =
+        os::lock_memory({reinterpret_cast<const char*>(ciphers.data()), ciphers.size_bytes()}) &&
+        locked;
     for (const swim::Cipher& cipher : ciphers)
-        locked = lock_memory(cipher.tables()) && locked;
+        locked = os::lock_memory(cipher.key_schedule()) && locked;
 }
 
-void Keys::State::begin_next() {
+void KeyringUpdater::State::begin_next() {
     asio::post(loop, [self = shared_from_this()] {
         if (self->closed)
             return;
-        swim::Keyring wanted = self->ring;
-        cluster::KeyAnswer answer = cluster::change_keys(wanted, self->jobs.front().request);
-        if (!answer.done || wanted == self->ring)
-            return self->finish(answer);
+        swim::Keyring updated = self->ring;
+        cluster::KeyResult response = cluster::change_keys(updated, self->jobs.front().request);
+        if (!response.ok || updated == self->ring)
+            return self->finish(response);
         if (self->file.empty())
             return self->finish({false, no_file, {}});
-        self->write(wanted, answer);
+        self->write(updated, response);
     });
 }
 
-void Keys::State::write(const swim::Keyring& wanted, const cluster::KeyAnswer& answer) {
-    const auto work = [self = shared_from_this(), wanted, answer] {
-        const std::optional<Error> error = save_keyring(self->file, wanted);
-        asio::post(self->loop, [self, wanted, answer, error] {
+void KeyringUpdater::State::write(const swim::Keyring& updated,
+                                  const cluster::KeyResult& response) {
+    const auto work = [self = shared_from_this(), updated, response] {
+        const std::optional<Error> error = store::save_keyring(self->file, updated);
+        asio::post(self->loop, [self, updated, response, error] {
             if (self->closed)
                 return;
             self->writer.join();
-            self->written(wanted, answer, error);
+            self->on_written(updated, response, error);
         });
     };
     try {
         writer = std::thread(work);
     } catch (const std::system_error& error) {
-        written(wanted, answer, Error{std::string("cannot start a thread: ") + error.what()});
+        on_written(updated, response, Error{std::string("cannot start a thread: ") + error.what()});
     }
 }
 
-void Keys::State::written(const swim::Keyring& wanted, const cluster::KeyAnswer& answer,
-                          const std::optional<Error>& error) {
+void KeyringUpdater::State::on_written(const swim::Keyring& updated,
+                                       const cluster::KeyResult& response,
+                                       const std::optional<Error>& error) {
     if (error)
         return finish({false, "Failed to write keyring file: " + error->text, {}});
-    if (wanted != ring) {
-        ring = wanted;
-        use();
+    if (updated != ring) {
+        ring = updated;
+        install_keys();
     }
-    finish(answer);
+    finish(response);
 }
 
-void Keys::State::finish(const cluster::KeyAnswer& answer) {
+void KeyringUpdater::State::finish(const cluster::KeyResult& response) {
     const Done done = std::move(jobs.front().done);
     swim::wipe(jobs.front().request.key);
     jobs.pop_front();
     if (!jobs.empty())
         begin_next();
-    done(answer);
+    done(response);
 }
 
-Keys::Keys(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file)
+KeyringUpdater::KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring,
+                               std::string file)
     : state_(std::make_shared<State>(loop, seal, std::move(ring), std::move(file))) {}
 
-Keys::~Keys() {
+KeyringUpdater::~KeyringUpdater() {
     state_->closed = true;
     if (state_->writer.joinable())
         state_->writer.join();
 }
 
-void Keys::perform(const cluster::KeyRequest& request, Done done) {
+void KeyringUpdater::perform(const cluster::KeyRequest& request, Done done) {
     State& s = *state_;
-    if (s.jobs.size() == max_waiting) {
+    if (s.jobs.size() == max_queued) {
         asio::post(s.loop, [done = std::move(done)] {
             done({false, "too many changes of the keyring are waiting (try again)", {}});
         });
@@ -136,11 +140,11 @@ void Keys::perform(const cluster::KeyRequest& request, Done done) {
         s.begin_next();
 }
 
-bool Keys::locked() const {
+bool KeyringUpdater::locked() const {
     return state_->locked;
 }
 
-const swim::Keyring& Keys::ring() const {
+const swim::Keyring& KeyringUpdater::ring() const {
     return state_->ring;
 }
 

@@ -18,15 +18,15 @@
 
 namespace muster {
 
-class Keys {
+class KeyringUpdater {
 public:
-    using Done = std::function<void(const cluster::KeyAnswer&)>;
+    using Done = std::function<void(const cluster::KeyResult&)>;
 
     // Installs `ring` in the seal immediately. If `file` is empty, changes cannot be saved and are
     // rejected. REQUIRES: `loop` and `seal` outlive this object.
-    Keys(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file);
+    KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file);
     // Waits for a write in progress. The callbacks of that request and of queued ones are not run.
-    ~Keys();
+    ~KeyringUpdater();
 
     // Queues a request. `done` is called once, on the event loop, and never from within this call.
     void perform(const cluster::KeyRequest& request, Done done);

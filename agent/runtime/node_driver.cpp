@@ -36,11 +36,11 @@ std::vector<MemberView> NodeDriver::members() const {
     return all;
 }
 
-history::View NodeDriver::member_snapshot() const {
-    history::View snapshot;
+history::MemberSnapshot NodeDriver::member_snapshot() const {
+    history::MemberSnapshot snapshot;
     for (const MemberView& member : members()) {
-        history::Entry entry;
-        entry.standing = history::standing_of(member.status, member.suspect);
+        history::MemberEntry entry;
+        entry.state = history::member_state_of(member.status, member.suspect);
         entry.endpoint = member.endpoint;
         entry.tags = member.tags;
         entry.versions = member.versions;
@@ -50,7 +50,7 @@ history::View NodeDriver::member_snapshot() const {
     return snapshot;
 }
 
-api::Turnout NodeDriver::reachability() const {
+events::Reachability NodeDriver::reachability() const {
     const NodeStats stats = node_->stats();
     const std::size_t reachable = stats.alive + stats.leaving;
     return {.alive = reachable, .known = reachable + stats.absent};
@@ -85,16 +85,16 @@ void NodeDriver::stream_failed(TimePoint now, swim::StreamId id, const std::stri
     apply(node_->stream_failed(now, id, error));
 }
 
-void NodeDriver::stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamFault& error) {
-    apply(node_->stream_refused(now, id, error));
+void NodeDriver::stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error) {
+    apply(node_->stream_rejected(now, id, error));
 }
 
 void NodeDriver::seeds_resolved(const std::vector<Endpoint>& seeds, bool some_unresolved) {
     apply(node_->seeds_resolved(loop_.now(), seeds, some_unresolved));
 }
 
-void NodeDriver::keyring_updated(cluster::QueryHandle handle, const cluster::KeyAnswer& result) {
-    apply(node_->key_answer(loop_.now(), handle, result));
+void NodeDriver::keyring_updated(cluster::QueryHandle handle, const cluster::KeyResult& result) {
+    apply(node_->respond_to_key_query(loop_.now(), handle, result));
 }
 
 void NodeDriver::election_state_written(std::uint64_t ticket, bool succeeded) {
@@ -199,7 +199,7 @@ void NodeDriver::keys(cluster::KeyAction action, const Bytes& key, KeyCallback d
 void NodeDriver::leader_request(const election::Request& request, LeaderCallback done) {
     const RequestId id = ++last_request_;
     leader_requests_.emplace(id, std::move(done));
-    apply(node_->lead(loop_.now(), id, request));
+    apply(node_->leader_request(loop_.now(), id, request));
 }
 
 // ---- Replies ----
@@ -209,20 +209,20 @@ void NodeDriver::deliver_replies(Effects& effects) {
         complete(requests_, done);
     // This agent's own response arrives while query() is still running. Deliver responses in a
     // later iteration, so that the caller learns of the query before its first response.
-    for (cluster::QueryAnswer& answer : effects.answers)
+    for (cluster::QueryReply& answer : effects.query_replies)
         loop_.post([this, response = std::move(answer)] { deliver_response(response); });
     for (const cluster::KeyReport& report : effects.key_reports)
         complete(key_requests_, report);
-    for (const election::Answer& reply : effects.leadership_answers)
+    for (const election::Reply& reply : effects.leader_replies)
         complete(leader_requests_, reply);
 }
 
-void NodeDriver::deliver_response(const cluster::QueryAnswer& response) {
+void NodeDriver::deliver_response(const cluster::QueryReply& response) {
     const auto found = queries_.find(response.request);
     if (found == queries_.end())
         return;
     const QueryCallback callback = found->second;
-    if (response.kind == cluster::QueryAnswer::Kind::Done)
+    if (response.kind == cluster::QueryReply::Kind::Done)
         queries_.erase(found);
     callback(response);
 }

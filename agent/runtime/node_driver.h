@@ -23,9 +23,9 @@ namespace muster {
 class NodeDriver {
 public:
     using Done = std::function<void(const RequestDone&)>;
-    using QueryCallback = std::function<void(const cluster::QueryAnswer&)>;
+    using QueryCallback = std::function<void(const cluster::QueryReply&)>;
     using KeyCallback = std::function<void(const cluster::KeyReport&)>;
-    using LeaderCallback = std::function<void(const election::Answer&)>;
+    using LeaderCallback = std::function<void(const election::Reply&)>;
 
     // `sink` performs the effects. It must call deliver_replies() and then recycle().
     NodeDriver(EventLoop& loop, std::function<void(Effects)> sink);
@@ -40,9 +40,9 @@ public:
     // The snapshotter needs this because taking a snapshot clears the node's list of changes.
     Node& node_for_snapshot() { return *node_; }
     std::vector<MemberView> members() const;
-    history::View member_snapshot() const;
-    api::Turnout reachability() const;
-    election::LeaderView leader() const { return node_->leader(loop_.now()); }
+    history::MemberSnapshot member_snapshot() const;
+    events::Reachability reachability() const;
+    election::LeaderStatus leader() const { return node_->leader(loop_.now()); }
 
     // ---- Inputs that do not re-arm the timer ----
     //
@@ -52,16 +52,16 @@ public:
     void tick(TimePoint now);
     void receive(TimePoint now, const Endpoint& from, BytesView datagram);
     void set_advertise(const Endpoint& endpoint);
-    void count_rejected(swim::Fault reason) { node_->refused(reason); }
+    void count_rejected(swim::RejectReason reason) { node_->count_rejected(reason); }
 
     // ---- Results of I/O ----
 
     void receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                         const swim::StreamMessage& message);
     void stream_failed(TimePoint now, swim::StreamId id, const std::string& error);
-    void stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamFault& error);
+    void stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error);
     void seeds_resolved(const std::vector<Endpoint>& seeds, bool some_unresolved);
-    void keyring_updated(cluster::QueryHandle handle, const cluster::KeyAnswer& result);
+    void keyring_updated(cluster::QueryHandle handle, const cluster::KeyResult& result);
     void election_state_written(std::uint64_t ticket, bool succeeded);
 
     // ---- Requests ----
@@ -93,7 +93,7 @@ private:
     void apply(Effects effects);
     RequestId add_request(Done done);
     Result<cluster::LamportTime> apply_broadcast(RequestId request, Result<Effects> effects);
-    void deliver_response(const cluster::QueryAnswer& response);
+    void deliver_response(const cluster::QueryReply& response);
 
     EventLoop& loop_;
     const std::function<void(Effects)> sink_;

@@ -26,10 +26,10 @@ LogLevel level_of(Notice::Level level) {
 
 void NoticeLog::write(const Notice& notice, const LogFields& fields) {
     const LogLevel level = level_of(notice.level);
-    if (!log_.wants(level))
+    if (!log_.is_enabled(level))
         return;
     const std::optional<std::uint64_t> suppressed =
-        limiter_.say(clock_.now(), RateLimit::kind_of(notice.text));
+        limiter_.admit(clock_.now(), RateLimiter::kind_of(notice.text));
     if (!suppressed)
         return;
     if (*suppressed == 0)

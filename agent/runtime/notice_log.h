@@ -14,7 +14,7 @@ namespace muster {
 
 class NoticeLog {
 public:
-    NoticeLog(Log& log, net::Clock& clock) : log_(log), clock_(clock) {}
+    NoticeLog(Log& log, os::Clock& clock) : log_(log), clock_(clock) {}
 
     void write(const Notice& notice, const LogFields& fields = {});
     void warn(std::string text);
@@ -23,8 +23,8 @@ public:
 
 private:
     Log& log_;
-    net::Clock& clock_;
-    RateLimit limiter_;
+    os::Clock& clock_;
+    RateLimiter limiter_;
 };
 
 }  // namespace muster

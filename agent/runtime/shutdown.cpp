@@ -16,7 +16,7 @@ constexpr Duration hooks_grace = std::chrono::seconds(5);
 
 }  // namespace
 
-Shutdown::Shutdown(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
+Shutdown::Shutdown(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks, Log& log,
                    const cluster::Config& timing, std::function<void()> on_exit)
     : loop_(loop),
       driver_(driver),
@@ -53,7 +53,7 @@ void Shutdown::stop_for_restart() {
     restarting_ = true;
     log_.info("ending without a leave, to be back: handing over what others wait for");
     leave_deadline_ = loop_.now() + lease() + leave_grace;
-    driver_.leader_request(election::GiveUp{}, [this](const election::Answer& reply) {
+    driver_.leader_request(election::Resign{}, [this](const election::Reply& reply) {
         if (reply.error.empty())
             log_.info("leadership is handed over, term " + std::to_string(reply.term));
         if (!leaving_)
@@ -69,7 +69,7 @@ void Shutdown::on_left() {
 void Shutdown::wait_for_hooks() {
     leave_deadline_ = never;
     hook_deadline_ = loop_.now() + hooks_grace;
-    hooks_.hurry();
+    hooks_.stop_batching();
     // The client that requested the shutdown must get its reply first.
     maybe_exit_later();
 }

@@ -18,7 +18,7 @@ namespace muster {
 class Shutdown {
 public:
     // `on_exit` stops the agent.
-    Shutdown(EventLoop& loop, NodeDriver& driver, Hooking& hooks, Log& log,
+    Shutdown(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks, Log& log,
              const cluster::Config& timing, std::function<void()> on_exit);
 
     // Starts a graceful leave. `reason` is logged. With `for_good`, a voter asks to be replaced.
@@ -48,7 +48,7 @@ private:
 
     EventLoop& loop_;
     NodeDriver& driver_;
-    Hooking& hooks_;
+    hooks::Dispatcher& hooks_;
     Log& log_;
     const Duration broadcast_time_;  // the longest that the node needs to announce a leave
     const std::function<void()> on_exit_;

@@ -47,13 +47,13 @@ public:
     // Changes the rate from `now` on. REQUIRES: |drift| <= drift_max
     void set_drift(TimePoint now, DriftPpb drift) {
         MUSTER_ASSERT(drift >= -drift_max && drift <= drift_max);
-        hold(now);
+        rebase(now);
         drift_ = drift;
     }
     // Jumps forward. REQUIRES: by >= 0
     void leap(TimePoint now, Duration by) {
         MUSTER_ASSERT(by >= Duration::zero());
-        hold(now);
+        rebase(now);
         local_ += by;
     }
 
@@ -71,7 +71,7 @@ private:
         return static_cast<std::int64_t>(product % denominator < 0 ? quotient - 1 : quotient);
     }
 
-    void hold(TimePoint now) {
+    void rebase(TimePoint now) {
         local_ = local(now);
         world_ = now;
     }

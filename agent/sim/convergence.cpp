@@ -10,7 +10,7 @@ namespace {
 std::string view_error(const Host& observer, const Host& subject) {
     const std::optional<MemberView> view = observer.node->member(subject.config.swim.name);
     const cluster::Status status = view ? view->status : cluster::Status::None;
-    if (subject.process != Process::Running) {
+    if (subject.process != ProcessState::Running) {
         const bool gone = status != cluster::Status::Alive && status != cluster::Status::Leaving;
         return gone ? "" : std::string(cluster::to_string(status)) + ", which does not run";
     }
@@ -29,10 +29,10 @@ std::string view_error(const Host& observer, const Host& subject) {
                subject.node->advertise().to_string();
     }
     cluster::Tags tags = cluster::decode_tags(view->tags);
-    if (!cluster::is_marked(tags) || cluster::is_drained(tags) != subject.node->draining()) {
+    if (!cluster::has_muster_tag(tags) || cluster::is_drained(tags) != subject.node->draining()) {
         return "with a mark that it does not have";
     }
-    tags.erase(Bytes(cluster::mark_tag));
+    tags.erase(Bytes(cluster::muster_tag_name));
     if (tags != subject.node->tags()) {
         return "with tags that it does not have";
     }
@@ -42,8 +42,8 @@ std::string view_error(const Host& observer, const Host& subject) {
 }  // namespace
 
 const std::string& Convergence::divergence(const std::deque<Host>& hosts, std::uint64_t version) {
-    if (judged_ != version) {
-        judged_ = version;
+    if (checked_version_ != version) {
+        checked_version_ = version;
         divergence_ = find_divergence(hosts);
     }
     return divergence_;
@@ -52,15 +52,15 @@ const std::string& Convergence::divergence(const std::deque<Host>& hosts, std::u
 // Starts at the pair that failed last time. It usually still fails, which ends the search at once.
 std::string Convergence::find_divergence(const std::deque<Host>& hosts) {
     const std::size_t pairs = hosts.size() * hosts.size();
-    for (std::size_t checked = 0; checked < pairs; ++checked, ++suspicious_pair_) {
-        if (suspicious_pair_ >= pairs) {
-            suspicious_pair_ = 0;
+    for (std::size_t checked = 0; checked < pairs; ++checked, ++next_pair_) {
+        if (next_pair_ >= pairs) {
+            next_pair_ = 0;
         }
-        const Host& observer = hosts[suspicious_pair_ / hosts.size()];
-        if (observer.process != Process::Running) {
+        const Host& observer = hosts[next_pair_ / hosts.size()];
+        if (observer.process != ProcessState::Running) {
             continue;
         }
-        const Host& subject = hosts[suspicious_pair_ % hosts.size()];
+        const Host& subject = hosts[next_pair_ % hosts.size()];
         const std::string error = view_error(observer, subject);
         if (!error.empty()) {
             return observer.config.swim.name + " reports " + subject.config.swim.name + " " + error;

@@ -25,9 +25,9 @@ public:
 private:
     std::string find_divergence(const std::deque<Host>& hosts);
 
-    std::optional<std::uint64_t> judged_;  // the version that divergence_ describes
+    std::optional<std::uint64_t> checked_version_;  // the version that divergence_ describes
     std::string divergence_;
-    std::size_t suspicious_pair_ = 0;  // observer * hosts.size() + subject
+    std::size_t next_pair_ = 0;  // observer * hosts.size() + subject
 };
 
 }  // namespace muster::sim

@@ -8,16 +8,16 @@ namespace muster::sim {
 
 Disk::Due Disk::write(TimePoint now, DiskWrite&& record, Random& random) {
     queue_.push_back(std::move(record));
-    return begin(now, random);
+    return start_next(now, random);
 }
 
 Disk::Due Disk::set_health(TimePoint now, const DiskHealth& health, Random& random) {
     MUSTER_ASSERT(health.delay_mean >= health.delay_min);
     health_ = health;
-    return begin(now, random);
+    return start_next(now, random);
 }
 
-Disk::Due Disk::begin(TimePoint now, Random& random) {
+Disk::Due Disk::start_next(TimePoint now, Random& random) {
     if (writing_ || queue_.empty() || health_.stuck) {
         return std::nullopt;
     }
@@ -26,34 +26,34 @@ Disk::Due Disk::begin(TimePoint now, Random& random) {
            random.below((health_.delay_mean - health_.delay_min) * 2 + Duration(1));
 }
 
-std::optional<Disk::Answer> Disk::advance(TimePoint now, Random& random) {
+std::optional<Disk::Completion> Disk::advance(TimePoint now, Random& random) {
     writing_ = false;
     if (health_.stuck || queue_.empty()) {
         return std::nullopt;
     }
     DiskWrite record = std::move(queue_.front());
     queue_.pop_front();
-    Answer answer{.ticket = record.ticket, .stored = false, .next = std::nullopt};
-    if (stores(record, random)) {
-        answer.stored = true;
+    Completion completion{.ticket = record.ticket, .stored = false, .next = std::nullopt};
+    if (write_succeeds(record, random)) {
+        completion.stored = true;
         put(std::move(record));
         if (!health_.lies) {
             flush();  // writes are ordered, so all earlier ones are durable too
         }
     }
-    answer.next = begin(now, random);
-    return answer;
+    completion.next = start_next(now, random);
+    return completion;
 }
 
 void Disk::crash(Random& random) {
     // Roll back a random suffix of the writes that were acknowledged but are not durable.
     for (std::uint64_t lost = random.below(unsynced_.size() + 1); lost > 0; --lost) {
-        Before before = std::move(unsynced_.back());
+        UndoRecord undo = std::move(unsynced_.back());
         unsynced_.pop_back();
-        if (before.value) {
-            records_[before.key] = std::move(*before.value);
+        if (undo.value) {
+            records_[undo.key] = std::move(*undo.value);
         } else {
-            records_.erase(before.key);
+            records_.erase(undo.key);
         }
         queue_.clear();  // a write cannot survive the loss of an earlier one
     }
@@ -75,11 +75,11 @@ void Disk::abandon(Random& random) {
     }
 }
 
-bool Disk::takes(Random& random) const {
-    return !health_.stuck && stores({.ticket = 0, .key = " ", .value = {}}, random);
+bool Disk::accepts_write(Random& random) const {
+    return !health_.stuck && write_succeeds({.ticket = 0, .key = " ", .value = {}}, random);
 }
 
-bool Disk::stores(const DiskWrite& record, Random& random) const {
+bool Disk::write_succeeds(const DiskWrite& record, Random& random) const {
     return fits(record) && !(health_.failure > 0 && random.chance(health_.failure));
 }
 

@@ -53,14 +53,14 @@ public:
     [[nodiscard]] Due set_health(TimePoint now, const DiskHealth& health, Random& random);
     const DiskHealth& health() const { return health_; }
 
-    struct Answer {
+    struct Completion {
         std::uint64_t ticket = 0;
         bool stored = false;
         Due next;
     };
     // Completes the write in progress. Returns nullopt if the disk has become stuck since it
     // started.
-    std::optional<Answer> advance(TimePoint now, Random& random);
+    std::optional<Completion> advance(TimePoint now, Random& random);
 
     // Simulates the exit of the process. Pending writes never complete.
     void abandon(Random& random);
@@ -70,15 +70,15 @@ public:
     void flush() { unsynced_.clear(); }
 
     // Returns whether a background write, which is not stored among the records, would succeed now.
-    bool takes(Random& random) const;
+    bool accepts_write(Random& random) const;
 
     // Returns what a process that starts now would read.
     const Records& records() const { return records_; }
-    std::size_t under_way() const { return queue_.size(); }
+    std::size_t pending_writes() const { return queue_.size(); }
 
 private:
-    Due begin(TimePoint now, Random& random);
-    bool stores(const DiskWrite& record, Random& random) const;
+    Due start_next(TimePoint now, Random& random);
+    bool write_succeeds(const DiskWrite& record, Random& random) const;
     bool fits(const DiskWrite& record) const;
     void put(DiskWrite&& record);
 
@@ -88,11 +88,11 @@ private:
     bool writing_ = false;
     // The previous value of a key that a lying disk has overwritten. `unsynced_` holds them oldest
     // first.
-    struct Before {
+    struct UndoRecord {
         Bytes key;
         std::optional<Bytes> value;
     };
-    std::deque<Before> unsynced_;
+    std::deque<UndoRecord> unsynced_;
 };
 
 }  // namespace muster::sim

@@ -14,7 +14,7 @@ bool is_gone(Status status) {
 
 }  // namespace
 
-void Ledger::recall(std::span<const MemberView> members) {
+void EventChecker::restore(std::span<const MemberView> members) {
     constexpr TimePoint long_ago{-std::chrono::hours(1)};  // before the simulation started
     for (const MemberView& member : members) {
         if (!member.self && is_gone(member.status)) {
@@ -25,78 +25,81 @@ void Ledger::recall(std::span<const MemberView> members) {
 }
 
 // Applies the events to `view_`, so that a later check() detects changes that had no event.
-void Ledger::hear(TimePoint now, std::span<const MemberEvent> events, std::uint64_t index) {
-    const bool back = index < index_;
-    if (back) {
-        complain({}, "its index went back");
+void EventChecker::observe(TimePoint now, std::span<const MemberEvent> events,
+                           std::uint64_t index) {
+    const bool went_back = index < index_;
+    if (went_back) {
+        add_violation({}, "its index went back");
     }
     for (const MemberEvent& event : events) {
         if (event.index <= index_) {
-            complain(event.name, "an event's index does not rise");
+            add_violation(event.name, "an event's index does not rise");
         }
         index_ = event.index;
-        hear(now, event);
+        observe(now, event);
     }
-    if (!back && index_ > index) {
-        complain({}, "an event's index is beyond the view's");
+    if (!went_back && index_ > index) {
+        add_violation({}, "an event's index is beyond the view's");
     }
     index_ = index;
 }
 
-void Ledger::hear(TimePoint now, const MemberEvent& event) {
-    Report& report = view_[event.name];
-    const bool silent = is_here(event.from) && is_here(report.status);
+void EventChecker::observe(TimePoint now, const MemberEvent& event) {
+    MemberRecord& record = view_[event.name];
+    const bool silent = is_present(event.from) && is_present(record.status);
     // If a member was already held out when we joined, its first event is the end of the hold.
-    const bool held_before_us =
-        event.from == Status::Failed && report.status == Status::None && event.to != Status::Failed;
-    if (event.from != report.status && !silent && !held_before_us) {
-        complain(event.name, std::string("an event starts at ") + cluster::to_string(event.from) +
-                                 ", the last one ended at " + cluster::to_string(report.status));
+    const bool held_out_at_join =
+        event.from == Status::Failed && record.status == Status::None && event.to != Status::Failed;
+    if (event.from != record.status && !silent && !held_out_at_join) {
+        add_violation(event.name, std::string("an event starts at ") +
+                                      cluster::to_string(event.from) + ", the last one ended at " +
+                                      cluster::to_string(record.status));
     }
-    if (report.status == Status::Left && is_here(event.to) &&
-        event.incarnation <= report.incarnation && event.endpoint == report.endpoint &&
-        !reaped(now, report)) {
-        complain(event.name, "it had left, and is back without a new life");
+    if (record.status == Status::Left && is_present(event.to) &&
+        event.incarnation <= record.incarnation && event.endpoint == record.endpoint &&
+        !reaped(now, record)) {
+        add_violation(event.name, "it had left, and is back without a new life");
     }
-    report.status = event.to;
-    if (is_gone(event.to) && (!is_gone(event.from) || held_before_us)) {
-        report.departed = now;
+    record.status = event.to;
+    if (is_gone(event.to) && (!is_gone(event.from) || held_out_at_join)) {
+        record.departed = now;
     }
 }
 
-void Ledger::hear(std::span<const cluster::HeardEvent> events) {
-    for (const cluster::HeardEvent& event : events) {
-        if (!told_.emplace(event.ltime, event.name, event.payload).second) {
-            complain({}, "it is told twice of the user event " + event.name);
+void EventChecker::observe(std::span<const cluster::IncomingEvent> events) {
+    for (const cluster::IncomingEvent& event : events) {
+        if (!seen_user_events_.emplace(event.ltime, event.name, event.payload).second) {
+            add_violation({}, "it is told twice of the user event " + event.name);
         }
     }
 }
 
-void Ledger::look(TimePoint now, const MemberView& member, bool stays) {
-    Report& before = view_[Bytes(member.name)];
-    const bool held_before_us =
+void EventChecker::check(TimePoint now, const MemberView& member, bool self_active) {
+    MemberRecord& before = view_[Bytes(member.name)];
+    const bool held_out_at_join =
         member.held_until && member.status == Status::Failed && before.status == Status::None;
-    if (member.status != before.status && !held_before_us &&
-        !(is_here(member.status) && is_here(before.status))) {
-        complain(member.name, std::string("it is ") + cluster::to_string(member.status) +
-                                  ", its events ended at " + cluster::to_string(before.status));
+    if (member.status != before.status && !held_out_at_join &&
+        !(is_present(member.status) && is_present(before.status))) {
+        add_violation(member.name, std::string("it is ") + cluster::to_string(member.status) +
+                                       ", its events ended at " +
+                                       cluster::to_string(before.status));
     }
     if (member.incarnation < before.incarnation && member.endpoint == before.endpoint &&
         !(before.departed != TimePoint{} && reaped(now, before))) {
-        complain(member.name, "its incarnation went back from " +
-                                  std::to_string(before.incarnation) + " to " +
-                                  std::to_string(member.incarnation));
+        add_violation(member.name, "its incarnation went back from " +
+                                       std::to_string(before.incarnation) + " to " +
+                                       std::to_string(member.incarnation));
     }
-    if (held_before_us) {
+    if (held_out_at_join) {
         before.departed = now;
     }
-    if (member.self && stays && !is_here(member.status)) {
-        complain(member.name, "it holds itself for gone");
+    if (member.self && self_active && !is_present(member.status)) {
+        add_violation(member.name, "it holds itself for gone");
     }
-    if (member.suspect && !is_here(member.status)) {
-        complain(member.name, "it is gone and suspect");
+    if (member.suspect && !is_present(member.status)) {
+        add_violation(member.name, "it is gone and suspect");
     }
-    if (is_here(member.status)) {
+    if (is_present(member.status)) {
         before.departed = {};
     }
     before.status = member.status;
@@ -104,47 +107,47 @@ void Ledger::look(TimePoint now, const MemberView& member, bool stays) {
     before.endpoint = member.endpoint;
 }
 
-void Ledger::look(TimePoint now, std::span<const MemberView> members, const NodeStats& stats,
-                  bool stays) {
+void EventChecker::check(TimePoint now, std::span<const MemberView> members, const NodeStats& stats,
+                         bool self_active) {
     std::array<std::size_t, 5> counts{};
-    std::size_t selves = 0;
+    std::size_t self_count = 0;
     for (const MemberView& member : members) {
         ++counts[static_cast<std::size_t>(member.status)];
-        selves += member.self ? 1U : 0U;
-        look(now, member, stays);
+        self_count += member.self ? 1U : 0U;
+        check(now, member, self_active);
     }
     const auto count = [&](Status status) { return counts[static_cast<std::size_t>(status)]; };
     if (members.size() != stats.members || count(Status::Alive) != stats.alive ||
         count(Status::Leaving) != stats.leaving || count(Status::Left) != stats.left ||
         count(Status::Failed) != stats.failed) {
-        complain({}, "it counts other members than it lists");
+        add_violation({}, "it counts other members than it lists");
     }
-    if (stays && selves != 1) {
-        complain({}, "it lists itself " + std::to_string(selves) + " times");
+    if (self_active && self_count != 1) {
+        add_violation({}, "it lists itself " + std::to_string(self_count) + " times");
     }
-    look(stats);
+    check(stats);
 }
 
-void Ledger::look(const NodeStats& stats) {
-    if (stats.intent_queue > terms_.queue_max || stats.event_queue > terms_.queue_max ||
-        stats.query_queue > terms_.queue_max) {
-        complain({}, "a queue has outgrown its limit");
+void EventChecker::check(const NodeStats& stats) {
+    if (stats.intent_queue > limits_.queue_max || stats.event_queue > limits_.queue_max ||
+        stats.query_queue > limits_.queue_max) {
+        add_violation({}, "a queue has outgrown its limit");
     }
     // A queued update replaces any older one about the same member.
-    if (stats.member_queue > names_) {
-        complain({}, "it queues more statements than there are members");
+    if (stats.member_queue > name_count_) {
+        add_violation({}, "it queues more statements than there are members");
     }
-    if (stats.members > names_) {
-        complain({}, "it reports more members than there are names");
+    if (stats.members > name_count_) {
+        add_violation({}, "it reports more members than there are names");
     }
 }
 
-bool Ledger::reaped(TimePoint now, const Report& report) const {
-    return now - report.departed > terms_.reaped_after;
+bool EventChecker::reaped(TimePoint now, const MemberRecord& record) const {
+    return now - record.departed > limits_.reaped_after;
 }
 
-void Ledger::complain(BytesView about, std::string what) {
-    complaints_.push_back({Bytes(about), std::move(what)});
+void EventChecker::add_violation(BytesView member, std::string message) {
+    violations_.push_back({Bytes(member), std::move(message)});
 }
 
 }  // namespace muster::sim

@@ -31,57 +31,57 @@
 
 namespace muster::sim {
 
-class Ledger {
+class EventChecker {
 public:
-    struct Terms {
+    struct Limits {
         Duration reaped_after{};    // a member may be forgotten this long after it departed
         std::size_t queue_max = 0;  // limit of the intent, event and query queues
     };
-    struct Complaint {
-        Bytes about;  // empty if the violation concerns the node as a whole
-        std::string what;
+    struct Violation {
+        Bytes member;  // empty if the violation concerns the node as a whole
+        std::string message;
     };
 
-    explicit Ledger(Terms terms) : terms_(terms) {}
+    explicit EventChecker(Limits limits) : limits_(limits) {}
 
     // Sets the number of member names that exist in the simulation.
-    void set_names(std::size_t names) { names_ = names; }
+    void set_name_count(std::size_t name_count) { name_count_ = name_count; }
 
     // Records the members that a node restored from its snapshot. They are listed as gone without
     // any event, and the SWIM layer does not know them.
-    void recall(std::span<const MemberView> members);
+    void restore(std::span<const MemberView> members);
     // Checks the events of one input. `index` is the index of the view after that input.
-    void hear(TimePoint now, std::span<const MemberEvent> events, std::uint64_t index);
-    void hear(std::span<const cluster::HeardEvent> events);
+    void observe(TimePoint now, std::span<const MemberEvent> events, std::uint64_t index);
+    void observe(std::span<const cluster::IncomingEvent> events);
     // Checks one listed member. `self_active` means that the node is running and not leaving.
-    void look(TimePoint now, const MemberView& member, bool stays);
+    void check(TimePoint now, const MemberView& member, bool self_active);
     // Checks the full member list and the counters.
-    void look(TimePoint now, std::span<const MemberView> members, const NodeStats& stats,
-              bool stays);
-    void look(const NodeStats& stats);
+    void check(TimePoint now, std::span<const MemberView> members, const NodeStats& stats,
+               bool self_active);
+    void check(const NodeStats& stats);
 
     std::uint64_t index() const { return index_; }
     // Returns the violations found since the last call.
-    std::vector<Complaint> take() { return std::exchange(complaints_, {}); }
+    std::vector<Violation> take_violations() { return std::exchange(violations_, {}); }
 
 private:
-    struct Report {
+    struct MemberRecord {
         cluster::Status status = cluster::Status::None;
         std::uint32_t incarnation = 0;
         Endpoint endpoint;
         TimePoint departed{};  // time of the last departure; zero if the member is present
     };
 
-    void hear(TimePoint now, const MemberEvent& event);
-    bool reaped(TimePoint now, const Report& report) const;
-    void complain(BytesView about, std::string what);
+    void observe(TimePoint now, const MemberEvent& event);
+    bool reaped(TimePoint now, const MemberRecord& record) const;
+    void add_violation(BytesView member, std::string message);
 
-    Terms terms_;
-    std::size_t names_ = 0;
+    Limits limits_;
+    std::size_t name_count_ = 0;
     std::uint64_t index_ = 0;
-    std::map<Bytes, Report, std::less<>> view_;
-    std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
-    std::vector<Complaint> complaints_;
+    std::map<Bytes, MemberRecord, std::less<>> view_;
+    std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> seen_user_events_;
+    std::vector<Violation> violations_;
 };
 
 }  // namespace muster::sim

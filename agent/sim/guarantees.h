@@ -22,20 +22,20 @@
 
 namespace muster::sim {
 
-class Promises {
+class Guarantees {
 public:
     // The bounds are computed from `config`, which should be the configuration of all members.
     // REQUIRES: `world` does not run after this object is destroyed.
-    Promises(World& world, swim::Config config);
-    Promises(const Promises&) = delete;
-    Promises& operator=(const Promises&) = delete;
+    Guarantees(World& world, swim::Config config);
+    Guarantees(const Guarantees&) = delete;
+    Guarantees& operator=(const Guarantees&) = delete;
 
     // Checks accuracy until stop_expecting_accuracy(). Members that were down, paused or cut off
     // must have recovered first, because a failure from an earlier suspicion also counts.
     void expect_accuracy() { accurate_ = true; }
     // Exempts `host` from the accuracy check.
-    void excuse(HostId host) { excused_.insert(host); }
-    void relax() { accurate_ = false; }
+    void exempt(HostId host) { exempt_.insert(host); }
+    void stop_expecting_accuracy() { accurate_ = false; }
 
     // Expects all members to agree at least once within `bound` from now.
     void expect_agreement(Duration bound);
@@ -48,28 +48,28 @@ public:
 
 private:
     // Records that an observer still reports a dead member as alive.
-    struct Belief {
-        Life observer = 0, subject = 0;
+    struct StaleEntry {
+        RunId observer = 0, subject = 0;
         std::uint32_t incarnation = 0;
         TimePoint since;
-        bool told = false;
+        bool reported = false;
     };
 
-    void see(HostId host, const Effects& effects);
-    void look();
-    void look_at(HostId observer, HostId subject);
-    void look_for_agreement();
-    void complain(HostId host, const std::string& what);
+    void on_effects(HostId host, const Effects& effects);
+    void check();
+    void check_completeness(HostId observer, HostId subject);
+    void check_agreement();
+    void add_violation(HostId host, const std::string& message);
 
     World& world_;
     const swim::Config config_;
     bool accurate_ = false;
-    std::set<HostId> excused_;
-    std::map<std::pair<HostId, HostId>, Belief> beliefs_;
+    std::set<HostId> exempt_;
+    std::map<std::pair<HostId, HostId>, StaleEntry> stale_entries_;
     std::optional<TimePoint> agreement_due_;
     TimePoint agreement_from_;
     std::optional<Duration> agreed_after_;
-    TimePoint next_look_{};
+    TimePoint next_check_{};
     std::vector<std::string> broken_;
 };
 

@@ -9,55 +9,56 @@ Bytes election_slot_key(std::size_t slot) {
     return "election-" + std::to_string(slot);
 }
 
-void Host::keep(const Effects& effects, TimePoint now, Duration every, Random& chance) {
-    constexpr std::size_t journaled = 1000;
-    told.insert(told.end(), effects.user_events.begin(), effects.user_events.end());
-    if (told.size() > journaled) {
-        told.erase(told.begin(), told.end() - journaled);
+void Host::persist(const Effects& effects, TimePoint now, Duration interval, Random& random) {
+    constexpr std::size_t max_journaled = 1000;
+    journaled_events.insert(journaled_events.end(), effects.user_events.begin(),
+                            effects.user_events.end());
+    if (journaled_events.size() > max_journaled) {
+        journaled_events.erase(journaled_events.begin(), journaled_events.end() - max_journaled);
     }
-    has_unkept = has_unkept || effects.remember;
-    if (!has_unkept || (!effects.left && now < keep_due)) {
+    snapshot_dirty = snapshot_dirty || effects.snapshot_dirty;
+    if (!snapshot_dirty || (!effects.left && now < snapshot_due)) {
         return;
     }
-    keep_due = now + std::max(every, disk.health().delay_mean);
-    MemoryChange change = node->remember(clock.local(now), keeps_whole);
-    keeps_whole = !disk.takes(chance);
-    if (keeps_whole) {
+    snapshot_due = now + std::max(interval, disk.health().delay_mean);
+    SnapshotDelta delta = node->take_snapshot(clock.local(now), needs_full_snapshot);
+    needs_full_snapshot = !disk.accepts_write(random);
+    if (needs_full_snapshot) {
         return;
     }
-    constexpr std::size_t in_the_page_cache = 8;
-    unsynced.push_back(std::move(change));
-    if (unsynced.size() > in_the_page_cache) {
-        apply(unsynced.front(), memory);
+    constexpr std::size_t max_unsynced = 8;
+    unsynced.push_back(std::move(delta));
+    if (unsynced.size() > max_unsynced) {
+        apply(unsynced.front(), snapshot);
         unsynced.erase(unsynced.begin());
     }
-    has_unkept = false;
+    snapshot_dirty = false;
 }
 
 void Host::sync(std::size_t written) {
-    for (const MemoryChange& change : std::exchange(unsynced, {})) {
+    for (const SnapshotDelta& delta : std::exchange(unsynced, {})) {
         if (written > 0) {
-            apply(change, memory);
+            apply(delta, snapshot);
             --written;
         }
     }
 }
 
 // A slot whose write was interrupted can be short, so it is padded with zeros.
-void Host::find_election() {
+void Host::load_election_state() {
     const auto slot = [&](std::size_t number) {
         const auto found = disk.records().find(election_slot_key(number));
         Bytes bytes = found == disk.records().end() ? Bytes() : found->second;
         bytes.resize(election::slot_size, '\0');
         return bytes;
     };
-    config.election->found = election::choose(slot(0), slot(1), config.swim.name);
+    config.election->loaded = election::choose_slot(slot(0), slot(1), config.swim.name);
     slot_failed = false;
 }
 
-std::optional<bool> Host::election_outcome(const Disk::Answer& answer) {
-    slot_failed = slot_failed || !answer.stored;
-    return answer.ticket == no_ticket ? std::nullopt : std::optional(!slot_failed);
+std::optional<bool> Host::election_write_result(const Disk::Completion& completion) {
+    slot_failed = slot_failed || !completion.stored;
+    return completion.ticket == no_ticket ? std::nullopt : std::optional(!slot_failed);
 }
 
 }  // namespace muster::sim

@@ -18,7 +18,7 @@
 
 namespace muster::sim {
 
-enum class Process : std::uint8_t {
+enum class ProcessState : std::uint8_t {
     None,  // not booted yet
     Running,
     Paused,  // stopped; the clock runs, and so does the kernel unless the host is asleep
@@ -34,7 +34,7 @@ struct Parcel {
     Bytes bytes;
 };
 
-struct Traffics {
+struct TrafficCounters {
     std::uint64_t datagrams_sent = 0, bytes_sent = 0;
     std::uint64_t datagrams_received = 0, bytes_received = 0;
     std::uint64_t streams_opened = 0, stream_bytes_sent = 0;
@@ -43,12 +43,12 @@ struct Traffics {
 };
 
 // A packet that a clogged host has yet to send.
-struct Unsent {
+struct UnsentPacket {
     Endpoint to;
     Bytes packet;
 };
 
-struct Observed {
+struct ObservedEvent {
     TimePoint at;
     MemberEvent event;
 };
@@ -63,15 +63,15 @@ struct Host {
     // Persists the effects of one input, as the agent does. `now` is world time. User events are
     // journaled at once. The snapshot is written at most once per `interval`, so a kill loses the
     // latest changes. A failed write is followed by a full snapshot.
-    void keep(const Effects& effects, TimePoint now, Duration every, Random& chance);
+    void persist(const Effects& effects, TimePoint now, Duration interval, Random& random);
     // Makes the first `written` unsynced deltas durable and discards the rest, as a crash does.
     void sync(std::size_t written);
 
     // Loads the election state from its two slots on the disk into `config`, for the next process.
-    void find_election();
+    void load_election_state();
     // Returns whether both slots of an election write were stored, or nullopt if only the first
     // slot has completed.
-    std::optional<bool> election_outcome(const Disk::Answer& answer);
+    std::optional<bool> election_write_result(const Disk::Completion& completion);
 
     HostId id = 0;
     std::uint32_t address = 0;
@@ -80,12 +80,12 @@ struct Host {
     Duration wall_error{};  // how far the wall clock is ahead of world time
     swim::Keyring keys;
     swim::Verify verify;
-    swim::Seal seal;                 // built from `keys` and `verify`
-    std::uint64_t undeciphered = 0;  // datagrams that failed to decrypt
+    swim::Seal seal;                     // built from `keys` and `verify`
+    std::uint64_t decrypt_failures = 0;  // datagrams that failed to decrypt
     Disk disk;
 
-    Process process = Process::None;
-    Life life = 0;             // of the current or most recent process
+    ProcessState process = ProcessState::None;
+    RunId run_id = 0;          // of the current or most recent process
     std::optional<Node> node;  // kept after the process exits, for inspection
     std::uint64_t index = 0;   // the index of the node's view after its last input
     TimePoint wake = never;    // world time; Wake events for other times are stale
@@ -94,29 +94,29 @@ struct Host {
     bool working = false;
     bool asleep = false;   // the machine is suspended, and its kernel accepts nothing
     bool clogged = false;  // the process runs, but neither sends nor receives
-    std::vector<Unsent> unsent;
+    std::vector<UnsentPacket> unsent;
     std::vector<swim::StreamOpen> undialled;
     std::size_t socket_buffer = 0;
     std::size_t waiting_bytes = 0;
-    std::deque<std::uint64_t> waiting;  // parcels in the socket buffer
-    std::vector<Event> stopped;         // held while the process is paused or clogged
-    std::vector<Disk::Answer> answers;  // held while the process is paused
-    TimePoint disk_due = never;         // Disk events for other times are stale
+    std::deque<std::uint64_t> waiting;          // parcels in the socket buffer
+    std::vector<Event> deferred_stream_events;  // held while the process is paused or clogged
+    std::vector<Disk::Completion> deferred_completions;  // held while the process is paused
+    TimePoint disk_due = never;                          // Disk events for other times are stale
 
-    Memory memory;                          // the durable snapshot, if Options::disks is set
-    std::vector<MemoryChange> unsynced;     // later deltas, still in the page cache
-    bool has_unkept = false;                // the node has changes that were not written
-    bool keeps_whole = false;               // the last write failed
-    TimePoint keep_due{};                   // earliest world time of the next write
-    std::vector<cluster::HeardEvent> told;  // the most recent user events
-    std::vector<Endpoint> seeds;            // what the resolver returns
-    std::uint64_t resolved = 0;             // number of resolver requests
-    Traffics traffic;
-    std::vector<Observed> events;
+    Snapshot snapshot;                    // the durable snapshot, if Options::disks is set
+    std::vector<SnapshotDelta> unsynced;  // later deltas, still in the page cache
+    bool snapshot_dirty = false;          // the node has changes that were not written
+    bool needs_full_snapshot = false;     // the last write failed
+    TimePoint snapshot_due{};             // earliest world time of the next write
+    std::vector<cluster::IncomingEvent> journaled_events;  // the most recent user events
+    std::vector<Endpoint> seeds;                           // what the resolver returns
+    std::uint64_t resolve_count = 0;                       // number of resolver requests
+    TrafficCounters traffic;
+    std::vector<ObservedEvent> events;
     std::vector<NameConflict> conflicts;
     std::vector<Notice> notices;
-    std::vector<cluster::HeardEvent> user_events;
-    std::vector<cluster::QueryAnswer> query_answers;  // responses to this host's queries
+    std::vector<cluster::IncomingEvent> user_events;
+    std::vector<cluster::QueryReply> query_answers;  // responses to this host's queries
     std::vector<cluster::KeyReport> key_reports;
     std::vector<election::Event> leadership;
     bool slot_failed = false;  // an election write failed, so all later ones of this run fail too

@@ -28,15 +28,15 @@ public:
 
 private:
     struct Observer {
-        Life life = 0;
-        Ledger ledger;
+        RunId run_id = 0;
+        EventChecker checker;
         std::uint64_t changes = 0;
     };
 
     void check(HostId host, const Effects& effects);
-    void start_ledger(HostId host);
+    void reset_checker(HostId host);
     TimePoint clock(HostId host) const;
-    void look(HostId host, Observer& observer, const Effects& effects);
+    void check_members(HostId host, Observer& observer, const Effects& effects);
 
     World& world_;
     std::vector<Observer> observers_;

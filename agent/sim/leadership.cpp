@@ -6,25 +6,25 @@ namespace muster::sim {
 
 namespace {
 
-constexpr Duration leader_look_interval = std::chrono::milliseconds(10);
+constexpr Duration leader_sample_interval = std::chrono::milliseconds(10);
 
 }  // namespace
 
-Leadership::Leadership(World& world, std::size_t voters) : world_(world) {
+LeaderMonitor::LeaderMonitor(World& world, std::size_t voters) : world_(world) {
     times_.voters = voters;
     if (voters > 0) {
-        world_.after(leader_look_interval, [this] { look(); });
+        world_.after(leader_sample_interval, [this] { sample(); });
     }
 }
 
-void Leadership::begin() {
+void LeaderMonitor::begin() {
     times_ = {.voters = times_.voters};
     last_ = leader();
-    without_ = Duration::zero();
+    current_gap_ = Duration::zero();
 }
 
 // The highest term wins, because a deposed leader may briefly be unaware of its successor.
-std::optional<HostId> Leadership::leader() const {
+std::optional<HostId> LeaderMonitor::leader() const {
     std::optional<HostId> leader;
     election::Term newest = 0;
     for (HostId host = 0; host < times_.voters; ++host) {
@@ -40,18 +40,18 @@ std::optional<HostId> Leadership::leader() const {
     return leader;
 }
 
-void Leadership::look() {
-    world_.after(leader_look_interval, [this] { look(); });
-    const std::optional<HostId> now = leader();
-    if (!now) {
-        without_ += leader_look_interval;
-        times_.in_all += leader_look_interval;
-        times_.longest = std::max(times_.longest, without_);
+void LeaderMonitor::sample() {
+    world_.after(leader_sample_interval, [this] { sample(); });
+    const std::optional<HostId> current = leader();
+    if (!current) {
+        current_gap_ += leader_sample_interval;
+        times_.total += leader_sample_interval;
+        times_.longest = std::max(times_.longest, current_gap_);
         return;
     }
-    without_ = Duration::zero();
-    times_.changes += last_ && last_ != now ? 1U : 0U;
-    last_ = now;
+    current_gap_ = Duration::zero();
+    times_.changes += last_ && last_ != current ? 1U : 0U;
+    last_ = current;
 }
 
 }  // namespace muster::sim

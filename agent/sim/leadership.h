@@ -13,30 +13,30 @@ struct LeaderTimes {
     std::size_t voters = 0;   // 0 if elections are disabled; the other fields are then unused
     std::size_t changes = 0;  // number of times a different host became leader
     Duration longest{};       // the longest single period without a leader
-    Duration in_all{};
+    Duration total{};
 };
 
-class Leadership {
+class LeaderMonitor {
 public:
     // The first `voters` hosts are the voters. REQUIRES: `world` does not run after this object is
     // destroyed.
-    Leadership(World& world, std::size_t voters);
-    Leadership(const Leadership&) = delete;
-    Leadership& operator=(const Leadership&) = delete;
+    LeaderMonitor(World& world, std::size_t voters);
+    LeaderMonitor(const LeaderMonitor&) = delete;
+    LeaderMonitor& operator=(const LeaderMonitor&) = delete;
 
     // Resets the measurement. The current leader does not count as a change.
     void begin();
-    bool is_there() const { return leader().has_value(); }
+    bool has_leader() const { return leader().has_value(); }
     const LeaderTimes& times() const { return times_; }
 
 private:
     std::optional<HostId> leader() const;
-    void look();
+    void sample();
 
     World& world_;
     LeaderTimes times_;
     std::optional<HostId> last_;  // the current or most recent leader
-    Duration without_{};          // time since there was last a leader
+    Duration current_gap_{};      // time since there was last a leader
 };
 
 }  // namespace muster::sim

@@ -79,7 +79,7 @@ void Network::heal() {
 Fate Network::datagram(HostId from, HostId to, std::size_t size) {
     const Link& link = rules(from, to);
     Fate fate;
-    if (shut(from, to) ||
+    if (is_cut_off(from, to) ||
         (!blocked_datagrams_.empty() && blocked_datagrams_.contains({from, to}))) {
         fate.verdict = Fate::Verdict::Blocked;
     } else if (size > link.mtu) {
@@ -124,7 +124,7 @@ bool Network::stream_stalls(HostId from, HostId to) {
 }
 
 bool Network::stream_open(HostId from, HostId to) const {
-    return !shut(from, to) && !blocked_streams_.contains({from, to});
+    return !is_cut_off(from, to) && !blocked_streams_.contains({from, to});
 }
 
 const Link& Network::rules(HostId from, HostId to) const {
@@ -150,22 +150,22 @@ double Network::loss(HostId from, HostId to, const Link& rules) const {
 // (delay_mean - delay_min). This avoids std::log, whose last bit differs between machines.
 Duration Network::delay(const Link& link) {
     MUSTER_ASSERT(link.delay_mean >= link.delay_min);
-    const std::uint64_t dice = random_.next();
-    const auto halvings = static_cast<std::uint64_t>(std::countl_zero(dice | 1U));
-    const std::uint64_t fraction = dice & 0xFFFFU;
+    const std::uint64_t bits = random_.next();
+    const auto halvings = static_cast<std::uint64_t>(std::countl_zero(bits | 1U));
+    const std::uint64_t fraction = bits & 0xFFFFU;
     const auto step =
         static_cast<std::uint64_t>((link.delay_mean - link.delay_min).count()) * 2 / 3;
     return link.delay_min +
            Duration(static_cast<Duration::rep>(step * halvings + step * fraction / 0x10000U));
 }
 
-bool Network::shut(HostId from, HostId to) const {
-    return parted(from, to) ||
+bool Network::is_cut_off(HostId from, HostId to) const {
+    return partitioned(from, to) ||
            (from < hosts_.size() && (hosts_[from].out_blocked || hosts_[from].asleep)) ||
            (to < hosts_.size() && (hosts_[to].in_blocked || hosts_[to].asleep));
 }
 
-bool Network::parted(HostId from, HostId to) const {
+bool Network::partitioned(HostId from, HostId to) const {
     const std::uint32_t source = from < group_.size() ? group_[from] : 0;
     const std::uint32_t target = to < group_.size() ? group_[to] : 0;
     return source != 0 && target != 0 && source != target;

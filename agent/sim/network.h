@@ -83,8 +83,8 @@ private:
     double loss(HostId from, HostId to, const Link& rules) const;
     Duration delay(const Link& link);
     Duration reliable_delay(HostId from, HostId to, Duration timeout);
-    bool parted(HostId from, HostId to) const;
-    bool shut(HostId from, HostId to) const;
+    bool partitioned(HostId from, HostId to) const;
+    bool is_cut_off(HostId from, HostId to) const;
 
     using Direction = std::pair<HostId, HostId>;
     struct HostRules {

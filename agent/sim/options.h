@@ -28,9 +28,9 @@ struct Options {
     Duration resolver_delay = std::chrono::milliseconds(20);
     Duration wall_error = std::chrono::milliseconds(20);  // maximum error of a host's wall clock
     bool disks = false;  // a restarted process restores its snapshot
-    Duration keeps_every = std::chrono::milliseconds(500);  // see Host::persist()
-    bool keep_text = false;                                 // record the transcript as text too
-    bool keep_events = true;                                // record each node's output in its Host
+    Duration snapshot_interval = std::chrono::milliseconds(500);  // see Host::persist()
+    bool keep_text = false;   // record the transcript as text too
+    bool keep_events = true;  // record each node's output in its Host
 };
 
 // The configuration of one run of `musterd rehearse`.
@@ -50,10 +50,10 @@ inline constexpr std::size_t min_nodes = 3;
 inline constexpr std::size_t max_nodes = 2000;  // memory use is quadratic
 
 // Receives progress messages with their simulated time.
-using Progress = std::function<void(Duration at, const std::string& what)>;
+using Progress = std::function<void(Duration at, const std::string& message)>;
 
 // A datagram as it is handed to the network.
-struct Passage {
+struct SentDatagram {
     TimePoint at;
     HostId from = 0;
     std::optional<HostId> to;  // nullopt if no host owns the address

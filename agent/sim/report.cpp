@@ -22,11 +22,11 @@ unsigned long long number(std::uint64_t value) {  // NOLINT(google-runtime-int)
     return value;
 }
 
-std::string line(const char* what, const std::string& text) {
-    return print("  %-18s", what) + text + "\n";
+std::string line(const char* label, const std::string& text) {
+    return print("  %-18s", label) + text + "\n";
 }
 
-std::string words(const Spread& spread) {
+std::string format_value(const Distribution& spread) {
     if (spread.count == 0) {
         return "nobody was to be reported";
     }
@@ -34,14 +34,14 @@ std::string words(const Spread& spread) {
                  to_seconds(spread.median), to_seconds(spread.p99), to_seconds(spread.last));
 }
 
-std::string words(const Rate& rate, const char* unit) {
+std::string format_value(const Rate& rate, const char* unit) {
     return print("%.1f %s/s a member, %.1f the busiest", rate.mean, unit, rate.max);
 }
 
-std::string words(const LeaderTimes& leader) {
+std::string format_value(const LeaderTimes& leader) {
     return print("%zu voters, %zu %s; without one for %.2f s in all, %.2f s at a time",
                  leader.voters, leader.changes, leader.changes == 1 ? "change" : "changes",
-                 to_seconds(leader.in_all), to_seconds(leader.longest));
+                 to_seconds(leader.total), to_seconds(leader.longest));
 }
 
 }  // namespace
@@ -55,23 +55,24 @@ std::string to_text(const Report& r) {
     text += line("assembled", (r.joined ? "by joining, " : "given: each started knowing all, ") +
                                   print("agreed after %.1f s", to_seconds(r.assembled)) +
                                   (r.agreed ? "" : ", NOT ALL OF THEM"));
-    text += line("detection", words(r.detection) + print(" (%zu reports)", r.detection.count));
-    text += line("  by anybody", words(r.first_detection));
+    text +=
+        line("detection", format_value(r.detection) + print(" (%zu reports)", r.detection.count));
+    text += line("  by anybody", format_value(r.first_detection));
     text += line("  not reported", print("%llu", number(r.unreported)));
     text += line("false positives",
                  print("%llu of healthy members, %llu of impaired ones, "
                        "%llu late",
-                       number(r.false_positives), number(r.of_impaired), number(r.late)));
+                       number(r.false_positives), number(r.impaired_reports), number(r.late)));
     text += line("convergence",
                  r.converged ? print("%.1f s after the faults (bound %.0f s)",
                                      to_seconds(r.convergence), to_seconds(r.bound))
                              : print("NOT within %.0f s: ", to_seconds(r.bound)) + r.divergence);
     if (r.leader.voters > 0) {
-        text += line("leader", words(r.leader));
+        text += line("leader", format_value(r.leader));
     }
-    text += line("packets", words(r.traffic.packets, "packets"));
-    text += line("bytes in them", words(r.traffic.bytes, "bytes"));
-    text += line("bytes in streams", words(r.traffic.stream_bytes, "bytes"));
+    text += line("packets", format_value(r.traffic.packets, "packets"));
+    text += line("bytes in them", format_value(r.traffic.bytes, "bytes"));
+    text += line("bytes in streams", format_value(r.traffic.stream_bytes, "bytes"));
     text += line("simulated", print("%.0f s, of these %.0f s measured; %llu events; transcript "
                                     "%016llx",
                                     to_seconds(r.simulated), to_seconds(r.measured),

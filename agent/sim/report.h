@@ -22,10 +22,10 @@ struct Report {
     Duration assembled{};  // time until all members agreed
     bool agreed = false;   // all members agreed before the first fault
 
-    Spread detection;        // over all pairs of an observer and an absent member
-    Spread first_detection;  // over all absent members, by the first observer to report each
+    Distribution detection;        // over all pairs of an observer and an absent member
+    Distribution first_detection;  // over all absent members, by the first observer to report each
     std::uint64_t unreported = 0;
-    std::uint64_t false_positives = 0, late = 0, of_impaired = 0;
+    std::uint64_t false_positives = 0, late = 0, impaired_reports = 0;
 
     bool converged = false;  // within `bound` after the faults ended
     Duration convergence{};  // meaningful only if `converged`

@@ -15,17 +15,17 @@
 
 namespace muster::sim {
 
-class Stage {
+class ScenarioRunner {
 public:
-    Stage(const Rehearsal& wanted, const Progress& progress);
+    ScenarioRunner(const Rehearsal& rehearsal, const Progress& progress);
 
     World& world() { return world_; }
-    Tally& tally() { return tally_; }
+    RunStats& stats() { return stats_; }
     std::size_t size() const { return world_.size(); }
-    const NodeConfig& config() const { return wanted_.node; }
+    const NodeConfig& config() const { return rehearsal_.node; }
     // Returns the longest suspicion timeout plus ten probe intervals.
-    Duration patience() const;
-    static std::string text(Duration duration);
+    Duration detection_timeout() const;
+    static std::string seconds_text(Duration duration);
 
     // ---- before and after the scenario ----
 
@@ -38,26 +38,26 @@ public:
     // ---- operations for scenarios ----
 
     // Returns up to `count` distinct running hosts, chosen at random. Seeds can be among them.
-    Hosts draw(std::size_t count);
+    Hosts pick_random(std::size_t count);
     // Adds a fault to the report. The first call starts the measurement.
-    void fault(const std::string& what);
+    void record_fault(const std::string& message);
     // Records the end of all faults, which lasted for `outage`. Convergence is timed from here.
-    void fault_ends(Duration outage);
+    void end_faults(Duration outage);
     void kill(const Hosts& hosts);
     // Pauses and resumes a host repeatedly for `length`, then leaves it running.
-    void stutter(HostId host, Duration stops, Duration goes, Duration length);
+    void stutter(HostId host, Duration pause_time, Duration run_time, Duration length);
 
 private:
-    void say(const std::string& what) { progress_(world_.elapsed(), what); }
+    void report_progress(const std::string& message) { progress_(world_.elapsed(), message); }
     bool agree_within(Duration bound);
-    void turn(HostId host, Duration stops, Duration goes, TimePoint end);
+    void stutter_cycle(HostId host, Duration pause_time, Duration run_time, TimePoint end);
 
-    const Rehearsal wanted_;
+    const Rehearsal rehearsal_;
     const Progress progress_;
     World world_;
     Invariants invariants_;
-    Tally tally_;
-    Leadership leadership_;
+    RunStats stats_;
+    LeaderMonitor leader_monitor_;
     Random random_;
     Report report_;
     TimePoint measured_from_;

@@ -12,12 +12,12 @@
 
 namespace muster::sim {
 
-class Stage;
+class ScenarioRunner;
 
 struct Scenario {
     std::string_view name;
     std::string_view summary;
-    void (*play)(Stage& stage);
+    void (*run)(ScenarioRunner& runner);
 };
 
 std::span<const Scenario> scenarios();
@@ -25,6 +25,6 @@ std::span<const Scenario> scenarios();
 const Scenario* find_scenario(std::string_view name);
 
 // Runs `scenario` and returns its report. REQUIRES: min_nodes <= rehearsal.nodes <= max_nodes.
-Report rehearse(const Scenario& scenario, const Rehearsal& wanted, const Progress& progress);
+Report rehearse(const Scenario& scenario, const Rehearsal& rehearsal, const Progress& progress);
 
 }  // namespace muster::sim

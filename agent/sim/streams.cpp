@@ -22,7 +22,7 @@ Streams::Streams(EventQueue& queue, Network& network, Random random, SealOf seal
       seal_of_(std::move(seal_of)),
       timeout_(timeout) {}
 
-bool Streams::is_kernels(const Event& event) {
+bool Streams::is_kernel_step(const Event& event) {
     return static_cast<Step>(event.step) == Step::Dialed;
 }
 
@@ -31,8 +31,8 @@ bool Streams::is_deadline(const Event& event) {
     return step == Step::OpenerDeadline || step == Step::ListenerDeadline;
 }
 
-void Streams::open(TimePoint now, const Party& opener, swim::StreamOpen&& request,
-                   std::optional<Party> target, TimePoint deadline) {
+void Streams::open(TimePoint now, const StreamEnd& opener, swim::StreamOpen&& request,
+                   std::optional<StreamEnd> target, TimePoint deadline) {
     const std::uint64_t number = ++last_number_;
     Connection& connection = connections_[number];
     connection.opener = opener;
@@ -55,11 +55,11 @@ void Streams::open(TimePoint now, const Party& opener, swim::StreamOpen&& reques
 void Streams::reply(TimePoint now, HostId host, swim::StreamReply&& reply) {
     const auto found = connections_.find(reply.id.number);
     if (!reply.id.inbound || found == connections_.end() || found->second.target.host != host ||
-        found->second.answered) {
+        found->second.replied) {
         return;
     }
     Connection& connection = found->second;
-    connection.answered = true;
+    connection.replied = true;
     connection.bytes.clear();
     if (!reply.bytes.empty()) {
         write(host, reply.bytes, connection.bytes);
@@ -68,27 +68,27 @@ void Streams::reply(TimePoint now, HostId host, swim::StreamReply&& reply) {
     connection.backoff = segment_retransmission_first;
     connection.reader = swim::StreamReader(swim::StreamReader::From::Listener);
     schedule(now + network_.stream_delay(host, connection.opener.host), connection.opener.host,
-             found->first, connection.bytes.empty() ? Step::Closed : Step::Answer);
+             found->first, connection.bytes.empty() ? Step::Closed : Step::Reply);
 }
 
-StreamInput Streams::advance(TimePoint now, const Event& event, const std::vector<Life>& lives) {
+StreamInput Streams::advance(TimePoint now, const Event& event, const std::vector<RunId>& run_ids) {
     const auto found = connections_.find(event.item);
     if (found == connections_.end()) {
         return {};
     }
     Connection& connection = found->second;
-    const auto alive = [&](const Party& party) {
-        return party.host < lives.size() && party.life == lives[party.host];
+    const auto alive = [&](const StreamEnd& end) {
+        return end.host < run_ids.size() && end.run_id == run_ids[end.host];
     };
     StreamInput input;
     switch (static_cast<Step>(event.step)) {
         case Step::Dialed:
-            dialed(now, event, connection, event.host < lives.size() ? lives[event.host] : 0);
+            dialed(now, event, connection, event.host < run_ids.size() ? run_ids[event.host] : 0);
             return input;
         case Step::Request:
             return alive(connection.target) ? request_piece(now, event, connection) : input;
-        case Step::Answer:
-            return alive(connection.opener) ? answer_piece(now, event, connection) : input;
+        case Step::Reply:
+            return alive(connection.opener) ? reply_piece(now, event, connection) : input;
         case Step::Refused:
             input = failed(connection,
                            connection.accepted ? "connection reset by peer" : "connection refused");
@@ -103,7 +103,7 @@ StreamInput Streams::advance(TimePoint now, const Event& event, const std::vecto
             input = failed(connection, "timed out");
             break;
         case Step::ListenerDeadline:
-            if (!connection.answered) {
+            if (!connection.replied) {
                 swim::StreamReply close{{event.item, /*inbound=*/true}, {}};
                 reply(now, event.host, std::move(close));
             }
@@ -121,8 +121,8 @@ void Streams::process_died(TimePoint now, HostId host) {
     for (auto& [number, connection] : connections_) {
         if (connection.opener.host == host) {
             gone.push_back(number);
-        } else if (connection.target.host == host && connection.accepted && !connection.answered) {
-            connection.answered = true;
+        } else if (connection.target.host == host && connection.accepted && !connection.replied) {
+            connection.replied = true;
             schedule(now + network_.stream_delay(host, connection.opener.host),
                      connection.opener.host, number, Step::Refused);
         }
@@ -156,18 +156,19 @@ bool Streams::stalled(TimePoint now, const Event& event, Connection& connection)
 }
 
 // The kernel accepts connections for a paused process. It refuses them only if there is no process.
-void Streams::dialed(TimePoint now, const Event& event, Connection& connection, Life listener) {
+void Streams::dialed(TimePoint now, const Event& event, Connection& connection,
+                     RunId listener_run) {
     if (stalled(now, event, connection)) {
         return;
     }
     const HostId opener = connection.opener.host;
     const HostId target = connection.target.host;
-    if (listener == 0) {
+    if (listener_run == 0) {
         schedule(now + network_.stream_delay(target, opener), opener, event.item, Step::Refused);
         return;
     }
     connection.accepted = true;
-    connection.target.life = listener;
+    connection.target.run_id = listener_run;
     connection.backoff = segment_retransmission_first;
     schedule(now + timeout_, target, event.item, Step::ListenerDeadline);
     // Both calls draw random numbers. Separate statements fix their order across compilers.
@@ -177,13 +178,13 @@ void Streams::dialed(TimePoint now, const Event& event, Connection& connection, 
 }
 
 StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection& connection) {
-    if (stalled(now, event, connection) || connection.answered) {
+    if (stalled(now, event, connection) || connection.replied) {
         return {};
     }
     const HostId opener = connection.opener.host;
     const HostId target = connection.target.host;
     if (network_.stream_breaks(opener, target)) {
-        connection.answered = true;
+        connection.replied = true;
         schedule(now + network_.stream_delay(target, opener), opener, event.item, Step::Refused);
         return {};
     }
@@ -200,7 +201,7 @@ StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection
         input.message = &connection.reader.message();
     } else if (progress == swim::StreamReader::Progress::Failed) {
         input.kind = StreamInput::Kind::Refused;
-        input.fault = &connection.reader.fault();
+        input.fault = &connection.reader.error();
     } else if (connection.sent < connection.bytes.size()) {
         schedule(now + network_.stream_delay(opener, target), target, event.item, Step::Request);
     }
@@ -210,7 +211,7 @@ StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection
     return input;
 }
 
-StreamInput Streams::answer_piece(TimePoint now, const Event& event, Connection& connection) {
+StreamInput Streams::reply_piece(TimePoint now, const Event& event, Connection& connection) {
     if (stalled(now, event, connection)) {
         return {};
     }
@@ -233,11 +234,11 @@ StreamInput Streams::answer_piece(TimePoint now, const Event& event, Connection&
         input.peer = connection.target.endpoint;
         input.message = &connection.reader.message();
     } else if (progress == swim::StreamReader::Progress::Failed) {
-        input = failed(connection, connection.reader.fault().detail);
+        input = failed(connection, connection.reader.error().detail);
     } else if (connection.sent == connection.bytes.size()) {
         input = failed(connection, "the peer closed the stream in the middle of its answer");
     } else {
-        schedule(now + network_.stream_delay(target, opener), opener, event.item, Step::Answer);
+        schedule(now + network_.stream_delay(target, opener), opener, event.item, Step::Reply);
         return input;
     }
     retire(event.item, input);
@@ -278,7 +279,7 @@ void Streams::retire(std::uint64_t number, StreamInput& input) {
         input.message = &retired_->reader.message();
     }
     if (input.fault != nullptr) {
-        input.fault = &retired_->reader.fault();
+        input.fault = &retired_->reader.error();
     }
 }
 

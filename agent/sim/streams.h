@@ -25,12 +25,12 @@
 namespace muster::sim {
 
 // Numbers the successive processes on a host, from 1. Zero means no process.
-using Life = std::uint32_t;
+using RunId = std::uint32_t;
 
 // One end of a connection.
-struct Party {
+struct StreamEnd {
     HostId host = 0;
-    Life life = 0;
+    RunId run_id = 0;
     Endpoint endpoint;
 };
 
@@ -42,7 +42,7 @@ struct StreamInput {
     swim::StreamId id;
     Endpoint peer;
     const swim::StreamMessage* message = nullptr;  // set for Message
-    const swim::StreamFault* fault = nullptr;      // set for Refused
+    const swim::StreamError* fault = nullptr;      // set for Refused
     std::string error;                             // set for Failed
 };
 
@@ -57,19 +57,19 @@ public:
 
     // Opens a connection. `target` is nullopt if no host owns the address, in which case the
     // connection times out at `deadline`.
-    void open(TimePoint now, const Party& opener, swim::StreamOpen&& request,
-              std::optional<Party> target, TimePoint deadline);
+    void open(TimePoint now, const StreamEnd& opener, swim::StreamOpen&& request,
+              std::optional<StreamEnd> target, TimePoint deadline);
     // Sends the listener's reply, or closes the connection if the reply is empty. Ignores unknown
     // and finished connections.
     void reply(TimePoint now, HostId host, swim::StreamReply&& reply);
     // Handles one Stream event. `run_ids` identifies the current process of each host.
-    StreamInput advance(TimePoint now, const Event& event, const std::vector<Life>& lives);
+    StreamInput advance(TimePoint now, const Event& event, const std::vector<RunId>& run_ids);
     // Resets the connections of a process that has exited.
     void process_died(TimePoint now, HostId host);
 
     std::size_t size() const { return connections_.size(); }
     // Returns whether the kernel handles this event even while the process is paused.
-    static bool is_kernels(const Event& event);
+    static bool is_kernel_step(const Event& event);
     // Returns whether this event is a deadline. A resumed process handles deadlines after reads.
     static bool is_deadline(const Event& event);
 
@@ -78,20 +78,20 @@ private:
         Dialed,            // the SYN arrives
         Refused,           // the RST arrives
         Request,           // a piece of the request arrives
-        Answer,            // a piece of the reply arrives
+        Reply,             // a piece of the reply arrives
         Closed,            // the opener reads EOF
         OpenerDeadline,    // the opener times out
         ListenerDeadline,  // the listener times out
     };
 
     struct Connection {
-        Party opener, target;
+        StreamEnd opener, target;
         swim::StreamId id;  // the opener's ID for the connection
         bool expects_reply = true;
         bool accepted = false;
-        bool answered = false;  // the listener has closed its side
-        std::size_t sent = 0;   // how much of `bytes` has been sent
-        Bytes bytes;            // the request, and later the reply
+        bool replied = false;  // the listener has closed its side
+        std::size_t sent = 0;  // how much of `bytes` has been sent
+        Bytes bytes;           // the request, and later the reply
         swim::StreamReader reader{swim::StreamReader::From::Dialer};  // parses `bytes`
         Duration backoff{};
         TimePoint deadline;
@@ -99,9 +99,9 @@ private:
 
     void schedule(TimePoint at, HostId host, std::uint64_t number, Step step);
     bool stalled(TimePoint now, const Event& event, Connection& connection);
-    void dialed(TimePoint now, const Event& event, Connection& connection, Life listener);
+    void dialed(TimePoint now, const Event& event, Connection& connection, RunId listener_run);
     StreamInput request_piece(TimePoint now, const Event& event, Connection& connection);
-    StreamInput answer_piece(TimePoint now, const Event& event, Connection& connection);
+    StreamInput reply_piece(TimePoint now, const Event& event, Connection& connection);
     void write(HostId host, BytesView message, Bytes& out);
     BytesView next_piece(Connection& connection);
     StreamInput failed(const Connection& connection, std::string error) const;

@@ -20,7 +20,7 @@ std::string host_text(HostId host) {
     return "#" + std::to_string(host);
 }
 
-std::string about(BytesView node, std::uint32_t incarnation) {
+std::string name_at_incarnation(BytesView node, std::uint32_t incarnation) {
     return Bytes(node) + "@" + std::to_string(incarnation);
 }
 
@@ -37,11 +37,13 @@ std::string describe(const swim::Message& message) {
             } else if constexpr (std::is_same_v<M, swim::Nack>) {
                 return "nack " + std::to_string(m.sequence);
             } else if constexpr (std::is_same_v<M, swim::Suspect>) {
-                return "suspect(" + about(m.node, m.incarnation) + " by " + Bytes(m.from) + ")";
+                return "suspect(" + name_at_incarnation(m.node, m.incarnation) + " by " +
+                       Bytes(m.from) + ")";
             } else if constexpr (std::is_same_v<M, swim::Alive>) {
-                return "alive(" + about(m.node, m.incarnation) + ")";
+                return "alive(" + name_at_incarnation(m.node, m.incarnation) + ")";
             } else if constexpr (std::is_same_v<M, swim::Dead>) {
-                return "dead(" + about(m.node, m.incarnation) + " by " + Bytes(m.from) + ")";
+                return "dead(" + name_at_incarnation(m.node, m.incarnation) + " by " +
+                       Bytes(m.from) + ")";
             } else {
                 return "user(" + std::to_string(m.payload.size()) + ")";
             }
@@ -53,12 +55,12 @@ std::string describe(const swim::Message& message) {
 
 std::string describe_packet(BytesView packet) {
     swim::PacketReader reader;
-    reader.open(packet);
+    reader.decode(packet);
     std::string text;
     for (const swim::Message& message : reader.messages()) {
         text += (text.empty() ? "" : " ") + describe(message);
     }
-    for (const swim::PacketFault& fault : reader.faults()) {
+    for (const swim::PacketError& fault : reader.errors()) {
         text += (text.empty() ? "" : " ") + std::string("fault(") + fault.detail + ")";
     }
     return text;
@@ -79,9 +81,9 @@ void Transcript::mix(BytesView bytes) {
         }
         return word;
     };
-    constexpr std::size_t whole = sizeof(std::uint64_t);
-    for (; bytes.size() >= whole; bytes.remove_prefix(whole)) {
-        mix(word_of(whole));  // a constant size compiles to a single load
+    constexpr std::size_t word_size = sizeof(std::uint64_t);
+    for (; bytes.size() >= word_size; bytes.remove_prefix(word_size)) {
+        mix(word_of(word_size));  // a constant size compiles to a single load
     }
     if (!bytes.empty()) {
         mix(word_of(bytes.size()));
@@ -96,26 +98,26 @@ void Transcript::begin(TimePoint at, HostId host) {
     }
 }
 
-void Transcript::datagram(TimePoint at, std::string_view word, HostId from, HostId to,
+void Transcript::datagram(TimePoint at, std::string_view label, HostId from, HostId to,
                           BytesView content) {
     begin(at, from);
     mix(to);
-    mix(word);
+    mix(label);
     mix(content);
     if (keep_text_) {
-        text_ += "-> " + host_text(to) + " " + std::string(word) + ": " + describe_packet(content) +
-                 "\n";
+        text_ += "-> " + host_text(to) + " " + std::string(label) + ": " +
+                 describe_packet(content) + "\n";
     }
 }
 
-void Transcript::stream(TimePoint at, std::string_view word, HostId from, HostId to,
+void Transcript::stream(TimePoint at, std::string_view label, HostId from, HostId to,
                         BytesView content) {
     begin(at, from);
     mix(to);
-    mix(word);
+    mix(label);
     mix(content);
     if (keep_text_) {
-        text_ += "=> " + host_text(to) + " " + std::string(word) + ": " +
+        text_ += "=> " + host_text(to) + " " + std::string(label) + ": " +
                  std::to_string(content.size()) + " bytes\n";
     }
 }
@@ -128,8 +130,9 @@ void Transcript::event(TimePoint at, HostId host, const MemberEvent& event) {
     mix(event.incarnation);
     if (keep_text_) {
         text_ += std::string("** ") + to_string(event.kind) + " " +
-                 about(event.name, event.incarnation) + " " + cluster::to_string(event.from) +
-                 " -> " + cluster::to_string(event.to) + " (" + swim::to_string(event.cause.kind) +
+                 name_at_incarnation(event.name, event.incarnation) + " " +
+                 cluster::to_string(event.from) + " -> " + cluster::to_string(event.to) + " (" +
+                 swim::to_string(event.cause.kind) +
                  (event.cause.by.empty() ? "" : " by " + event.cause.by) + ")\n";
     }
 }

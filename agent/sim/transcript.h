@@ -18,9 +18,9 @@ public:
     explicit Transcript(bool keep_text) : keep_text_(keep_text) {}
 
     // Records a datagram. `label` describes what happened to it, such as "sent" or "lost".
-    void datagram(TimePoint at, std::string_view word, HostId from, HostId to, BytesView content);
+    void datagram(TimePoint at, std::string_view label, HostId from, HostId to, BytesView content);
     // Records the bytes written to a stream, or its closing.
-    void stream(TimePoint at, std::string_view word, HostId from, HostId to, BytesView content);
+    void stream(TimePoint at, std::string_view label, HostId from, HostId to, BytesView content);
     void event(TimePoint at, HostId host, const MemberEvent& event);
     // Records anything else that happened to a host.
     void line(TimePoint at, HostId host, std::string_view text);

@@ -14,7 +14,7 @@ namespace muster::sim {
 
 namespace {
 
-constexpr std::size_t wakes_in_place_max = 1000;  // per host, on average
+constexpr std::size_t max_same_time_wakes = 1000;  // per host, on average
 // Wall clock errors and nonces have their own RNGs, so enabling encryption does not change the main
 // random sequence.
 constexpr std::uint64_t wall_salt = 0x77616C6C;
@@ -25,7 +25,7 @@ constexpr std::uint32_t network_prefix = 10U << 24U;
 // What Linux charges per datagram besides its payload.
 constexpr std::size_t datagram_overhead = 768;
 
-constexpr Duration disk_time = std::chrono::milliseconds(5);
+constexpr Duration keyring_write_time = std::chrono::milliseconds(5);
 
 }  // namespace
 
@@ -59,62 +59,62 @@ HostId World::add() {
     reseal(host);
     host.clock = Clock(std::chrono::hours(1) + random_.below(std::chrono::hours(1000)));
     host.wall_error = wall_errors_.below(options_.wall_error);
-    lives_.push_back(0);
+    run_ids_.push_back(0);
     return id;
 }
 
 void World::boot(HostId id) {
     Host& host = at(id);
-    MUSTER_ASSERT(lives_[id] == 0);
+    MUSTER_ASSERT(run_ids_[id] == 0);
     host.config.swim.advertise = endpoint_of(host.address);
     host.config.swim.packet_overhead = host.seal.packet_overhead();
     host.config.has_seeds = !host.seeds.empty();
-    host.config.remembers = options_.disks;
+    host.config.saves_snapshots = options_.disks;
     host.config.seed = random_.next();
     if (host.config.election) {
-        host.find_election();
+        host.load_election_state();
     }
     host.node.reset();
     host.sync(host.unsynced.size());
-    host.keeps_whole = false;
+    host.needs_full_snapshot = false;
     NodeConfig config = host.config;
-    config.memory = host.memory;
-    config.memory.told = host.told;
+    config.snapshot = host.snapshot;
+    config.snapshot.delivered_events = host.journaled_events;
     host.node.emplace(std::move(config));
-    host.process = Process::Running;
-    lives_[id] = ++host.life;
+    host.process = ProcessState::Running;
+    run_ids_[id] = ++host.run_id;
     transcript_.line(now_, id, "boots");
     input(host, [](Node& node, TimePoint now) { return node.start(now); });
 }
 
 void World::kill(HostId id) {
     transcript_.line(now_, id, "is killed");
-    end_process(at(id), Process::Killed);
+    end_process(at(id), ProcessState::Killed);
 }
 
 void World::restart(HostId id) {
-    if (lives_[id] != 0) {
+    if (run_ids_[id] != 0) {
         kill(id);
     }
     boot(id);
 }
 
-void World::end_process(Host& host, Process how) {
-    MUSTER_ASSERT(lives_[host.id] != 0);
-    host.process = how;
+void World::end_process(Host& host, ProcessState state) {
+    MUSTER_ASSERT(run_ids_[host.id] != 0);
+    host.process = state;
     host.wake = never;
-    lives_[host.id] = 0;
+    run_ids_[host.id] = 0;
     for (const std::uint64_t parcel : host.waiting) {
         drop_parcel(parcel);
     }
     host.waiting.clear();
     host.waiting_bytes = 0;
     host.working = false;
-    host.stopped.clear();
+    host.deferred_stream_events.clear();
     host.clogged = false;
     host.unsent.clear();
     host.undialled.clear();
-    host.answers.clear();
+    host.deferred_completions.clear();
     host.disk_due = never;
     host.disk.abandon(disk_random_);
     if (host.asleep) {
@@ -127,9 +127,9 @@ void World::end_process(Host& host, Process how) {
 
 void World::pause(HostId id) {
     Host& host = at(id);
-    MUSTER_ASSERT(host.process == Process::Running);
+    MUSTER_ASSERT(host.process == ProcessState::Running);
     transcript_.line(now_, id, "is stopped");
-    host.process = Process::Paused;
+    host.process = ProcessState::Paused;
     host.working = false;
     ++version_;
 }
@@ -137,14 +137,14 @@ void World::pause(HostId id) {
 // Handles pending input before timers, as the agent does.
 void World::resume(HostId id) {
     Host& host = at(id);
-    MUSTER_ASSERT(host.process == Process::Paused);
+    MUSTER_ASSERT(host.process == ProcessState::Paused);
     transcript_.line(now_, id, "goes on");
-    host.process = Process::Running;
+    host.process = ProcessState::Running;
     host.wake = never;
     ++version_;
     read_waiting(host);
-    for (const Disk::Answer& answer : std::exchange(host.answers, {})) {
-        tell_stored(host, answer);
+    for (const Disk::Completion& completion : std::exchange(host.deferred_completions, {})) {
+        notify_stored(host, completion);
     }
     rearm(host);
 }
@@ -156,7 +156,7 @@ void World::read_waiting(Host& host) {
         return;
     }
     if (host.work == Duration::zero()) {
-        while (!host.waiting.empty() && host.process == Process::Running) {
+        while (!host.waiting.empty() && host.process == ProcessState::Running) {
             const std::uint64_t parcel = host.waiting.front();
             host.waiting.pop_front();
             handle_parcel(host, parcel);
@@ -165,8 +165,8 @@ void World::read_waiting(Host& host) {
     } else {
         work(host);
     }
-    std::vector<Event> stopped = std::move(host.stopped);
-    host.stopped.clear();
+    std::vector<Event> stopped = std::move(host.deferred_stream_events);
+    host.deferred_stream_events.clear();
     std::stable_partition(stopped.begin(), stopped.end(),
                           [](const Event& event) { return !Streams::is_deadline(event); });
     for (const Event& event : stopped) {
@@ -180,14 +180,14 @@ void World::set_work(HostId id, Duration work) {
 
 void World::move(HostId id) {
     Host& host = at(id);
-    MUSTER_ASSERT(lives_[id] == 0);
+    MUSTER_ASSERT(run_ids_[id] == 0);
     owners_[host.address].reset();
     host.address = new_address(id);
 }
 
 void World::move_to_address_of(HostId id, HostId former) {
     Host& host = at(id);
-    MUSTER_ASSERT(lives_[id] == 0 && lives_[former] == 0);
+    MUSTER_ASSERT(run_ids_[id] == 0 && run_ids_[former] == 0);
     owners_[host.address].reset();
     host.address = at(former).address;
     owners_[host.address] = id;
@@ -296,7 +296,7 @@ bool World::step(TimePoint limit) {
     }
     const Event event = queue_.pop();
     if (event.at > now_) {
-        wakes_in_place_ = 0;
+        same_time_wakes_ = 0;
     }
     now_ = std::max(now_, event.at);
     ++steps_;
@@ -310,15 +310,15 @@ void World::dispatch(const Event& event) {
             deliver(event.item);
             return;
         case Event::Kind::Work:
-            if (at(event.host).working && lives_[event.host] == event.item) {
+            if (at(event.host).working && run_ids_[event.host] == event.item) {
                 at(event.host).working = false;
                 work(at(event.host));
             }
             return;
         case Event::Kind::Wake: {
             Host& host = at(event.host);
-            if (host.process == Process::Running && host.wake == event.at) {
-                MUSTER_ASSERT(++wakes_in_place_ < wakes_in_place_max * hosts_.size());
+            if (host.process == ProcessState::Running && host.wake == event.at) {
+                MUSTER_ASSERT(++same_time_wakes_ < max_same_time_wakes * hosts_.size());
                 host.wake = never;
                 input(host, [](Node& node, TimePoint now) { return node.tick(now); });
             }
@@ -326,15 +326,16 @@ void World::dispatch(const Event& event) {
         }
         case Event::Kind::Stream: {
             Host& host = at(event.host);
-            const bool is_kernels = Streams::is_kernels(event);
-            const bool is_read = !is_kernels && !Streams::is_deadline(event);
-            if ((host.process == Process::Paused && !is_kernels) || (host.clogged && is_read)) {
-                host.stopped.push_back(event);
+            const bool is_kernel_step = Streams::is_kernel_step(event);
+            const bool is_read = !is_kernel_step && !Streams::is_deadline(event);
+            if ((host.process == ProcessState::Paused && !is_kernel_step) ||
+                (host.clogged && is_read)) {
+                host.deferred_stream_events.push_back(event);
             } else if (is_read && host.work > Duration::zero() && !event.worked) {
-                Event later = event;
-                later.at = now_ + host.work;
-                later.worked = true;
-                queue_.push(later);
+                Event delayed = event;
+                delayed.at = now_ + host.work;
+                delayed.worked = true;
+                queue_.push(delayed);
             } else {
                 advance_stream(event);
             }
@@ -342,7 +343,7 @@ void World::dispatch(const Event& event) {
         }
         case Event::Kind::Seeds: {
             Host& host = at(event.host);
-            if (host.process == Process::Running && host.life == event.item) {
+            if (host.process == ProcessState::Running && host.run_id == event.item) {
                 input(host, [&](Node& node, TimePoint now) {
                     return node.seeds_resolved(now, host.seeds);
                 });
@@ -363,9 +364,9 @@ void World::dispatch(const Event& event) {
 }
 
 // Performs the effects of one input, then ends the process or re-arms its timer.
-void World::settle(Host& host, Effects&& effects) {
+void World::finish_input(Host& host, Effects&& effects) {
     const bool left = effects.left;
-    host.keep(effects, now_, options_.keeps_every, disk_random_);
+    host.persist(effects, now_, options_.snapshot_interval, disk_random_);
     const bool name_lost = effects.name_lost;
     perform(host, effects);
     const std::uint64_t index = host.node->index();
@@ -376,13 +377,13 @@ void World::settle(Host& host, Effects&& effects) {
     for (const cluster::KeyRequest& request : effects.key_requests) {
         perform(host, request);
     }
-    for (const cluster::HeardQuery& query : effects.queries) {
+    for (const cluster::IncomingQuery& query : effects.queries) {
         perform(host, query);
     }
     host.node->recycle(std::move(effects));
     if (left || name_lost) {
         transcript_.line(now_, host.id, left ? "has left" : "has lost its name");
-        end_process(host, left ? Process::Left : Process::Killed);
+        end_process(host, left ? ProcessState::Left : ProcessState::Killed);
     } else {
         rearm(host);
     }
@@ -407,23 +408,24 @@ void World::write_election(Host& host, const election::Write& write) {
     store(host.id, {write.ticket, election_slot_key(1 - write.first), write.slot});
 }
 
-RequestId World::lead(HostId id, const election::Request& wanted) {
+RequestId World::leader_request(HostId id, const election::Request& request) {
     const RequestId number = ++last_request_;
-    leads_[number];
+    leader_replies_[number];
     transcript_.line(now_, id, "is asked about the leader");
-    input(at(id), [&](Node& node, TimePoint now) { return node.lead(now, number, wanted); });
+    input(at(id),
+          [&](Node& node, TimePoint now) { return node.leader_request(now, number, request); });
     return number;
 }
 
-const election::Answer* World::answer(RequestId request) const {
-    const auto found = leads_.find(request);
-    return found != leads_.end() && found->second ? &*found->second : nullptr;
+const election::Reply* World::leader_reply(RequestId request) const {
+    const auto found = leader_replies_.find(request);
+    return found != leader_replies_.end() && found->second ? &*found->second : nullptr;
 }
 
 void World::observe_election(Host& host, Effects& effects) {
-    for (election::Answer& answer : effects.leadership_answers) {
-        const auto found = leads_.find(answer.request);
-        MUSTER_ASSERT(found != leads_.end() && !found->second);
+    for (election::Reply& answer : effects.leader_replies) {
+        const auto found = leader_replies_.find(answer.request);
+        MUSTER_ASSERT(found != leader_replies_.end() && !found->second);
         found->second = std::move(answer);
     }
     for (const election::Event& event : effects.leadership) {
@@ -440,7 +442,7 @@ void World::observe_election(Host& host, Effects& effects) {
 
 void World::clog(HostId id) {
     Host& host = at(id);
-    MUSTER_ASSERT(host.process == Process::Running);
+    MUSTER_ASSERT(host.process == ProcessState::Running);
     transcript_.line(now_, id, "is clogged");
     host.clogged = true;
     host.working = false;
@@ -452,13 +454,13 @@ void World::unclog(HostId id) {
         return;
     }
     transcript_.line(now_, id, "is free again");
-    for (const Unsent& unsent : std::exchange(host.unsent, {})) {
+    for (const UnsentPacket& unsent : std::exchange(host.unsent, {})) {
         send(host, unsent.to, unsent.packet);
     }
     for (swim::StreamOpen& request : std::exchange(host.undialled, {})) {
         dial(host, std::move(request));
     }
-    if (host.process == Process::Running) {
+    if (host.process == ProcessState::Running) {
         read_waiting(host);
     }
 }
@@ -470,7 +472,7 @@ void World::crash(HostId id) {
     transcript_.line(now_, id, "crashes");
     host.disk.crash(disk_random_);
     host.sync(disk_random_.below(host.unsynced.size() + 1));
-    end_process(host, Process::Killed);
+    end_process(host, ProcessState::Killed);
 }
 
 void World::suspend(HostId id) {
@@ -492,7 +494,7 @@ void World::set_drift(HostId id, DriftPpb drift) {
     Host& host = at(id);
     transcript_.line(now_, id, "drifts by " + std::to_string(drift));
     host.clock.set_drift(now_, drift);
-    if (host.process == Process::Running) {
+    if (host.process == ProcessState::Running) {
         rearm(host);
     }
 }
@@ -501,7 +503,7 @@ void World::leap(HostId id, Duration by) {
     Host& host = at(id);
     transcript_.line(now_, id, "leaps by " + std::to_string(by.count()));
     host.clock.leap(now_, by);
-    if (host.process == Process::Running) {
+    if (host.process == ProcessState::Running) {
         rearm(host);
     }
 }
@@ -515,7 +517,7 @@ void World::step_wall(HostId id, Duration by) {
 // ---- disks ----
 
 void World::copy_disk(HostId from, HostId to) {
-    at(to).memory = at(from).memory;
+    at(to).snapshot = at(from).snapshot;
     at(to).unsynced = at(from).unsynced;
 }
 
@@ -526,7 +528,7 @@ void World::set_disk(HostId id, const DiskHealth& health) {
 
 void World::store(HostId id, DiskWrite&& record) {
     Host& host = at(id);
-    MUSTER_ASSERT(host.process == Process::Running);
+    MUSTER_ASSERT(host.process == ProcessState::Running);
     transcript_.line(now_, id, "is to store " + std::to_string(record.ticket));
     await_disk(host, host.disk.write(now_, std::move(record), disk_random_));
 }
@@ -544,29 +546,30 @@ void World::advance_disk(const Event& event) {
         return;
     }
     host.disk_due = never;
-    const std::optional<Disk::Answer> answer = host.disk.advance(now_, disk_random_);
-    if (!answer) {
+    const std::optional<Disk::Completion> completion = host.disk.advance(now_, disk_random_);
+    if (!completion) {
         return;
     }
-    await_disk(host, answer->next);
-    if (host.process == Process::Paused) {
-        host.answers.push_back(*answer);
+    await_disk(host, completion->next);
+    if (host.process == ProcessState::Paused) {
+        host.deferred_completions.push_back(*completion);
     } else {
-        tell_stored(host, *answer);
+        notify_stored(host, *completion);
     }
 }
 
-void World::tell_stored(Host& host, const Disk::Answer& answer) {
-    transcript_.line(
-        now_, host.id,
-        (answer.stored ? "has stored " : "could not store ") + std::to_string(answer.ticket));
-    const std::optional<bool> stored =
-        host.config.election ? host.election_outcome(answer) : std::optional(answer.stored);
+void World::notify_stored(Host& host, const Disk::Completion& completion) {
+    transcript_.line(now_, host.id,
+                     (completion.stored ? "has stored " : "could not store ") +
+                         std::to_string(completion.ticket));
+    const std::optional<bool> stored = host.config.election ? host.election_write_result(completion)
+                                                            : std::optional(completion.stored);
     if (!stored) {
         return;
     }
     input(host, [&](Node& node, TimePoint now) {
-        return *stored ? node.stored(now, answer.ticket) : node.store_failed(now, answer.ticket);
+        return *stored ? node.stored(now, completion.ticket)
+                       : node.store_failed(now, completion.ticket);
     });
 }
 
@@ -600,11 +603,11 @@ void World::flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint
 
 // ---- requests that a node can reject ----
 
-std::optional<RequestId> World::request(HostId id, const char* word, const Request& call) {
+std::optional<RequestId> World::submit(HostId id, const char* description, const Request& call) {
     const RequestId number = ++last_request_;
     requests_[number];
     bool accepted = false;
-    transcript_.line(now_, id, word);
+    transcript_.line(now_, id, description);
     input(at(id), [&](Node& node, TimePoint now) {
         Result<Effects> result = call(node, now, number);
         accepted = result.has_value();
@@ -618,77 +621,78 @@ std::optional<RequestId> World::request(HostId id, const char* word, const Reque
 }
 
 std::optional<RequestId> World::set_tags(HostId host, const cluster::Tags& tags) {
-    return request(host, "is given tags", [&](Node& node, TimePoint now, RequestId number) {
+    return submit(host, "is given tags", [&](Node& node, TimePoint now, RequestId number) {
         return node.set_tags(now, number, tags);
     });
 }
 
 void World::drain(HostId host, std::optional<Duration> time) {
-    request(host, time ? "is drained" : "is drained no longer",
-            [time](Node& node, TimePoint now, RequestId number) -> Result<Effects> {
-                std::optional<TimePoint> until;
-                if (time) {
-                    until = *time == Duration::max() ? never : now + *time;
-                }
-                return node.drain(now, number, until);
-            });
+    submit(host, time ? "is drained" : "is drained no longer",
+           [time](Node& node, TimePoint now, RequestId number) -> Result<Effects> {
+               std::optional<TimePoint> until;
+               if (time) {
+                   until = *time == Duration::max() ? never : now + *time;
+               }
+               return node.drain(now, number, until);
+           });
 }
 
 void World::set_rings(HostId host, const std::vector<ring::RingSettings>& settings) {
-    request(host, "is given rings",
-            [&settings](Node& node, TimePoint now, RequestId /*number*/) -> Result<Effects> {
-                return node.set_rings(now, settings);
-            });
+    submit(host, "is given rings",
+           [&settings](Node& node, TimePoint now, RequestId /*number*/) -> Result<Effects> {
+               return node.set_rings(now, settings);
+           });
 }
 
 std::optional<RequestId> World::user_event(HostId host, BytesView name, BytesView payload,
                                            bool coalesce) {
-    return request(host, "sends an event", [&](Node& node, TimePoint now, RequestId number) {
+    return submit(host, "sends an event", [&](Node& node, TimePoint now, RequestId number) {
         return node.user_event(now, number, name, payload, coalesce);
     });
 }
 
-std::optional<RequestId> World::query(HostId host, const cluster::QueryRequest& wanted) {
-    return request(host, "asks a query", [&](Node& node, TimePoint now, RequestId number) {
-        return node.query(now, number, wanted);
+std::optional<RequestId> World::query(HostId host, const cluster::QueryRequest& request) {
+    return submit(host, "asks a query", [&](Node& node, TimePoint now, RequestId number) {
+        return node.query(now, number, request);
     });
 }
 
 std::optional<RequestId> World::change_keys(HostId host, cluster::KeyAction action, BytesView key) {
-    return request(host, "changes keys", [&](Node& node, TimePoint now, RequestId number) {
+    return submit(host, "changes keys", [&](Node& node, TimePoint now, RequestId number) {
         return node.keys(now, number, action, key);
     });
 }
 
 // Schedules `call` as a separate input. Skips it if the process has exited or is paused by then.
-void World::later(const Host& host, Duration delay, std::function<Effects(Host&, TimePoint)> call) {
-    after(delay, [this, id = host.id, life = host.life, call = std::move(call)] {
-        Host& then = at(id);
-        if (then.process == Process::Running && then.life == life) {
-            input(then, [&](Node& /*node*/, TimePoint now) { return call(then, now); });
+void World::schedule_input(const Host& host, Duration delay,
+                           std::function<Effects(Host&, TimePoint)> call) {
+    after(delay, [this, id = host.id, life = host.run_id, call = std::move(call)] {
+        Host& target = at(id);
+        if (target.process == ProcessState::Running && target.run_id == life) {
+            input(target, [&](Node& /*node*/, TimePoint now) { return call(target, now); });
         }
     });
 }
 
 // Applies a key change after a delay that simulates writing the keyring file.
-void World::perform(const Host& asked, const cluster::KeyRequest& request) {
-    later(asked, disk_time, [request](Host& host, TimePoint now) {
-        const cluster::KeyAnswer answer = cluster::change_keys(host.keys, request);
+void World::perform(const Host& receiver, const cluster::KeyRequest& request) {
+    schedule_input(receiver, keyring_write_time, [request](Host& host, TimePoint now) {
+        const cluster::KeyResult answer = cluster::change_keys(host.keys, request);
         host.seal.set_keys(host.keys);
-        return host.node->key_answer(now, request.handle, answer);
+        return host.node->respond_to_key_query(now, request.handle, answer);
     });
 }
 
-void World::perform(const Host& asked, const cluster::HeardQuery& query) {
-    std::optional<Bytes> answer = responder_ ? responder_(asked.id, query) : std::nullopt;
+void World::perform(const Host& receiver, const cluster::IncomingQuery& query) {
+    std::optional<Bytes> answer = responder_ ? responder_(receiver.id, query) : std::nullopt;
     if (!answer) {
         return;
     }
-    later(asked, Duration::zero(),
-          [handle = query.handle, answer = *std::move(answer)](Host& host, TimePoint now) {
-              Result<Effects> result = host.node->respond(now, handle, answer);
-              return result ? *std::move(result) : Effects{};
-          });
+    schedule_input(receiver, Duration::zero(),
+                   [handle = query.handle, answer = *std::move(answer)](Host& host, TimePoint now) {
+                       Result<Effects> result = host.node->respond(now, handle, answer);
+                       return result ? *std::move(result) : Effects{};
+                   });
 }
 
 // ---- addresses: assigned in sequence from 10.0.0.1 ----
@@ -724,11 +728,11 @@ void World::deliver(std::uint64_t number) {
     const Parcel& parcel = parcels_[number];
     const std::optional<HostId> owner = owners_[parcel.to];
     Host* host = owner ? &at(*owner) : nullptr;
-    if (host == nullptr || lives_[host->id] == 0) {
+    if (host == nullptr || run_ids_[host->id] == 0) {
         drop_parcel(number);
         return;
     }
-    if (host->process == Process::Running && host->work == Duration::zero() &&
+    if (host->process == ProcessState::Running && host->work == Duration::zero() &&
         host->waiting.empty() && !host->clogged) {
         handle_parcel(*host, number);
         return;
@@ -741,27 +745,27 @@ void World::deliver(std::uint64_t number) {
     }
     host->waiting.push_back(number);
     host->waiting_bytes += cost;
-    if (host->process == Process::Running && !host->working && !host->clogged) {
+    if (host->process == ProcessState::Running && !host->working && !host->clogged) {
         host->working = true;
         queue_.push({.at = now_ + host->work,
-                     .item = host->life,
+                     .item = host->run_id,
                      .host = host->id,
                      .kind = Event::Kind::Work});
     }
 }
 
 void World::work(Host& host) {
-    if (host.waiting.empty() || host.process != Process::Running || host.clogged) {
+    if (host.waiting.empty() || host.process != ProcessState::Running || host.clogged) {
         return;
     }
     const std::uint64_t parcel = host.waiting.front();
     host.waiting.pop_front();
     host.waiting_bytes -= parcels_[parcel].bytes.size() + datagram_overhead;
     handle_parcel(host, parcel);
-    if (!host.waiting.empty() && host.process == Process::Running) {
+    if (!host.waiting.empty() && host.process == ProcessState::Running) {
         host.working = true;
         queue_.push({.at = now_ + host.work,
-                     .item = host.life,
+                     .item = host.run_id,
                      .host = host.id,
                      .kind = Event::Kind::Work});
     }
@@ -790,16 +794,16 @@ void World::arrive(HostId id, const Endpoint& source, BytesView datagram) {
 
 std::optional<BytesView> World::open_datagram(Host& host, BytesView datagram) {
     const swim::Opened opened = host.seal.open_packet(datagram);
-    if (!opened.fault) {
+    if (!opened.reject_reason) {
         return opened.content;
     }
-    host.undeciphered += *opened.fault == swim::Fault::Decrypt ? 1U : 0U;
-    host.node->refused(*opened.fault);
+    host.decrypt_failures += *opened.reject_reason == swim::RejectReason::Decrypt ? 1U : 0U;
+    host.node->count_rejected(*opened.reject_reason);
     return std::nullopt;
 }
 
 void World::advance_stream(const Event& event) {
-    const StreamInput stream = streams_.advance(now_, event, lives_);
+    const StreamInput stream = streams_.advance(now_, event, run_ids_);
     if (stream.kind == StreamInput::Kind::Nothing) {
         return;
     }
@@ -810,7 +814,7 @@ void World::advance_stream(const Event& event) {
             case StreamInput::Kind::Message:
                 return node.receive_stream(now, stream.id, stream.peer, *stream.message);
             case StreamInput::Kind::Refused:
-                return node.stream_refused(now, stream.id, *stream.fault);
+                return node.stream_rejected(now, stream.id, *stream.fault);
             default:
                 return node.stream_failed(now, stream.id, stream.error);
         }
@@ -840,9 +844,9 @@ void World::perform(Host& host, Effects& effects) {
         streams_.reply(now_, host.id, std::move(reply));
     }
     if (effects.resolve_seeds) {
-        ++host.resolved;
+        ++host.resolve_count;
         queue_.push({.at = now_ + options_.resolver_delay,
-                     .item = host.life,
+                     .item = host.run_id,
                      .host = host.id,
                      .kind = Event::Kind::Seeds});
     }
@@ -855,14 +859,14 @@ void World::perform(Host& host, Effects& effects) {
 void World::send(Host& host, const Endpoint& target, BytesView packet) {
     const std::optional<HostId> to = owner_of(target);
     host.seal.seal_packet(packet, nonce_for(host.seal, nonces_), sealed_);
-    const Passage passage{
+    const SentDatagram sent{
         .at = now_, .from = host.id, .to = to, .packet = packet, .datagram = sealed_};
     ++host.traffic.datagrams_sent;
     host.traffic.bytes_sent += sealed_.size();
     for (const Tap& tap : taps_) {
-        tap(passage);
+        tap(sent);
     }
-    if (!to || (filter_ && filter_(passage))) {
+    if (!to || (filter_ && filter_(sent))) {
         ++host.traffic.dropped_by_network;
         transcript_.datagram(now_, to ? "filtered" : "to nobody", host.id, to.value_or(host.id),
                              packet);
@@ -891,15 +895,16 @@ void World::send(Host& host, const Endpoint& target, BytesView packet) {
 
 void World::dial(Host& host, swim::StreamOpen&& request) {
     const std::optional<HostId> to = owner_of(request.to);
-    std::optional<Party> target;
+    std::optional<StreamEnd> target;
     if (to) {
-        target = Party{.host = *to, .life = 0, .endpoint = request.to};
+        target = StreamEnd{.host = *to, .run_id = 0, .endpoint = request.to};
     }
     ++host.traffic.streams_opened;
     host.traffic.stream_bytes_sent += request.bytes.size();
     transcript_.stream(now_, "dials", host.id, to.value_or(host.id), request.bytes);
     const TimePoint deadline = host.clock.world(request.deadline);
-    streams_.open(now_, {.host = host.id, .life = host.life, .endpoint = endpoint_of(host.address)},
+    streams_.open(now_,
+                  {.host = host.id, .run_id = host.run_id, .endpoint = endpoint_of(host.address)},
                   std::move(request), target, deadline);
 }
 
@@ -907,7 +912,7 @@ void World::observe(Host& host, Effects& effects) {
     for (MemberEvent& event : effects.events) {
         transcript_.event(now_, host.id, event);
     }
-    for (const cluster::HeardEvent& event : effects.user_events) {
+    for (const cluster::IncomingEvent& event : effects.user_events) {
         transcript_.line(now_, host.id, "is told of event " + event.name);
     }
     for (RequestDone& done : effects.done) {
@@ -923,14 +928,14 @@ void World::observe(Host& host, Effects& effects) {
         for (MemberEvent& event : effects.events) {
             host.events.push_back({now_, std::move(event)});
         }
-        const auto keep = [](auto& from, auto& to) {
+        const auto append = [](auto& from, auto& to) {
             std::move(from.begin(), from.end(), std::back_inserter(to));
         };
-        keep(effects.conflicts, host.conflicts);
-        keep(effects.notices, host.notices);
-        keep(effects.user_events, host.user_events);
-        keep(effects.answers, host.query_answers);
-        keep(effects.key_reports, host.key_reports);
+        append(effects.conflicts, host.conflicts);
+        append(effects.notices, host.notices);
+        append(effects.user_events, host.user_events);
+        append(effects.query_replies, host.query_answers);
+        append(effects.key_reports, host.key_reports);
     }
 }
 
@@ -967,12 +972,12 @@ const Node& World::node(HostId host) const {
     return *at(host).node;
 }
 
-election::LeaderView World::leader(HostId host) const {
+election::LeaderStatus World::leader(HostId host) const {
     return node(host).leader(at(host).clock.local(now_));
 }
 
-Traffics World::total_traffic() const {
-    Traffics total;
+TrafficCounters World::total_traffic() const {
+    TrafficCounters total;
     for (const Host& host : hosts_) {
         total.datagrams_sent += host.traffic.datagrams_sent;
         total.bytes_sent += host.traffic.bytes_sent;
@@ -1003,7 +1008,7 @@ bool World::sees(HostId observer, HostId subject, cluster::Status status) const 
 
 bool World::all_see(HostId subject, cluster::Status status) const {
     return std::all_of(hosts_.begin(), hosts_.end(), [&](const Host& host) {
-        return host.id == subject || host.process != Process::Running ||
+        return host.id == subject || host.process != ProcessState::Running ||
                sees(host.id, subject, status);
     });
 }

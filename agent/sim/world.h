@@ -103,12 +103,13 @@ public:
     // callbacks and recorded in the Host.
     std::optional<RequestId> user_event(HostId host, BytesView name, BytesView payload,
                                         bool coalesce = false);
-    std::optional<RequestId> query(HostId host, const cluster::QueryRequest& wanted);
+    std::optional<RequestId> query(HostId host, const cluster::QueryRequest& request);
     std::optional<RequestId> change_keys(HostId host, cluster::KeyAction action, BytesView key);
-    RequestId lead(HostId id, const election::Request& wanted);
-    const election::Answer* answer(RequestId request) const;  // null while the request is pending
+    RequestId leader_request(HostId id, const election::Request& request);
+    const election::Reply* leader_reply(
+        RequestId request) const;  // null while the request is pending
     // Simulates an application that responds to queries. It returns nullopt to send no response.
-    using Responder = std::function<std::optional<Bytes>(HostId, const cluster::HeardQuery&)>;
+    using Responder = std::function<std::optional<Bytes>(HostId, const cluster::IncomingQuery&)>;
     void respond_with(Responder responder) { responder_ = std::move(responder); }
     // Returns the result of a request, or null while it is pending.
     const RequestDone* outcome(RequestId request) const;
@@ -120,8 +121,8 @@ public:
     // ---- network ----
 
     Network& network() { return network_; }
-    using Tap = std::function<void(const Passage&)>;
-    using Filter = std::function<bool(const Passage&)>;  // returns true to drop the datagram
+    using Tap = std::function<void(const SentDatagram&)>;
+    using Filter = std::function<bool(const SentDatagram&)>;  // returns true to drop the datagram
     // Alternates between blocked for `shut` and unblocked for `open`. Ends unblocked after
     // `length`.
     struct Flip {
@@ -148,17 +149,17 @@ public:
 
     // ---- inspection ----
 
-    Process process(HostId host) const { return at(host).process; }
-    bool running(HostId host) const { return process(host) == Process::Running; }
-    Life life(HostId host) const { return at(host).life; }
+    ProcessState process(HostId host) const { return at(host).process; }
+    bool running(HostId host) const { return process(host) == ProcessState::Running; }
+    RunId run_id(HostId host) const { return at(host).run_id; }
     const Bytes& name(HostId host) const { return at(host).config.swim.name; }
     Endpoint endpoint(HostId host) const { return endpoint_of(at(host).address); }
     const Node& node(HostId host) const;
     const Host& host(HostId host) const { return at(host); }
-    const std::vector<Observed>& events(HostId host) const { return at(host).events; }
-    const Traffics& traffic(HostId host) const { return at(host).traffic; }
-    Traffics total_traffic() const;
-    election::LeaderView leader(HostId host) const;  // the node's current leader status
+    const std::vector<ObservedEvent>& events(HostId host) const { return at(host).events; }
+    const TrafficCounters& traffic(HostId host) const { return at(host).traffic; }
+    TrafficCounters total_traffic() const;
+    election::LeaderStatus leader(HostId host) const;  // the node's current leader status
 
     Seen sees(HostId observer, HostId subject) const;
     bool sees(HostId observer, HostId subject, cluster::Status status) const;
@@ -190,32 +191,33 @@ private:
     void read_waiting(Host& host);
     void advance_stream(const Event& event);
     void advance_disk(const Event& event);
-    void tell_stored(Host& host, const Disk::Answer& answer);
+    void notify_stored(Host& host, const Disk::Completion& completion);
     void write_election(Host& host, const election::Write& write);
     void observe_election(Host& host, Effects& effects);
     void await_disk(Host& host, Disk::Due due);
     void flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint end);
-    void end_process(Host& host, Process how);
+    void end_process(Host& host, ProcessState state);
 
     // The only way into a node. Invokes `call` at the host's local time and performs its effects.
     template <class Call>
     void input(Host& host, Call&& call) {
-        MUSTER_ASSERT(host.process == Process::Running);
+        MUSTER_ASSERT(host.process == ProcessState::Running);
         const TimePoint now = host.clock.local(now_);
         host.node->set_wall(now, elapsed() + host.wall_error);
         Effects effects = call(*host.node, now);
-        settle(host, std::move(effects));
+        finish_input(host, std::move(effects));
     }
-    void settle(Host& host, Effects&& effects);
+    void finish_input(Host& host, Effects&& effects);
     void perform(Host& host, Effects& effects);
     void send(Host& host, const Endpoint& target, BytesView packet);
     void dial(Host& host, swim::StreamOpen&& request);
     void reseal(Host& host) const;
-    void perform(const Host& asked, const cluster::KeyRequest& request);
-    void perform(const Host& asked, const cluster::HeardQuery& query);
+    void perform(const Host& receiver, const cluster::KeyRequest& request);
+    void perform(const Host& receiver, const cluster::IncomingQuery& query);
     using Request = std::function<Result<Effects>(Node&, TimePoint, RequestId)>;
-    std::optional<RequestId> request(HostId id, const char* word, const Request& call);
-    void later(const Host& host, Duration delay, std::function<Effects(Host&, TimePoint)> call);
+    std::optional<RequestId> submit(HostId id, const char* description, const Request& call);
+    void schedule_input(const Host& host, Duration delay,
+                        std::function<Effects(Host&, TimePoint)> call);
     std::optional<BytesView> open_datagram(Host& host, BytesView datagram);
     void observe(Host& host, Effects& effects);
     void rearm(Host& host);
@@ -233,7 +235,7 @@ private:
     Transcript transcript_;
 
     std::deque<Host> hosts_;
-    std::vector<Life> lives_;                    // indexed by host; 0 if it has no process
+    std::vector<RunId> run_ids_;                 // indexed by host; 0 if it has no process
     std::vector<std::optional<HostId>> owners_;  // indexed by address
     std::vector<Parcel> parcels_;
     std::vector<std::uint64_t> free_parcels_;
@@ -242,7 +244,7 @@ private:
     std::uint64_t last_call_ = 0;
     RequestId last_request_ = 0;
     std::map<RequestId, std::optional<RequestDone>> requests_;
-    std::map<RequestId, std::optional<election::Answer>> leads_;
+    std::map<RequestId, std::optional<election::Reply>> leader_replies_;
 
     std::vector<Tap> taps_;
     Filter filter_;
@@ -250,7 +252,7 @@ private:
     std::vector<Watch> watches_;
     std::uint64_t version_ = 0;
     std::uint64_t steps_ = 0;
-    std::size_t wakes_in_place_ = 0;  // catches a node whose deadline never advances
+    std::size_t same_time_wakes_ = 0;  // catches a node whose deadline never advances
     mutable Convergence convergence_;
 };
 

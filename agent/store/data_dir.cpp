@@ -19,7 +19,7 @@ namespace {
 constexpr char hint[] = " (see --data-dir and --ephemeral)";
 
 // Returns the process id in the lock file, or "unknown". The file may have been edited by hand.
-std::string holder(int fd) {
+std::string lock_holder(int fd) {
     char text[16];
     const ssize_t size = pread(fd, text, sizeof text, 0);
     std::string pid(text, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
@@ -46,7 +46,7 @@ DataDir::~DataDir() {
         close(fd_);
 }
 
-bool DataDir::is_there() const {
+bool DataDir::exists() const {
     struct stat held {};
     struct stat named {};
     const bool deleted = fstat(fd_, &held) == 0 && held.st_nlink == 0;
@@ -71,7 +71,7 @@ Result<DataDir> DataDir::lock(const std::string& path) {
         if (errno != EWOULDBLOCK)
             return Error{"cannot lock " + file + ": " + errno_text(errno) + hint};
         return Error{"the data directory " + path +
-                     " is in use (is another musterd using it? pid " + holder(fd) +
+                     " is in use (is another musterd using it? pid " + lock_holder(fd) +
                      "; give this one its own with --data-dir, or --ephemeral)"};
     }
     // Writing the pid fails on a full disk. The lock holds regardless.

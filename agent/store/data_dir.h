@@ -22,7 +22,7 @@ public:
     ~DataDir();
 
     // Returns false if the directory was deleted or moved, in which case further writes are lost.
-    bool is_there() const;
+    bool exists() const;
     const std::string& path() const { return path_; }
     std::string file(const char* name) const { return path_ + "/" + name; }
 

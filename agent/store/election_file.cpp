@@ -20,32 +20,32 @@ constexpr std::size_t file_size = slots * election::slot_size;
 // so that the slot counts as damaged. A blank slot would claim that no state was ever written.
 Bytes read_at(int fd, std::size_t offset, std::size_t size) {
     Bytes bytes(size, '\0');
-    std::size_t taken = 0;
-    while (taken < size) {
+    std::size_t total = 0;
+    while (total < size) {
         const ssize_t got =
-            pread(fd, bytes.data() + taken, size - taken, static_cast<off_t>(offset + taken));
+            pread(fd, bytes.data() + total, size - total, static_cast<off_t>(offset + total));
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0)
             return "unreadable";
         if (got == 0)
             break;
-        taken += static_cast<std::size_t>(got);
+        total += static_cast<std::size_t>(got);
     }
-    bytes.resize(taken);
+    bytes.resize(total);
     return bytes;
 }
 
 // Returns 0 on success, or an errno value.
 int write_at(int fd, std::size_t offset, BytesView bytes) {
     while (!bytes.empty()) {
-        const ssize_t put = pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-        if (put < 0 && errno == EINTR)
+        const ssize_t written = pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+        if (written < 0 && errno == EINTR)
             continue;
-        if (put <= 0)
-            return put < 0 ? errno : ENOSPC;
-        offset += static_cast<std::size_t>(put);
-        bytes.remove_prefix(static_cast<std::size_t>(put));
+        if (written <= 0)
+            return written < 0 ? errno : ENOSPC;
+        offset += static_cast<std::size_t>(written);
+        bytes.remove_prefix(static_cast<std::size_t>(written));
     }
     return 0;
 }
@@ -63,12 +63,12 @@ int reserve(int fd, const std::string& path) {
     if (fsync(fd) != 0)
         return errno;
     const std::string directory = path.substr(0, path.rfind('/'));
-    const int above = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (above < 0)
+    const int dir_fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd < 0)
         return errno;
-    const int outcome = fsync(above) == 0 ? 0 : errno;
-    close(above);
-    return outcome;
+    const int result = fsync(dir_fd) == 0 ? 0 : errno;
+    close(dir_fd);
+    return result;
 }
 
 }  // namespace
@@ -86,7 +86,7 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
         fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     const Bytes first = fd < 0 ? Bytes() : read_at(fd, 0, election::slot_size);
     const Bytes second = fd < 0 ? Bytes() : read_at(fd, election::slot_size, election::slot_size);
-    out.found = election::choose(first, second, node_name);
+    out.found = election::choose_slot(first, second, node_name);
     out.file.reset(new ElectionFile(path, fd));
     if (error == 0)
         error = reserve(fd, path);
@@ -101,14 +101,14 @@ ElectionFile::~ElectionFile() {
 }
 
 std::optional<Error> ElectionFile::fail(const std::string& what, int error) {
-    broken_ = Error{what + " " + path_ + ": " + std::generic_category().message(error)};
-    return broken_;
+    error_ = Error{what + " " + path_ + ": " + std::generic_category().message(error)};
+    return error_;
 }
 
 std::optional<Error> ElectionFile::write(std::size_t first, BytesView slot) {
     MUSTER_ASSERT(first < slots && slot.size() == election::slot_size);
-    if (broken_)
-        return broken_;
+    if (error_)
+        return error_;
     for (const std::size_t at : {first, 1 - first}) {
         if (const int error = write_at(fd_, at * election::slot_size, slot); error != 0)
             return fail("cannot write", error);

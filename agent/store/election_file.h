@@ -46,12 +46,12 @@ private:
 
     const std::string path_;
     int fd_;
-    std::optional<Error> broken_;
+    std::optional<Error> error_;
 };
 
 struct ElectionFile::Opened {
     std::unique_ptr<ElectionFile> file;
-    election::Found found;
+    election::LoadedState found;
     std::optional<Error> failure;  // set if not writable; the node will not vote
 };
 

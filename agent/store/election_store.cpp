@@ -6,64 +6,66 @@
 #include "agent/store/election_file.h"
 #include "swim/base/assert.h"
 
-namespace muster {
+namespace muster::store {
 
 namespace {
 
 constexpr char file_name[] = "/election.state";
 // The node has only one write in progress at a time.
-constexpr std::size_t most_writes = 2;
-constexpr Duration vote_patience_at_end = std::chrono::seconds(1);
+constexpr std::size_t max_election_writes = 2;
+constexpr Duration election_flush_timeout = std::chrono::seconds(1);
 
 }  // namespace
 
-Voting::Voting(Post post, Ended ended) : post_(std::move(post)), ended_(std::move(ended)) {}
+ElectionStore::ElectionStore(Post post, DoneFn on_done)
+    : post_(std::move(post)), on_done_(std::move(on_done)) {}
 
-Voting::~Voting() = default;
+ElectionStore::~ElectionStore() = default;
 
-Result<std::optional<election::Found>> Voting::open(const std::string& directory,
-                                                    BytesView node_name, bool candidate) {
-    using Nothing = std::optional<election::Found>;
+Result<std::optional<election::LoadedState>> ElectionStore::open(const std::string& directory,
+                                                                 BytesView node_name,
+                                                                 bool candidate) {
+    using MaybeFound = std::optional<election::LoadedState>;
     if (directory.empty())
-        return Nothing();
+        return MaybeFound();
     const std::string path = directory + file_name;
-    if (!candidate && !store::ElectionFile::exists(path))
-        return Nothing();
-    store::ElectionFile::Opened opened = store::ElectionFile::open(path, node_name);
-    if (opened.found.newer) {
+    if (!candidate && !ElectionFile::exists(path))
+        return MaybeFound();
+    ElectionFile::Opened opened = ElectionFile::open(path, node_name);
+    if (opened.found.newer_version) {
         return Error{"cannot use " + path + ": it is of version " +
-                     std::to_string(*opened.found.newer) +
+                     std::to_string(*opened.found.newer_version) +
                      ", and this musterd knows 1 (run the musterd that wrote it, or give this one "
                      "another --data-dir)"};
     }
     if (!candidate && !opened.found.slot)
-        return Nothing();
+        return MaybeFound();
     if (opened.failure)
-        trouble_ = opened.failure->text;
+        last_error_ = opened.failure->text;
     file_ = std::move(opened.file);
-    worker_ = std::make_unique<store::Worker>(
-        most_writes, [this](std::uint64_t ticket, const std::optional<Error>& error) {
+    worker_ = std::make_unique<os::WorkerThread>(
+        max_election_writes, [this](std::uint64_t ticket, const std::optional<Error>& error) {
             post_([this, ticket, error] {
                 if (error)
-                    trouble_ = error->text;
-                ended_(ticket, error);
+                    last_error_ = error->text;
+                on_done_(ticket, error);
             });
         });
-    return Nothing(std::move(opened.found));
+    return MaybeFound(std::move(opened.found));
 }
 
-void Voting::write(election::Write&& write) {
+void ElectionStore::write(election::Write&& write) {
     const std::uint64_t ticket = write.ticket;
-    const bool taken =
+    const bool submitted =
         worker_->submit(ticket, [file = file_, first = write.first, slot = std::move(write.slot)] {
             return file->write(first, slot);
         });
-    MUSTER_ASSERT(taken);
+    MUSTER_ASSERT(submitted);
 }
 
-void Voting::finish() {
+void ElectionStore::finish() {
     if (worker_)
-        (void)worker_->flush(vote_patience_at_end);
+        (void)worker_->flush(election_flush_timeout);
 }
 
-}  // namespace muster
+}  // namespace muster::store

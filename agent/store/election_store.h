@@ -15,44 +15,44 @@
 
 #include "agent/election/event.h"
 #include "agent/election/hard_state.h"
-#include "swim/base/result.h"
 #include "agent/os/worker_thread.h"
 #include "agent/store/election_file.h"
+#include "swim/base/result.h"
 
-namespace muster {
+namespace muster::store {
 
-class Voting {
+class ElectionStore {
 public:
     // Schedules a function on the event loop. Must be callable from any thread.
     using Post = std::function<void(std::function<void()>)>;
     // Receives a write's result on the event loop. The caller passes it on to the Node.
-    using Ended = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
+    using DoneFn = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
 
-    Voting(Post post, Ended ended);
-    ~Voting();
-    Voting(const Voting&) = delete;
-    Voting& operator=(const Voting&) = delete;
+    ElectionStore(Post post, DoneFn on_done);
+    ~ElectionStore();
+    ElectionStore(const ElectionStore&) = delete;
+    ElectionStore& operator=(const ElectionStore&) = delete;
 
     // Opens the file in `directory`, which the caller has locked, if this node is a candidate or
     // has state from an earlier run. Otherwise returns nullopt. Returns an error, fatal to startup,
     // if a newer musterd wrote the file. Call once.
-    Result<std::optional<election::Found>> open(const std::string& directory, BytesView node_name,
-                                                bool candidate);
+    Result<std::optional<election::LoadedState>> open(const std::string& directory,
+                                                      BytesView node_name, bool candidate);
     // Writes both slots and then calls `on_done`. REQUIRES: open() returned a state.
     void write(election::Write&& write);
     // Waits for pending writes at shutdown, with a timeout.
     void finish();
 
     // Returns why writes are failing, or an empty string if they succeed.
-    const std::string& trouble() const { return trouble_; }
+    const std::string& last_error() const { return last_error_; }
 
 private:
     const Post post_;
-    const Ended ended_;
-    std::string trouble_;
-    std::shared_ptr<store::ElectionFile> file_;  // shared, so a stalled write keeps it alive
+    const DoneFn on_done_;
+    std::string last_error_;
+    std::shared_ptr<ElectionFile> file_;  // shared, so a stalled write keeps it alive
     // Declared last so that it is destroyed first. Its thread calls into this object.
-    std::unique_ptr<store::Worker> worker_;
+    std::unique_ptr<os::WorkerThread> worker_;
 };
 
-}  // namespace muster
+}  // namespace muster::store

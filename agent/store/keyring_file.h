@@ -10,7 +10,7 @@
 #include "swim/base/result.h"
 #include "swim/wire/keyring.h"
 
-namespace muster {
+namespace muster::store {
 
 // Loads the keyring. The error describes the problem and how to fix it.
 Result<swim::Keyring> load_keyring(const std::string& path);
@@ -22,4 +22,4 @@ Result<swim::Keyring> load_credential(const std::string& path);
 // error the old file is intact, unless the message says otherwise.
 std::optional<Error> save_keyring(const std::string& path, const swim::Keyring& ring);
 
-}  // namespace muster
+}  // namespace muster::store

@@ -28,79 +28,80 @@ namespace muster::store {
 class Store;
 }
 
-namespace muster {
+namespace muster::store {
 
-class Keeping {
+class Snapshotter {
 public:
     // Schedules a function on the event loop. Must be callable from any thread while the
     // Snapshotter exists.
     using Post = std::function<void(std::function<void()>)>;
-    using Say = std::function<void(Notice::Level level, const std::string& text)>;
+    using LogFn = std::function<void(Notice::Level level, const std::string& text)>;
 
     // Returns the earliest Lamport time of a user event that is not yet in the journal. A crash
     // could lose such events, so the saved event clock stays below this time.
-    using Untold = std::function<cluster::LamportTime()>;
+    using UnwrittenLtimeFn = std::function<cluster::LamportTime()>;
 
     // `on_done` is called on the event loop after each write, since next_deadline() may have
     // changed.
-    Keeping(net::Clock& clock, Post post, Say say, Untold untold, std::function<void()> ended);
-    ~Keeping();
+    Snapshotter(os::Clock& clock, Post post, LogFn log, UnwrittenLtimeFn earliest_unwritten,
+                std::function<void()> on_done);
+    ~Snapshotter();
 
     // Locks `directory` and returns the saved snapshot. If `directory` is empty, nothing is
     // persisted. An error is fatal to startup. Call once.
-    Result<Memory> open(const std::string& directory);
+    Result<Snapshot> open(const std::string& directory);
 
     // Schedules a write. Call when the node's restart state has changed.
-    void wanted(TimePoint now);
+    void mark_dirty(TimePoint now);
     // Returns true if a write is scheduled and has not started yet.
-    bool has_plan() const { return pace_.due() != never; }
-    TimePoint next_deadline() const { return std::min(pace_.due(), overdue_at_); }
+    bool is_scheduled() const { return throttle_.due() != never; }
+    TimePoint next_deadline() const { return std::min(throttle_.due(), write_deadline_); }
     // Starts a write if one is due, and detects a stalled write.
-    void turn(TimePoint now, Node& node);
+    void tick(TimePoint now, Node& node);
     // Calls `callback` once the node's current state is saved, or with an error if that write
     // fails. Calls it at once if nothing is persisted or a write has stalled.
-    void when_stored(TimePoint now, std::function<void(const std::string& error)> told);
+    void when_stored(TimePoint now, std::function<void(const std::string& error)> callback);
     // Writes the final state at shutdown, and waits for it with a timeout.
     void finish(Node& node);
 
     const std::string& directory() const { return directory_; }  // empty if nothing is persisted
     // Returns why writes are failing, or an empty string if they succeed.
-    const std::string& trouble() const { return trouble_; }
+    const std::string& last_error() const { return last_error_; }
     std::uint64_t writes() const { return writes_; }
     std::uint64_t failures() const { return failures_; }
 
     // A write that takes longer than this is reported as stalled.
-    static constexpr Duration write_patience = std::chrono::seconds(10);
+    static constexpr Duration write_timeout = std::chrono::seconds(10);
 
 private:
     void write(TimePoint now, Node& node);
-    void ended(std::uint64_t ticket, const std::optional<Error>& error);
-    void notice_hang();
+    void on_done(std::uint64_t ticket, const std::optional<Error>& error);
+    void on_write_timeout();
     // Returns true if the current write has been reported as stalled.
-    bool hangs() const { return pace_.under_way() && overdue_at_ == never; }
+    bool is_stalled() const { return throttle_.in_progress() && write_deadline_ == never; }
     std::int64_t wall_offset();
 
-    net::Clock& clock_;
+    os::Clock& clock_;
     const Post post_;
-    const Say say_;
-    const Untold untold_;
-    const std::function<void()> ended_;
+    const LogFn log_;
+    const UnwrittenLtimeFn earliest_unwritten_;
+    const std::function<void()> on_done_;
     std::string directory_;
-    WritePace pace_;
-    TimePoint overdue_at_ = never;     // when the current write counts as stalled
-    std::int64_t written_offset_ = 0;  // wall_offset() at the last write
+    WriteThrottle throttle_;
+    TimePoint write_deadline_ = never;  // when the current write counts as stalled
+    std::int64_t written_offset_ = 0;   // wall_offset() at the last write
     std::uint64_t last_ticket_ = 0;
     std::uint64_t writes_ = 0;
     std::uint64_t failures_ = 0;
-    std::string trouble_;
-    using Told = std::vector<std::function<void(const std::string& error)>>;
-    Told waiting_;     // wait for the next write
-    Told being_told_;  // wait for the write in progress
+    std::string last_error_;
+    using Callbacks = std::vector<std::function<void(const std::string& error)>>;
+    Callbacks next_callbacks_;     // wait for the next write
+    Callbacks current_callbacks_;  // wait for the write in progress
     // The result of the last completed write. The store's thread sets it, so read it only after a
     // successful flush.
-    std::optional<Error> last_error_;
+    std::optional<Error> worker_error_;
     // Declared last so that it is destroyed first. Its thread calls into this object.
-    std::unique_ptr<store::Store> store_;
+    std::unique_ptr<Store> store_;
 };
 
-}  // namespace muster
+}  // namespace muster::store

@@ -35,7 +35,7 @@ DbFault::Kind kind_of(int code) {
 
 // Turns off the preallocated page cache and lookaside buffers, which touch about 130 KB per
 // connection. Also turns off memory statistics, which take a lock on every allocation.
-void take_memory_as_needed() {
+void disable_preallocation() {
     static const bool once = sqlite3_config(SQLITE_CONFIG_PAGECACHE, nullptr, 0, 0) == SQLITE_OK &&
                              sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0) == SQLITE_OK &&
                              sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK;
@@ -46,11 +46,11 @@ void take_memory_as_needed() {
 
 // ---- statements ----
 
-void Statement::End::operator()(sqlite3_stmt* statement) const {
+void Statement::Release::operator()(sqlite3_stmt* statement) const {
     // Do not cache a statement that failed.
-    if (keeper != nullptr && sqlite3_reset(statement) == SQLITE_OK) {
+    if (cache_owner != nullptr && sqlite3_reset(statement) == SQLITE_OK) {
         sqlite3_clear_bindings(statement);
-        keeper->kept_.emplace_back(statement);
+        cache_owner->cached_.emplace_back(statement);
     } else {
         sqlite3_finalize(statement);
     }
@@ -63,17 +63,17 @@ Statement::Statement(sqlite3* db, const char* sql) {
 }
 
 Statement::Statement(Database& db, const char* sql) : code_(SQLITE_OK) {
-    const auto kept = std::find_if(db.kept_.begin(), db.kept_.end(), [&](const auto& each) {
+    const auto cached = std::find_if(db.cached_.begin(), db.cached_.end(), [&](const auto& each) {
         return std::strcmp(sqlite3_sql(each.get()), sql) == 0;
     });
-    if (kept != db.kept_.end()) {
-        statement_ = {kept->release(), End{&db}};
-        db.kept_.erase(kept);
+    if (cached != db.cached_.end()) {
+        statement_ = {cached->release(), Release{&db}};
+        db.cached_.erase(cached);
         return;
     }
     sqlite3_stmt* prepared = nullptr;
     code_ = sqlite3_prepare_v3(db.get(), sql, -1, SQLITE_PREPARE_PERSISTENT, &prepared, nullptr);
-    statement_ = {prepared, End{&db}};
+    statement_ = {prepared, Release{&db}};
 }
 
 Statement& Statement::bind(int at, BytesView bytes) {
@@ -139,7 +139,7 @@ void Database::Close::operator()(sqlite3* db) const {
 }
 
 std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
-    take_memory_as_needed();
+    disable_preallocation();
     sqlite3* opened = nullptr;
     std::string name = path;
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
@@ -160,9 +160,9 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     // Create the file with owner-only permissions, which SQLite copies to its log files. An
     // existing file keeps its mode.
     if (mode == Mode::Write && path != ":memory:") {
-        if (const int made = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-            made >= 0)
-            ::close(made);
+        if (const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+            fd >= 0)
+            ::close(fd);
     }
     const int code = sqlite3_open_v2(name.c_str(), &opened, flags, nullptr);
     db_.reset(opened);
@@ -191,15 +191,16 @@ DbFault Database::fault() const {
     return fault;
 }
 
-std::optional<DbFault> read_version(const Database& db, std::int64_t known, std::int64_t& version) {
+std::optional<DbFault> read_version(const Database& db, std::int64_t max_version,
+                                    std::int64_t& version) {
     Statement statement(db.get(), "PRAGMA user_version");
     if (!statement.step())
         return db.fault();
     version = statement.number(0);
-    if (version > known) {
+    if (version > max_version) {
         return DbFault{DbFault::Kind::Newer, "its schema is version " + std::to_string(version) +
                                                  ", and this musterd knows " +
-                                                 std::to_string(known)};
+                                                 std::to_string(max_version)};
     }
     return std::nullopt;
 }
@@ -216,10 +217,10 @@ std::optional<DbFault> check_pages(const Database& db) {
 }
 
 std::string set_aside(const std::string& path) {
-    std::string kept = path + ".damaged-" + std::to_string(std::time(nullptr));
+    std::string new_path = path + ".damaged-" + std::to_string(std::time(nullptr));
     for (const char* const suffix : {"", "-wal", "-journal"})
-        (void)std::rename((path + suffix).c_str(), (kept + suffix).c_str());
-    return kept;
+        (void)std::rename((path + suffix).c_str(), (new_path + suffix).c_str());
+    return new_path;
 }
 
 }  // namespace muster::store

@@ -56,11 +56,11 @@ public:
 
 private:
     friend class Database;
-    struct End {
+    struct Release {
         void operator()(sqlite3_stmt* statement) const;
-        Database* keeper;  // null if the statement is not cached
+        Database* cache_owner;  // null if the statement is not cached
     };
-    std::unique_ptr<sqlite3_stmt, End> statement_;
+    std::unique_ptr<sqlite3_stmt, Release> statement_;
     int code_;
 };
 
@@ -92,7 +92,7 @@ private:
     };
     friend class Statement;
     std::unique_ptr<sqlite3, Close> db_;
-    std::vector<std::unique_ptr<sqlite3_stmt, Statement::End>> kept_;  // idle statements
+    std::vector<std::unique_ptr<sqlite3_stmt, Statement::Release>> cached_;  // idle statements
 };
 
 // A transaction that rolls back unless it is committed.
@@ -121,7 +121,8 @@ private:
 
 // Reads the schema version (0 for an empty file). Fails with Kind::Newer if it is above
 // `max_version`.
-std::optional<DbFault> read_version(const Database& db, std::int64_t known, std::int64_t& version);
+std::optional<DbFault> read_version(const Database& db, std::int64_t max_version,
+                                    std::int64_t& version);
 
 // Checks every page of the file. Writes alone would not detect damage in pages that they do not
 // touch.

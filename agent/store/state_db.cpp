@@ -56,7 +56,7 @@ Result<StateDb::Opened> StateDb::open(const std::string& path, std::int64_t wall
         auto connection = std::make_unique<Connection>();
         fault = open_database(connection->db, path, Database::Mode::Write);
         if (!fault)
-            fault = read_memory(connection->db, wall_offset, out.memory);
+            fault = read_snapshot(connection->db, wall_offset, out.snapshot);
         if (!fault) {
             out.db->connection_ = std::move(connection);
             return out;
@@ -65,29 +65,29 @@ Result<StateDb::Opened> StateDb::open(const std::string& path, std::int64_t wall
             return Error{"cannot use " + path + ": " + fault->text +
                          " (run the musterd that wrote it, or give this one another --data-dir)"};
         }
-        out.memory = {};
+        out.snapshot = {};
         if (fault->kind == DbFault::Kind::Disk)
             break;
         connection.reset();
-        out.notes.push_back(path + " is damaged (" + fault->text + "): set aside as " +
-                            set_aside(path) + "; starting without what it held");
+        out.warnings.push_back(path + " is damaged (" + fault->text + "): set aside as " +
+                               set_aside(path) + "; starting without what it held");
     }
     out.failure = cannot_write(path, *fault);
     Database read_only;
     if (open_database(read_only, path, Database::Mode::Read) ||
-        read_memory(read_only, wall_offset, out.memory))
-        out.memory = {};
+        read_snapshot(read_only, wall_offset, out.snapshot))
+        out.snapshot = {};
     return out;
 }
 
-std::optional<Error> StateDb::save(const MemoryChange& change) {
+std::optional<Error> StateDb::save(const SnapshotDelta& delta) {
     std::optional<DbFault> fault;
     if (!connection_) {
         connection_ = std::make_unique<Connection>();
         fault = open_database(connection_->db, path_, Database::Mode::Write);
     }
     if (!fault)
-        fault = write_memory(connection_->db, change);
+        fault = write_delta(connection_->db, delta);
     if (!fault)
         return std::nullopt;
     // The connection's state is unknown, so the next save opens a new one.

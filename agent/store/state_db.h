@@ -36,7 +36,7 @@ public:
 
     // Applies `delta` in one transaction, reopening the file if needed. On error nothing is
     // applied, and only a full delta makes the file complete again.
-    std::optional<Error> save(const MemoryChange& change);
+    std::optional<Error> save(const SnapshotDelta& delta);
 
 private:
     struct Connection;
@@ -49,9 +49,9 @@ private:
 
 struct StateDb::Opened {
     std::unique_ptr<StateDb> db;
-    Memory memory;                   // empty if nothing was saved
-    std::vector<std::string> notes;  // which files were set aside, and why
-    std::optional<Error> failure;    // set if the file is not writable now
+    Snapshot snapshot;                  // empty if nothing was saved
+    std::vector<std::string> warnings;  // which files were set aside, and why
+    std::optional<Error> failure;       // set if the file is not writable now
 };
 
 }  // namespace muster::store

@@ -10,7 +10,7 @@ namespace muster::store {
 
 namespace {
 
-using cluster::Remembered;
+using cluster::SavedMember;
 using cluster::Status;
 
 // Limits for reading. A file that an agent wrote never exceeds them.
@@ -67,7 +67,7 @@ Status status_of(BytesView text) {
     return Status::None;
 }
 
-bool read_self(Database& db, std::int64_t wall_offset, Memory& memory) {
+bool read_self(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
     Statement row(db.get(),
                   "SELECT name, ip, port, incarnation, has_left, member_time, event_time,"
                   " query_time, coordinate, drained_until IS NOT NULL, drained_until"
@@ -78,29 +78,29 @@ bool read_self(Database& db, std::int64_t wall_offset, Memory& memory) {
     const auto incarnation = incarnation_of(row.number(3));
     const BytesView name = row.bytes(0);
     if (endpoint && incarnation && !name.empty() && name.size() <= max_name) {
-        memory.name = name;
-        memory.advertise = *endpoint;
-        memory.incarnation = *incarnation;
-        memory.left = row.number(4) != 0;
-        memory.clocks = {time_of(row.number(5)), time_of(row.number(6)), time_of(row.number(7))};
-        memory.coordinate = cluster::decode_ack_payload(row.bytes(8));
+        snapshot.name = name;
+        snapshot.advertise = *endpoint;
+        snapshot.incarnation = *incarnation;
+        snapshot.left = row.number(4) != 0;
+        snapshot.clocks = {time_of(row.number(5)), time_of(row.number(6)), time_of(row.number(7))};
+        snapshot.coordinate = cluster::decode_ack_payload(row.bytes(8));
         std::int64_t until = 0;
         if (row.number(9) != 0 && row.number(10) == end_of_time)
-            memory.drained_until = never;
+            snapshot.drained_until = never;
         else if (row.number(9) != 0 && !__builtin_sub_overflow(row.number(10), wall_offset, &until))
-            memory.drained_until = TimePoint(Duration(until));
+            snapshot.drained_until = TimePoint(Duration(until));
     }
     return true;
 }
 
-bool read_live_tags(Database& db, Memory& memory) {
+bool read_live_tags(Database& db, Snapshot& snapshot) {
     Statement row(db.get(), "SELECT key, value FROM live_tags");
-    while (row.step() && memory.live_tags.size() < max_meta)
-        memory.live_tags.emplace(row.bytes(0), row.bytes(1));
+    while (row.step() && snapshot.live_tags.size() < max_meta)
+        snapshot.live_tags.emplace(row.bytes(0), row.bytes(1));
     return !row.failed();
 }
 
-bool read_members(Database& db, std::int64_t wall_offset, Memory& memory) {
+bool read_members(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
     Statement row(db.get(),
                   "SELECT name, ip, port, meta, versions, status, status_time, incarnation, since"
                   " FROM members LIMIT ?1");
@@ -114,7 +114,7 @@ bool read_members(Database& db, std::int64_t wall_offset, Memory& memory) {
         if (!endpoint || !incarnation || status == Status::None || name.empty() ||
             name.size() > max_name || meta.size() > max_meta)
             continue;
-        Remembered member;
+        SavedMember member;
         member.name = name;
         member.endpoint = *endpoint;
         member.meta = meta;
@@ -125,30 +125,30 @@ bool read_members(Database& db, std::int64_t wall_offset, Memory& memory) {
         std::int64_t since = 0;
         if (!__builtin_sub_overflow(row.number(8), wall_offset, &since))
             member.since = TimePoint(Duration(since));
-        memory.members.push_back(std::move(member));
+        snapshot.members.push_back(std::move(member));
     }
     return !row.failed();
 }
 
-bool write_self(Database& db, const MemoryChange& change) {
-    const Memory& memory = change.now;
+bool write_self(Database& db, const SnapshotDelta& delta) {
+    const Snapshot& snapshot = delta.state;
     Bytes coordinate;
-    if (memory.coordinate)
-        cluster::encode_ack_payload(*memory.coordinate, coordinate);
+    if (snapshot.coordinate)
+        cluster::encode_ack_payload(*snapshot.coordinate, coordinate);
     Statement row(db.get(),
                   "INSERT OR REPLACE INTO self (id, name, ip, port, incarnation, has_left,"
                   " member_time, event_time, query_time, coordinate, drained_until)"
                   " VALUES (1, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)");
-    row.bind(1, memory.name).bind(2, memory.advertise.ip()).bind(3, memory.advertise.port());
-    row.bind(4, memory.incarnation).bind(5, memory.left ? 1 : 0);
-    row.bind(6, to_column(memory.clocks.member)).bind(7, to_column(memory.clocks.event));
-    row.bind(8, to_column(memory.clocks.query)).bind(9, coordinate);
+    row.bind(1, snapshot.name).bind(2, snapshot.advertise.ip()).bind(3, snapshot.advertise.port());
+    row.bind(4, snapshot.incarnation).bind(5, snapshot.left ? 1 : 0);
+    row.bind(6, to_column(snapshot.clocks.member)).bind(7, to_column(snapshot.clocks.event));
+    row.bind(8, to_column(snapshot.clocks.query)).bind(9, coordinate);
     std::int64_t until = end_of_time;
-    if (memory.drained_until && *memory.drained_until != never &&
-        !__builtin_add_overflow(memory.drained_until->time_since_epoch().count(),
-                                change.wall_offset, &until))
+    if (snapshot.drained_until && *snapshot.drained_until != never &&
+        !__builtin_add_overflow(snapshot.drained_until->time_since_epoch().count(),
+                                delta.wall_offset, &until))
         row.bind(10, until);
-    else if (memory.drained_until)
+    else if (snapshot.drained_until)
         row.bind(10, end_of_time);
     return row.run();
 }
@@ -164,11 +164,11 @@ bool write_live_tags(Database& db, const cluster::Tags& tags) {
     return true;
 }
 
-bool write_members(Database& db, const MemoryChange& change) {
-    if (change.whole && !db.run("DELETE FROM members"))
+bool write_members(Database& db, const SnapshotDelta& delta) {
+    if (delta.full && !db.run("DELETE FROM members"))
         return false;
     Statement remove(db.get(), "DELETE FROM members WHERE name = ?1");
-    for (const Bytes& name : change.forgotten) {
+    for (const Bytes& name : delta.forgotten) {
         if (!remove.bind(1, name).run())
             return false;
     }
@@ -176,14 +176,14 @@ bool write_members(Database& db, const MemoryChange& change) {
                   "INSERT OR REPLACE INTO members (name, ip, port, meta, versions, status,"
                   " status_time, incarnation, since)"
                   " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)");
-    for (const Remembered& member : change.now.members) {
+    for (const SavedMember& member : delta.state.members) {
         const std::array<char, 6> versions = member.versions.to_bytes();
         row.bind(1, member.name).bind(2, member.endpoint.ip()).bind(3, member.endpoint.port());
         row.bind(4, member.meta).bind(5, BytesView(versions.data(), versions.size()));
         row.bind(6, BytesView(cluster::to_string(member.status)));
         row.bind(7, to_column(member.status_ltime)).bind(8, member.incarnation);
         std::int64_t since = 0;
-        if (__builtin_add_overflow(member.since.time_since_epoch().count(), change.wall_offset,
+        if (__builtin_add_overflow(member.since.time_since_epoch().count(), delta.wall_offset,
                                    &since))
             since = 0;
         row.bind(9, since);
@@ -206,17 +206,17 @@ std::optional<DbFault> migrate(Database& db, int version) {
     return std::nullopt;
 }
 
-std::optional<DbFault> read_memory(Database& db, std::int64_t wall_offset, Memory& memory) {
-    if (read_self(db, wall_offset, memory) && read_live_tags(db, memory) &&
-        read_members(db, wall_offset, memory))
+std::optional<DbFault> read_snapshot(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
+    if (read_self(db, wall_offset, snapshot) && read_live_tags(db, snapshot) &&
+        read_members(db, wall_offset, snapshot))
         return std::nullopt;
     return db.fault();
 }
 
-std::optional<DbFault> write_memory(Database& db, const MemoryChange& change) {
+std::optional<DbFault> write_delta(Database& db, const SnapshotDelta& delta) {
     Transaction transaction(db);
-    if (transaction && write_self(db, change) && write_live_tags(db, change.now.live_tags) &&
-        write_members(db, change) && transaction.commit())
+    if (transaction && write_self(db, delta) && write_live_tags(db, delta.state.live_tags) &&
+        write_members(db, delta) && transaction.commit())
         return std::nullopt;
     return db.fault();
 }

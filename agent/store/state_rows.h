@@ -15,9 +15,9 @@ inline constexpr int state_version = 2;
 std::optional<DbFault> migrate(Database& db, int version);
 
 // Reads the snapshot. The file is not trusted, so invalid rows are skipped.
-std::optional<DbFault> read_memory(Database& db, std::int64_t wall_offset, Memory& memory);
+std::optional<DbFault> read_snapshot(Database& db, std::int64_t wall_offset, Snapshot& snapshot);
 
 // Applies `delta` in one transaction.
-std::optional<DbFault> write_memory(Database& db, const MemoryChange& change);
+std::optional<DbFault> write_delta(Database& db, const SnapshotDelta& delta);
 
 }  // namespace muster::store

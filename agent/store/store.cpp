@@ -9,19 +9,19 @@ namespace muster::store {
 namespace {
 
 // Two would normally do, one running and one queued, because WriteThrottle waits for each write.
-constexpr std::size_t most_writes = 4;
+constexpr std::size_t max_snapshot_writes = 4;
 
 }  // namespace
 
-Store::Store(DataDir directory, std::unique_ptr<StateDb> state, Worker::Done done)
+Store::Store(DataDir directory, std::unique_ptr<StateDb> state, os::WorkerThread::Done done)
     : directory_(std::make_shared<DataDir>(std::move(directory))),
       state_(std::move(state)),
-      worker_(most_writes, std::move(done)) {}
+      worker_(max_snapshot_writes, std::move(done)) {}
 
 Store::~Store() = default;
 
 Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wall_offset,
-                                  Worker::Done done) {
+                                  os::WorkerThread::Done done) {
     Result<DataDir> locked = DataDir::lock(directory);
     if (!locked)
         return locked.error();
@@ -30,18 +30,18 @@ Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wal
         return state.error();
     Opened out;
     out.store.reset(new Store(*std::move(locked), std::move(state->db), std::move(done)));
-    out.memory = std::move(state->memory);
-    out.notes = std::move(state->notes);
+    out.snapshot = std::move(state->snapshot);
+    out.warnings = std::move(state->warnings);
     out.failure = std::move(state->failure);
     return out;
 }
 
-bool Store::save(std::uint64_t ticket, MemoryChange change) {
+bool Store::save(std::uint64_t ticket, SnapshotDelta delta) {
     return worker_.submit(
         ticket,
         [directory = directory_, state = state_,
-         change = std::move(change)]() -> std::optional<Error> {
-            if (!directory->is_there())
+         change = std::move(delta)]() -> std::optional<Error> {
+            if (!directory->exists())
                 return Error{"the data directory " + directory->path() +
                              " was deleted or moved away while it was in use: restart musterd"};
             return state->save(change);

@@ -32,30 +32,30 @@ public:
     // Locks `directory`, which must exist, and reads the snapshot. `done` is called on the store's
     // thread. On error, no stored state has changed.
     static Result<Opened> open(const std::string& directory, std::int64_t wall_offset,
-                               Worker::Done done);
+                               os::WorkerThread::Done done);
     ~Store();
 
     // Queues a write. Returns false if the queue is full, in which case `done` is not called for
     // it.
-    [[nodiscard]] bool save(std::uint64_t ticket, MemoryChange change);
+    [[nodiscard]] bool save(std::uint64_t ticket, SnapshotDelta delta);
     // Waits up to `timeout` for all writes to finish. Returns true if they did.
-    bool flush(Duration patience) { return worker_.flush(patience); }
+    bool flush(Duration timeout) { return worker_.flush(timeout); }
 
 private:
-    Store(DataDir directory, std::unique_ptr<StateDb> state, Worker::Done done);
+    Store(DataDir directory, std::unique_ptr<StateDb> state, os::WorkerThread::Done done);
 
     // The directory is declared first so that its lock is released last. A stalled write keeps both
     // objects alive.
     std::shared_ptr<DataDir> directory_;
     std::shared_ptr<StateDb> state_;
-    Worker worker_;
+    os::WorkerThread worker_;
 };
 
 struct Store::Opened {
     std::unique_ptr<Store> store;
-    Memory memory;
-    std::vector<std::string> notes;  // human-readable: which state was lost
-    std::optional<Error> failure;    // set if state.db is not writable now
+    Snapshot snapshot;
+    std::vector<std::string> warnings;  // human-readable: which state was lost
+    std::optional<Error> failure;       // set if state.db is not writable now
 };
 
 }  // namespace muster::store

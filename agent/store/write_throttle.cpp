@@ -2,49 +2,49 @@
 
 #include <algorithm>
 
-namespace muster {
+namespace muster::store {
 
 namespace {
 
-constexpr Duration spacing = std::chrono::milliseconds(500);
+constexpr Duration min_write_interval = std::chrono::milliseconds(500);
 constexpr Duration backoff_first = std::chrono::seconds(1);
 constexpr Duration backoff_max = std::chrono::minutes(1);
 
 }  // namespace
 
-void WritePace::wanted(TimePoint now) {
-    wanted_ = true;
-    if (!under_way_ && due_ == never) {
-        schedule(now, spacing);
+void WriteThrottle::mark_dirty(TimePoint now) {
+    dirty_ = true;
+    if (!in_progress_ && due_ == never) {
+        schedule(now, min_write_interval);
     }
 }
 
-void WritePace::schedule(TimePoint now, Duration after) {
-    due_ = began_ == TimePoint::min() ? now : std::max(now, began_ + after);
+void WriteThrottle::schedule(TimePoint now, Duration after) {
+    due_ = started_at_ == TimePoint::min() ? now : std::max(now, started_at_ + after);
 }
 
-void WritePace::began(TimePoint now) {
-    began_ = now;
+void WriteThrottle::on_start(TimePoint now) {
+    started_at_ = now;
     due_ = never;
-    wanted_ = false;
-    under_way_ = true;
+    dirty_ = false;
+    in_progress_ = true;
 }
 
-void WritePace::stored(TimePoint now) {
-    under_way_ = false;
-    whole_ = false;
+void WriteThrottle::on_success(TimePoint now) {
+    in_progress_ = false;
+    needs_full_write_ = false;
     backoff_ = Duration::zero();
-    if (wanted_) {
-        schedule(now, spacing);
+    if (dirty_) {
+        schedule(now, min_write_interval);
     }
 }
 
-void WritePace::failed(TimePoint now) {
-    under_way_ = false;
-    whole_ = true;
-    wanted_ = true;
+void WriteThrottle::on_failure(TimePoint now) {
+    in_progress_ = false;
+    needs_full_write_ = true;
+    dirty_ = true;
     backoff_ = backoff_ == Duration::zero() ? backoff_first : std::min(backoff_ * 2, backoff_max);
     due_ = now + backoff_;
 }
 
-}  // namespace muster
+}  // namespace muster::store

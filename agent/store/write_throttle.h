@@ -7,33 +7,33 @@
 
 #include "swim/base/time.h"
 
-namespace muster {
+namespace muster::store {
 
-class WritePace {
+class WriteThrottle {
 public:
     // Records that there is something to write.
-    void wanted(TimePoint now);
+    void mark_dirty(TimePoint now);
     // Returns when the next write should start, or `never` if none is scheduled.
     TimePoint due() const { return due_; }
     // The caller reports the start and the result of each write.
-    void began(TimePoint now);
-    void stored(TimePoint now);
-    void failed(TimePoint now);
+    void on_start(TimePoint now);
+    void on_success(TimePoint now);
+    void on_failure(TimePoint now);
 
     // Returns true if the next write must be a full snapshot. The last write failed or still may,
     // so the file's contents are unknown.
-    bool whole() const { return whole_ || under_way_; }
-    bool under_way() const { return under_way_; }
+    bool needs_full_write() const { return needs_full_write_ || in_progress_; }
+    bool in_progress() const { return in_progress_; }
 
 private:
     void schedule(TimePoint now, Duration after);
 
     TimePoint due_ = never;
-    TimePoint began_ = TimePoint::min();
-    bool wanted_ = false;
-    bool under_way_ = false;
-    bool whole_ = false;
+    TimePoint started_at_ = TimePoint::min();
+    bool dirty_ = false;
+    bool in_progress_ = false;
+    bool needs_full_write_ = false;
     Duration backoff_{};
 };
 
-}  // namespace muster
+}  // namespace muster::store

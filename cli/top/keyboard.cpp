@@ -32,15 +32,15 @@ std::size_t sequence_length(std::string_view rest) {
     return end == rest.end() ? 0 : static_cast<std::size_t>(end - rest.begin()) + 1;
 }
 
-Press cut(std::string& bytes, std::size_t size, Key key) {
-    Press press{key, key == Key::Text ? bytes.substr(0, size) : std::string()};
+KeyPress consume_key(std::string& bytes, std::size_t size, Key key) {
+    KeyPress press{key, key == Key::Text ? bytes.substr(0, size) : std::string()};
     bytes.erase(0, size);
     return press;
 }
 
-std::optional<Press> take_escape(std::string& bytes) {
+std::optional<KeyPress> take_escape(std::string& bytes) {
     if (bytes.size() == 1 || (bytes[1] != '[' && bytes[1] != 'O'))
-        return cut(bytes, 1, Key::Escape);
+        return consume_key(bytes, 1, Key::Escape);
     const std::string_view rest = std::string_view(bytes).substr(2);
     const std::size_t length = sequence_length(rest);
     if (length == 0)
@@ -48,12 +48,12 @@ std::optional<Press> take_escape(std::string& bytes) {
     const auto known = std::find_if(sequences.begin(), sequences.end(), [&](const Sequence& each) {
         return each.bytes == rest.substr(0, length);
     });
-    return cut(bytes, 2 + length, known != sequences.end() ? known->key : Key::Unknown);
+    return consume_key(bytes, 2 + length, known != sequences.end() ? known->key : Key::Unknown);
 }
 
 }  // namespace
 
-std::optional<Press> take_press(std::string& bytes) {
+std::optional<KeyPress> take_key_press(std::string& bytes) {
     if (bytes.empty())
         return std::nullopt;
     switch (bytes.front()) {
@@ -61,26 +61,26 @@ std::optional<Press> take_press(std::string& bytes) {
             return take_escape(bytes);
         case '\r':
         case '\n':
-            return cut(bytes, 1, Key::Enter);
+            return consume_key(bytes, 1, Key::Enter);
         case '\x7f':
         case '\b':
-            return cut(bytes, 1, Key::Backspace);
+            return consume_key(bytes, 1, Key::Backspace);
         case '\x0c':
-            return cut(bytes, 1, Key::Redraw);
+            return consume_key(bytes, 1, Key::Redraw);
         default:
             break;
     }
     if (octet(bytes.front()) < ' ')
-        return cut(bytes, 1, Key::Unknown);
-    const std::size_t length = api::utf8_length(bytes, 0);
+        return consume_key(bytes, 1, Key::Unknown);
+    const std::size_t length = format::utf8_length(bytes, 0);
     if (length > 0)
-        return cut(bytes, length, Key::Text);
+        return consume_key(bytes, length, Key::Text);
     // Either the start of a multi-byte character or invalid UTF-8.
-    constexpr std::size_t longest = 4;
-    const bool may_go_on = octet(bytes.front()) >= 0xc2 && bytes.size() < longest &&
-                           std::all_of(bytes.begin() + 1, bytes.end(),
-                                       [](char c) { return (octet(c) & 0xc0) == 0x80; });
-    return may_go_on ? std::nullopt : std::optional(cut(bytes, 1, Key::Unknown));
+    constexpr std::size_t max_utf8_length = 4;
+    const bool incomplete = octet(bytes.front()) >= 0xc2 && bytes.size() < max_utf8_length &&
+                            std::all_of(bytes.begin() + 1, bytes.end(),
+                                        [](char c) { return (octet(c) & 0xc0) == 0x80; });
+    return incomplete ? std::nullopt : std::optional(consume_key(bytes, 1, Key::Unknown));
 }
 
 }  // namespace muster::cli

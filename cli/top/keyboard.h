@@ -24,13 +24,13 @@ enum class Key : std::uint8_t {
     Unknown
 };
 
-struct Press {
+struct KeyPress {
     Key key = Key::Unknown;
     std::string text;  // for Key::Text: one UTF-8 character
 };
 
 // Removes the first key press from `bytes` and returns it. Returns nullopt if `bytes` is empty or
 // starts with an incomplete character or escape sequence.
-std::optional<Press> take_press(std::string& bytes);
+std::optional<KeyPress> take_key_press(std::string& bytes);
 
 }  // namespace muster::cli

@@ -14,44 +14,45 @@ namespace muster::cli {
 
 namespace {
 
-using cluster::Place;
-using Places = std::map<BytesView, Place>;
+using cluster::PlanePoint;
+using Positions = std::map<BytesView, PlanePoint>;
 
 // A terminal cell is about twice as tall as it is wide.
 constexpr double line_height = 2;
-constexpr std::size_t longest_label = 16;
+constexpr std::size_t max_label_width = 16;
 
-Places places_of(const api::ReadCoordinates& coordinates) {
-    const std::vector<std::optional<Place>> all = cluster::on_plane(coordinates.all);
-    Places places;
+Positions positions_of(const api::ReadCoordinates& coordinates) {
+    const std::vector<std::optional<PlanePoint>> all = cluster::project_to_plane(coordinates.all);
+    Positions positions;
     for (std::size_t i = 0; i < all.size(); ++i) {
         if (all[i])
-            places.emplace(coordinates.all[i].name, *all[i]);
+            positions.emplace(coordinates.all[i].name, *all[i]);
     }
-    return places;
+    return positions;
 }
 
 // Converts positions in seconds to cells, so that all members fit and both axes have the same
 // scale.
 class Scale {
 public:
-    Scale(const Places& places, Size size) : size_(size) {
-        Place least{cluster::farthest, cluster::farthest};
-        Place most{-cluster::farthest, -cluster::farthest};
-        for (const auto& [name, place] : places) {
-            least = {std::min(least.x, place.x), std::min(least.y, place.y)};
-            most = {std::max(most.x, place.x), std::max(most.y, place.y)};
+    Scale(const Positions& positions, Size size) : size_(size) {
+        PlanePoint low{cluster::max_coordinate, cluster::max_coordinate};
+        PlanePoint high{-cluster::max_coordinate, -cluster::max_coordinate};
+        for (const auto& [name, position] : positions) {
+            low = {std::min(low.x, position.x), std::min(low.y, position.y)};
+            high = {std::max(high.x, position.x), std::max(high.y, position.y)};
         }
-        middle_ = {(least.x + most.x) / 2, (least.y + most.y) / 2};
-        constexpr double smallest = 1e-9;
-        column_ = std::max({(most.x - least.x) / cells(size.columns),
-                            (most.y - least.y) / cells(size.lines) / line_height, smallest});
+        middle_ = {(low.x + high.x) / 2, (low.y + high.y) / 2};
+        constexpr double min_scale = 1e-9;
+        seconds_per_column_ =
+            std::max({(high.x - low.x) / cells(size.columns),
+                      (high.y - low.y) / cells(size.lines) / line_height, min_scale});
     }
-    std::pair<std::size_t, std::size_t> cell(Place place) const {
-        return {at((place.y - middle_.y) / column_ / line_height, size_.lines),
-                at((place.x - middle_.x) / column_, size_.columns)};
+    std::pair<std::size_t, std::size_t> cell(PlanePoint position) const {
+        return {at((position.y - middle_.y) / seconds_per_column_ / line_height, size_.lines),
+                at((position.x - middle_.x) / seconds_per_column_, size_.columns)};
     }
-    double width() const { return column_ * cells(size_.columns); }
+    double width() const { return seconds_per_column_ * cells(size_.columns); }
 
 private:
     static double cells(std::size_t count) {
@@ -63,8 +64,8 @@ private:
     }
 
     Size size_;
-    Place middle_;
-    double column_ = 1;  // seconds per column
+    PlanePoint middle_;
+    double seconds_per_column_ = 1;  // seconds per column
 };
 
 // The members that share a cell. `first` is the one with the most severe status.
@@ -73,9 +74,9 @@ struct Group {
     std::size_t count = 0;
 };
 
-char sign(const Group& group) {
-    constexpr std::size_t most_digits = 9;
-    if (group.count > most_digits)
+char symbol_for(const Group& group) {
+    constexpr std::size_t max_digit = 9;
+    if (group.count > max_digit)
         return '#';
     if (group.count > 1)
         return static_cast<char>('0' + group.count);
@@ -91,15 +92,15 @@ char sign(const Group& group) {
 }
 
 // Tracks which cells are occupied.
-class Ground {
+class Occupancy {
 public:
-    explicit Ground(Size size) : size_(size), taken_(size.columns * size.lines) {}
+    explicit Occupancy(Size size) : size_(size), occupied_(size.columns * size.lines) {}
     // Reserves `count` cells. Returns false if any of them is occupied or past the right edge.
-    bool take(std::size_t line, std::size_t column, std::size_t count) {
+    bool reserve(std::size_t line, std::size_t column, std::size_t count) {
         if (column + count > size_.columns)
             return false;
         const auto from =
-            taken_.begin() + static_cast<std::ptrdiff_t>(line * size_.columns + column);
+            occupied_.begin() + static_cast<std::ptrdiff_t>(line * size_.columns + column);
         const auto to = from + static_cast<std::ptrdiff_t>(count);
         if (std::find(from, to, true) != to)
             return false;
@@ -109,68 +110,68 @@ public:
 
 private:
     Size size_;
-    std::vector<bool> taken_;
+    std::vector<bool> occupied_;
 };
 
 std::string label(const Group& group) {
-    std::string text = clipped(api::printable(group.first->member->name), longest_label);
+    std::string text = clip_to_width(format::printable(group.first->member->name), max_label_width);
     return group.count > 1 ? text + " +" + std::to_string(group.count - 1) : text;
 }
 
-std::string legend(const Scale& scale, std::size_t placeless) {
+std::string legend(const Scale& scale, std::size_t unplaced) {
     std::string text = "o alive ? suspect x failed - gone @ this agent 2-9 # several";
     text += "  " + milliseconds(scale.width() * 1000) + " wide";
-    if (placeless > 0)
-        text += ", " + std::to_string(placeless) + " not placed yet";
+    if (unplaced > 0)
+        text += ", " + std::to_string(unplaced) + " not placed yet";
     return text;
 }
 
 }  // namespace
 
-Picture member_map(const Facts& facts, const std::vector<MemberRow>& rows, Size size) {
-    const Size room{size.columns, std::max<std::size_t>(size.lines, 2) - 1};
-    const Places places = places_of(facts.coordinates);
-    const Scale scale(places, room);
-    std::vector<const MemberRow*> by_concern;
-    by_concern.reserve(rows.size());
+Frame render_map(const Model& model, const std::vector<MemberRow>& rows, Size size) {
+    const Size area{size.columns, std::max<std::size_t>(size.lines, 2) - 1};
+    const Positions positions = positions_of(model.coordinates);
+    const Scale scale(positions, area);
+    std::vector<const MemberRow*> by_severity;
+    by_severity.reserve(rows.size());
     for (const MemberRow& row : rows)
-        by_concern.push_back(&row);
-    std::stable_sort(by_concern.begin(), by_concern.end(), [](const auto* a, const auto* b) {
-        return concern(a->member->shown_status()) < concern(b->member->shown_status());
+        by_severity.push_back(&row);
+    std::stable_sort(by_severity.begin(), by_severity.end(), [](const auto* a, const auto* b) {
+        return severity_rank(a->member->shown_status()) < severity_rank(b->member->shown_status());
     });
     std::map<std::pair<std::size_t, std::size_t>, Group> groups;
-    std::size_t placeless = 0;
-    for (const MemberRow* row : by_concern) {
-        const auto place = places.find(row->member->name);
-        if (place == places.end()) {
-            ++placeless;
+    std::size_t unplaced = 0;
+    for (const MemberRow* row : by_severity) {
+        const auto position = positions.find(row->member->name);
+        if (position == positions.end()) {
+            ++unplaced;
             continue;
         }
-        Group& group = groups[scale.cell(place->second)];
+        Group& group = groups[scale.cell(position->second)];
         group.first = group.first != nullptr ? group.first : row;
         ++group.count;
     }
-    Picture picture(room.lines);
-    Ground ground(room);
+    Frame frame(area.lines);
+    Occupancy occupancy(area);
     for (const auto& [cell, group] : groups) {
-        ground.take(cell.first, cell.second, 1);
-        picture[cell.first].push_back({cell.second, std::string(1, sign(group)),
-                                       style_of(group.first->member->shown_status())});
+        occupancy.reserve(cell.first, cell.second, 1);
+        frame[cell.first].push_back({cell.second, std::string(1, symbol_for(group)),
+                                     style_of(group.first->member->shown_status())});
     }
     for (const auto& [cell, group] : groups) {
         const auto [line, column] = cell;
         const std::string text = label(group);
-        const std::size_t length = api::width(text) + 1;  // with a space
-        if (ground.take(line, column + 1, length))
-            picture[line].push_back({column + 2, text, Style::Plain});
-        else if (column >= length && ground.take(line, column - length, length))
-            picture[line].push_back({column - length, text, Style::Plain});
+        const std::size_t length = format::display_width(text) + 1;  // with a space
+        if (occupancy.reserve(line, column + 1, length))
+            frame[line].push_back({column + 2, text, Style::Plain});
+        else if (column >= length && occupancy.reserve(line, column - length, length))
+            frame[line].push_back({column - length, text, Style::Plain});
     }
-    for (Line& line : picture)
+    for (Line& line : frame)
         std::sort(line.begin(), line.end(),
-                  [](const Piece& a, const Piece& b) { return a.column < b.column; });
-    picture.push_back({{0, clipped(legend(scale, placeless), size.columns), Style::Soft}});
-    return picture;
+                  [](const TextSpan& a, const TextSpan& b) { return a.column < b.column; });
+    frame.push_back({{0, clip_to_width(legend(scale, unplaced), size.columns), Style::Muted}});
+    return frame;
 }
 
 }  // namespace muster::cli

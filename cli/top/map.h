@@ -10,6 +10,6 @@
 namespace muster::cli {
 
 // Returns a map of size.lines lines (at least two). The last line is the legend.
-Picture member_map(const Facts& facts, const std::vector<MemberRow>& rows, Size size);
+Frame render_map(const Model& model, const std::vector<MemberRow>& rows, Size size);
 
 }  // namespace muster::cli

@@ -15,35 +15,35 @@
 namespace muster::cli {
 
 // The most recent history changes, oldest first and without gaps.
-class Past {
+class RecentChanges {
 public:
-    static constexpr std::size_t most = 3000;
+    static constexpr std::size_t max_changes = 3000;
 
-    void take(api::ReadChange change);
+    void append(history::ChangeRecord change);
     // Call when the agent's journal may have been replaced or changes may have been missed.
     void clear() { changes_.clear(); }
 
-    const std::deque<api::ReadChange>& changes() const { return changes_; }
+    const std::deque<history::ChangeRecord>& changes() const { return changes_; }
     // Returns each member's number of failures since `since_ns`, counting only the retained
     // changes.
     std::map<Bytes, unsigned> failures(std::int64_t since_ns) const;
     // Returns the change that made `member` a suspect. Returns null if the member's latest change
     // is not a suspicion or has been evicted.
-    const api::ReadChange* suspicion(BytesView member) const;
+    const history::ChangeRecord* suspicion(BytesView member) const;
 
 private:
-    std::deque<api::ReadChange> changes_;
+    std::deque<history::ChangeRecord> changes_;
 };
 
-struct Facts {
-    std::int64_t answered_ns = 0;  // Unix time of the last successful poll; 0 if none
-    std::string silence;           // why the last poll failed; empty if it succeeded
+struct Model {
+    std::int64_t last_reply_ns = 0;  // Unix time of the last successful poll; 0 if none
+    std::string last_error;          // why the last poll failed; empty if it succeeded
     api::ReadMembers members;
     // The remaining fields are only available from musterd, not from a Serf agent.
     api::ReadCoordinates coordinates;
     std::optional<api::ReadLeader> leader;
     std::optional<api::ReadRing> ring;
-    Past past;
+    RecentChanges history;
 
     // Returns the name of the polled agent, or an empty string if it is unknown.
     Bytes node() const;

@@ -17,24 +17,24 @@ namespace muster::cli {
 
 namespace {
 
-using api::printable;
+using format::printable;
 
-constexpr std::size_t titles_end = 11;  // column where the text after a label starts
+constexpr std::size_t label_width = 11;  // column where the text after a label starts
 
 // Builds a line from left to right and truncates it at the given width.
-class Writer {
+class LineBuilder {
 public:
-    explicit Writer(std::size_t columns) : columns_(columns) {}
-    Writer& add(const std::string& text, Style style = Style::Plain) {
+    explicit LineBuilder(std::size_t columns) : columns_(columns) {}
+    LineBuilder& add(const std::string& text, Style style = Style::Plain) {
         if (at_ >= columns_ || text.empty())
             return *this;
-        std::string part = clipped(text, columns_ - at_);
-        const std::size_t width = api::width(part);
+        std::string part = clip_to_width(text, columns_ - at_);
+        const std::size_t width = format::display_width(part);
         line_.push_back({at_, std::move(part), style});
         at_ += width;
         return *this;
     }
-    Writer& go_to(std::size_t column) {
+    LineBuilder& go_to(std::size_t column) {
         at_ = std::max(at_, column);
         return *this;
     }
@@ -48,50 +48,50 @@ private:
 
 // Returns `line` as a single full-width span in the title style.
 Line bar(const Line& line, std::size_t columns) {
-    std::string text = printed({line}, /*colours=*/false);
+    std::string text = frame_to_text({line}, /*colours=*/false);
     text.back() = ' ';
-    text.append(columns - std::min(columns, api::width(text)), ' ');
-    return {{0, clipped(std::move(text), columns), Style::Title}};
+    text.append(columns - std::min(columns, format::display_width(text)), ' ');
+    return {{0, clip_to_width(std::move(text), columns), Style::Title}};
 }
 
 // ---- Summary lines ----
 
-Line summary(const Facts& facts, std::size_t columns) {
-    Writer line(columns);
-    if (!facts.silence.empty()) {
+Line summary(const Model& model, std::size_t columns) {
+    LineBuilder line(columns);
+    if (!model.last_error.empty()) {
         const std::string since =
-            facts.answered_ns != 0 ? " since " + time_of_day(facts.answered_ns) + " UTC" : "";
+            model.last_reply_ns != 0 ? " since " + time_of_day(model.last_reply_ns) + " UTC" : "";
         return line
-            .add("No answer" + since + ", trying again: " + printable(facts.silence), Style::Bad)
+            .add("No answer" + since + ", trying again: " + printable(model.last_error), Style::Bad)
             .take();
     }
     std::map<BytesView, std::size_t> counts;
-    for (const api::ReadMember& member : facts.members.members)
+    for (const api::ReadMember& member : model.members.members)
         ++counts[member.shown_status()];
-    const Bytes node = facts.node();
-    line.add(node.empty() ? "the agent" : printable(node), Style::Strong)
-        .add(" sees " + plural(facts.members.members.size(), "member"));
-    std::string_view before = ": ";
+    const Bytes node = model.node();
+    line.add(node.empty() ? "the agent" : printable(node), Style::Bold)
+        .add(" sees " + plural(model.members.members.size(), "member"));
+    std::string_view separator = ": ";
     for (const std::string_view status : {"alive", "suspect", "failed", "leaving", "left"}) {
         const std::size_t count = counts[status];
         if (count == 0)
             continue;
-        line.add(std::string(before))
+        line.add(std::string(separator))
             .add(std::to_string(count) + " " + std::string(status), style_of(status));
-        before = ", ";
+        separator = ", ";
     }
     return line.take();
 }
 
-Line leader(const Facts& facts, std::size_t columns) {
-    Writer line(columns);
-    line.add("Leader", Style::Strong).go_to(titles_end);
-    if (!facts.leader)
-        return line.add("not known", Style::Soft).take();
-    const api::ReadLeader& leader = *facts.leader;
+Line leader(const Model& model, std::size_t columns) {
+    LineBuilder line(columns);
+    line.add("Leader", Style::Bold).go_to(label_width);
+    if (!model.leader)
+        return line.add("not known", Style::Muted).take();
+    const api::ReadLeader& leader = *model.leader;
     if (!leader.leader)
         return line.add("none: ", Style::Bad).add(printable(leader.reason)).take();
-    line.add(printable(*leader.leader), Style::Strong);
+    line.add(printable(*leader.leader), Style::Bold);
     if (leader.mode != "quorum")
         return line.add(", by this agent's view alone").take();
     line.add(", term " + std::to_string(leader.term.value_or(0)));
@@ -108,17 +108,17 @@ Line leader(const Facts& facts, std::size_t columns) {
         .take();
 }
 
-Line ring(const Facts& facts, std::size_t columns) {
-    constexpr std::size_t told_digits = 12;
-    Writer line(columns);
-    line.add("Ring", Style::Strong).go_to(titles_end);
-    if (!facts.ring)
-        return line.add("not known", Style::Soft).take();
-    const api::ReadRing& ring = *facts.ring;
-    line.add(printable(ring.fingerprint).substr(0, told_digits));
+Line ring(const Model& model, std::size_t columns) {
+    constexpr std::size_t fingerprint_digits = 12;
+    LineBuilder line(columns);
+    line.add("Ring", Style::Bold).go_to(label_width);
+    if (!model.ring)
+        return line.add("not known", Style::Muted).take();
+    const api::ReadRing& ring = *model.ring;
+    line.add(printable(ring.fingerprint).substr(0, fingerprint_digits));
     if (!ring.pending)
         return line.add(", settled").take();
-    std::string text = ", changes in " + rough_time(ring.pending->in_ns);
+    std::string text = ", changes in " + coarse_duration(ring.pending->in_ns);
     if (ring.moving) {
         char share[32];
         std::snprintf(share, sizeof share, ": %.1f %% of the keys move", 100 * *ring.moving);
@@ -128,26 +128,27 @@ Line ring(const Facts& facts, std::size_t columns) {
         text += "; out: " + name_list(ring.leaving);
     if (!ring.joining.empty())
         text += "; in: " + name_list(ring.joining);
-    return line.add(text, Style::Doubt).take();
+    return line.add(text, Style::Warning).take();
 }
 
-Line suspicions(const Facts& facts, std::size_t columns, std::int64_t now_ns) {
-    Writer line(columns);
-    line.add("Suspected", Style::Strong).go_to(titles_end);
+Line suspicions(const Model& model, std::size_t columns, std::int64_t now_ns) {
+    LineBuilder line(columns);
+    line.add("Suspected", Style::Bold).go_to(label_width);
     std::string text;
-    for (const api::ReadMember& member : facts.members.members) {
+    for (const api::ReadMember& member : model.members.members) {
         if (member.shown_status() != "suspect")
             continue;
         text += (text.empty() ? "" : "; ") + printable(member.name);
-        const api::ReadChange* why = facts.past.suspicion(member.name);
-        if (why == nullptr)
+        const history::ChangeRecord* suspicion = model.history.suspicion(member.name);
+        if (suspicion == nullptr)
             continue;
-        text += " by " + (why->by.empty() ? std::string("this agent") : printable(why->by));
-        for (const Bytes& other : why->others)
+        text +=
+            " by " + (suspicion->by.empty() ? std::string("this agent") : printable(suspicion->by));
+        for (const Bytes& other : suspicion->others)
             text += ", " + printable(other);
-        text += " for " + rough_time(now_ns - why->wall_ns);
+        text += " for " + coarse_duration(now_ns - suspicion->wall_ns);
     }
-    return line.add(text.empty() ? "nobody" : text, text.empty() ? Style::Plain : Style::Doubt)
+    return line.add(text.empty() ? "nobody" : text, text.empty() ? Style::Plain : Style::Warning)
         .take();
 }
 
@@ -155,24 +156,27 @@ Line suspicions(const Facts& facts, std::size_t columns, std::int64_t now_ns) {
 
 struct Column {
     std::string_view title;
-    Order order;
-    bool number = false;
-    std::size_t least = 0;
-    std::size_t most = 0;  // 0 means no limit
+    SortOrder order;
+    bool right_aligned = false;
+    std::size_t min_width = 0;
+    std::size_t max_width = 0;  // 0 means no limit
 };
-constexpr std::array columns_of_members{
-    Column{"NAME", Order::Name, false, 8, 24},   Column{"STATUS", Order::Status, false, 8, 0},
-    Column{"RTT", Order::RoundTrip, true, 7, 0}, Column{"FAILED", Order::Failures, true, 8, 0},
-    Column{"FOR", Order::Since, true, 6, 0},     Column{"ADDRESS", Order::Address, false, 9, 0},
+constexpr std::array member_columns{
+    Column{"NAME", SortOrder::Name, false, 8, 24},
+    Column{"STATUS", SortOrder::Status, false, 8, 0},
+    Column{"RTT", SortOrder::RoundTrip, true, 7, 0},
+    Column{"FAILED", SortOrder::Failures, true, 8, 0},
+    Column{"FOR", SortOrder::Since, true, 6, 0},
+    Column{"ADDRESS", SortOrder::Address, false, 9, 0},
 };
-using Cells = std::array<std::string, columns_of_members.size()>;
-using Widths = std::array<std::size_t, columns_of_members.size()>;
+using Cells = std::array<std::string, member_columns.size()>;
+using Widths = std::array<std::size_t, member_columns.size()>;
 
 std::string status_text(const api::ReadMember& member, std::int64_t now_ns) {
     std::string text = printable(member.shown_status());
     if (member.held_until_ns)
         text += *member.held_until_ns > now_ns
-                    ? ", held out " + rough_time(*member.held_until_ns - now_ns)
+                    ? ", held out " + coarse_duration(*member.held_until_ns - now_ns)
                     : ", held out";
     if (cluster::is_drained(member.tags))
         text += ", drained";
@@ -184,31 +188,32 @@ Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
     return {
         printable(member.name),
         status_text(member, now_ns),
-        row.trip ? milliseconds(std::chrono::duration<double, std::milli>(*row.trip).count()) : "-",
+        row.rtt ? milliseconds(std::chrono::duration<double, std::milli>(*row.rtt).count()) : "-",
         std::to_string(row.failures),
-        row.since_ns != 0 ? rough_time(now_ns - row.since_ns) : "-",
+        row.since_ns != 0 ? coarse_duration(now_ns - row.since_ns) : "-",
         member.endpoint.to_string()};
 }
 
 Widths widths_of(const std::vector<Cells>& rows) {
     Widths widths{};
     for (std::size_t i = 0; i < widths.size(); ++i) {
-        widths[i] = columns_of_members[i].least;
+        widths[i] = member_columns[i].min_width;
         for (const Cells& cells : rows)
-            widths[i] = std::max(widths[i], api::width(cells[i]));
-        if (columns_of_members[i].most != 0)
-            widths[i] = std::min(widths[i], columns_of_members[i].most);
+            widths[i] = std::max(widths[i], format::display_width(cells[i]));
+        if (member_columns[i].max_width != 0)
+            widths[i] = std::min(widths[i], member_columns[i].max_width);
     }
     return widths;
 }
 
 Line row_line(const Cells& cells, const Widths& widths, const std::string& last,
               std::size_t columns, const std::array<Style, 2>& styles) {
-    Writer line(columns);
+    LineBuilder line(columns);
     std::size_t from = 0;
     for (std::size_t i = 0; i < cells.size(); ++i) {
-        const std::string text = clipped(cells[i], widths[i]);
-        line.go_to(columns_of_members[i].number ? from + widths[i] - api::width(text) : from);
+        const std::string text = clip_to_width(cells[i], widths[i]);
+        line.go_to(member_columns[i].right_aligned ? from + widths[i] - format::display_width(text)
+                                                   : from);
         line.add(text, i == 1 ? styles[1] : styles[0]);
         from += widths[i] + 2;
     }
@@ -216,12 +221,12 @@ Line row_line(const Cells& cells, const Widths& widths, const std::string& last,
 }
 
 // Returns the table header, with a marker on the sort column.
-Line head_line(const View& view, const Widths& widths, std::size_t columns) {
+Line header_line(const UiState& ui, const Widths& widths, std::size_t columns) {
     Cells titles;
     for (std::size_t i = 0; i < titles.size(); ++i) {
-        titles[i] = columns_of_members[i].title;
-        if (columns_of_members[i].order == view.order)
-            titles[i] += view.turned ? " ^" : " v";
+        titles[i] = member_columns[i].title;
+        if (member_columns[i].order == ui.order)
+            titles[i] += ui.reversed ? " ^" : " v";
     }
     return bar(row_line(titles, widths, "TAGS", columns, {}), columns);
 }
@@ -235,68 +240,68 @@ std::string joined(const std::vector<std::string>& texts) {
 
 // Returns a line that describes the visible range and the filter. It is empty if all rows fit and
 // there is no filter.
-Line extent_line(const Facts& facts, const View& view, std::size_t found, std::size_t shown,
-                 std::size_t columns) {
-    Writer line(columns);
-    const std::size_t all = facts.members.members.size();
+Line range_line(const Model& model, const UiState& ui, std::size_t found, std::size_t shown,
+                std::size_t columns) {
+    LineBuilder line(columns);
+    const std::size_t all = model.members.members.size();
     if (shown < found)
-        line.add(std::to_string(view.first + 1) + " to " + std::to_string(view.first + shown) +
+        line.add(std::to_string(ui.first_row + 1) + " to " + std::to_string(ui.first_row + shown) +
                      " of " + plural(found, "member"),
-                 Style::Soft);
-    if (!view.filter.empty())
+                 Style::Muted);
+    if (!ui.filter.empty())
         line.add((shown < found ? ", " : plural(found, "member") + " of " + std::to_string(all)) +
-                     " with \"" + printable(view.filter) + "\"",
-                 Style::Soft);
+                     " with \"" + printable(ui.filter) + "\"",
+                 Style::Muted);
     return line.take();
 }
 
-void add_members(const Facts& facts, const std::vector<MemberRow>& rows, View& view, Size room,
-                 std::int64_t now_ns, Picture& out) {
-    constexpr std::size_t heads = 2;
-    view.at_once = std::max<std::size_t>(room.lines, heads + 1) - heads;
-    view.first = std::min(view.first, rows.size() - std::min(rows.size(), view.at_once));
-    const std::size_t shown = std::min(rows.size() - view.first, view.at_once);
+void add_members(const Model& model, const std::vector<MemberRow>& rows, UiState& ui,
+                 Size available, std::int64_t now_ns, Frame& out) {
+    constexpr std::size_t header_lines = 2;
+    ui.page_size = std::max<std::size_t>(available.lines, header_lines + 1) - header_lines;
+    ui.first_row = std::min(ui.first_row, rows.size() - std::min(rows.size(), ui.page_size));
+    const std::size_t shown = std::min(rows.size() - ui.first_row, ui.page_size);
     std::vector<Cells> cells;
-    for (std::size_t i = view.first; i < view.first + shown; ++i)
+    for (std::size_t i = ui.first_row; i < ui.first_row + shown; ++i)
         cells.push_back(cells_of(rows[i], now_ns));
     const Widths widths = widths_of(cells);
-    out.push_back(extent_line(facts, view, rows.size(), shown, room.columns));
-    out.push_back(head_line(view, widths, room.columns));
+    out.push_back(range_line(model, ui, rows.size(), shown, available.columns));
+    out.push_back(header_line(ui, widths, available.columns));
     for (std::size_t i = 0; i < shown; ++i) {
-        const api::ReadMember& member = *rows[view.first + i].member;
-        out.push_back(row_line(cells[i], widths, joined(tag_texts(member)), room.columns,
+        const api::ReadMember& member = *rows[ui.first_row + i].member;
+        out.push_back(row_line(cells[i], widths, joined(tag_texts(member)), available.columns,
                                {Style::Plain, style_of(member.shown_status())}));
     }
 }
 
 // ---- Recent changes, key bar and help ----
 
-void add_changes(const Facts& facts, Size room, Picture& out) {
-    out.push_back(Writer(room.columns).add("Newest changes", Style::Strong).take());
-    const auto& changes = facts.past.changes();
-    const std::size_t count = std::min(changes.size(), room.lines - 1);
+void add_changes(const Model& model, Size available, Frame& out) {
+    out.push_back(LineBuilder(available.columns).add("Newest changes", Style::Bold).take());
+    const auto& changes = model.history.changes();
+    const std::size_t count = std::min(changes.size(), available.lines - 1);
     for (std::size_t i = 0; i < count; ++i) {
-        const api::ReadChange& change = changes[changes.size() - 1 - i];
-        out.push_back(Writer(room.columns)
-                          .add(time_of_day(change.wall_ns) + " ", Style::Soft)
+        const history::ChangeRecord& change = changes[changes.size() - 1 - i];
+        out.push_back(LineBuilder(available.columns)
+                          .add(time_of_day(change.wall_ns) + " ", Style::Muted)
                           .add(change_words(change),
                                change.event == "member-failed" ? Style::Bad : Style::Plain)
                           .take());
     }
 }
 
-Line keys_line(const View& view, std::size_t columns) {
-    if (view.finding)
-        return Writer(columns)
-            .add("Find: ", Style::Strong)
-            .add(printable(view.filter) + "_")
-            .add("   Enter keeps it, Escape shows all", Style::Soft)
+Line key_bar(const UiState& ui, std::size_t columns) {
+    if (ui.editing_filter)
+        return LineBuilder(columns)
+            .add("Find: ", Style::Bold)
+            .add(printable(ui.filter) + "_")
+            .add("   Enter keeps it, Escape shows all", Style::Muted)
             .take();
     const std::string_view text =
-        view.page == View::Page::Members
+        ui.page == UiState::Page::Members
             ? "q quit  s sort  r reverse  / find  m map  ? help  arrows, PgUp, PgDn scroll"
             : "q quit  / find  m map  ? help  Escape back to the members";
-    return bar(Writer(columns).add(std::string(text)).take(), columns);
+    return bar(LineBuilder(columns).add(std::string(text)).take(), columns);
 }
 
 constexpr std::array<std::string_view, 17> help{
@@ -319,47 +324,47 @@ constexpr std::array<std::string_view, 17> help{
     "Who agrees on the ring:   muster ring status",
 };
 
-Picture top_lines(const Facts& facts, std::size_t columns, std::int64_t now_ns) {
-    return {summary(facts, columns), leader(facts, columns), ring(facts, columns),
-            suspicions(facts, columns, now_ns)};
+Frame summary_lines(const Model& model, std::size_t columns, std::int64_t now_ns) {
+    return {summary(model, columns), leader(model, columns), ring(model, columns),
+            suspicions(model, columns, now_ns)};
 }
 
 }  // namespace
 
-Picture picture(const Facts& facts, View& view, Size size, std::int64_t now_ns) {
-    constexpr std::size_t least_lines = 12;
-    constexpr std::size_t most_changes = 10;
-    const std::size_t lines = std::max(size.lines, least_lines);
-    Picture all = top_lines(facts, size.columns, now_ns);
-    const std::vector<MemberRow> rows = member_rows(facts, view, now_ns);
-    const std::size_t room = lines - all.size() - 1;
-    if (view.page == View::Page::Help) {
+Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_ns) {
+    constexpr std::size_t min_lines = 12;
+    constexpr std::size_t max_changes = 10;
+    const std::size_t lines = std::max(size.lines, min_lines);
+    Frame all = summary_lines(model, size.columns, now_ns);
+    const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
+    const std::size_t available = lines - all.size() - 1;
+    if (ui.page == UiState::Page::Help) {
         all.emplace_back();
         for (const std::string_view text : help)
-            all.push_back(Writer(size.columns).add(std::string(text)).take());
-    } else if (view.page == View::Page::Map) {
-        Picture map = member_map(facts, rows, {size.columns, room});
+            all.push_back(LineBuilder(size.columns).add(std::string(text)).take());
+    } else if (ui.page == UiState::Page::Map) {
+        Frame map = render_map(model, rows, {size.columns, available});
         std::move(map.begin(), map.end(), std::back_inserter(all));
     } else {
-        const std::size_t changes = 1 + std::min(lines / 5, most_changes);
-        add_members(facts, rows, view, {size.columns, room - changes}, now_ns, all);
+        const std::size_t changes = 1 + std::min(lines / 5, max_changes);
+        add_members(model, rows, ui, {size.columns, available - changes}, now_ns, all);
         all.resize(lines - 1 - changes);
-        add_changes(facts, {size.columns, changes}, all);
+        add_changes(model, {size.columns, changes}, all);
     }
     all.resize(lines - 1);
-    all.push_back(keys_line(view, size.columns));
+    all.push_back(key_bar(ui, size.columns));
     all.resize(size.lines);
     return all;
 }
 
-Picture whole_picture(const Facts& facts, std::size_t columns, std::int64_t now_ns) {
+Frame render_full_frame(const Model& model, std::size_t columns, std::int64_t now_ns) {
     constexpr std::size_t changes = 11;
-    View view;
-    Picture all = top_lines(facts, columns, now_ns);
-    const std::vector<MemberRow> rows = member_rows(facts, view, now_ns);
-    add_members(facts, rows, view, {columns, rows.size() + 2}, now_ns, all);
+    UiState ui;
+    Frame all = summary_lines(model, columns, now_ns);
+    const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
+    add_members(model, rows, ui, {columns, rows.size() + 2}, now_ns, all);
     all.emplace_back();
-    add_changes(facts, {columns, changes}, all);
+    add_changes(model, {columns, changes}, all);
     return all;
 }
 

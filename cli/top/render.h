@@ -11,9 +11,9 @@ namespace muster::cli {
 
 // Returns a frame of exactly size.lines lines. `now_ns` is Unix time. On the members page, also
 // updates the page size in `ui` and clamps its scroll position.
-Picture picture(const Facts& facts, View& view, Size size, std::int64_t now_ns);
+Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_ns);
 
 // Returns the frame for `--once`, which lists every member and has no key bar.
-Picture whole_picture(const Facts& facts, std::size_t columns, std::int64_t now_ns);
+Frame render_full_frame(const Model& model, std::size_t columns, std::int64_t now_ns);
 
 }  // namespace muster::cli

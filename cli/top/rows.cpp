@@ -21,7 +21,7 @@ std::string lower(std::string text) {
     return text;
 }
 
-std::vector<std::string> words_of(std::string_view text) {
+std::vector<std::string> split_filter(std::string_view text) {
     std::vector<std::string> words(1);
     for (const char c : text) {
         if (c != ' ')
@@ -35,10 +35,10 @@ std::vector<std::string> words_of(std::string_view text) {
 }
 
 // Returns true if every word occurs in the member's name, address, status or tags.
-bool is_found(const api::ReadMember& member, const std::vector<std::string>& words) {
+bool matches_filter(const api::ReadMember& member, const std::vector<std::string>& words) {
     if (words.empty())
         return true;
-    std::string text = api::printable(member.name) + "\n" + member.endpoint.to_string() + "\n" +
+    std::string text = format::printable(member.name) + "\n" + member.endpoint.to_string() + "\n" +
                        std::string(member.shown_status());
     for (const std::string& tag : tag_texts(member))
         text += "\n" + tag;
@@ -54,22 +54,23 @@ std::tuple<std::size_t, BytesView, std::uint16_t> address(const api::ReadMember&
     return {ip.size(), ip, member.endpoint.port()};
 }
 
-bool comes_before(const MemberRow& a, const MemberRow& b, Order order) {
+bool comes_before(const MemberRow& a, const MemberRow& b, SortOrder order) {
     const auto by = [&](const auto& first, const auto& second) {
         return std::tie(first, a.member->name) < std::tie(second, b.member->name);
     };
     switch (order) {
-        case Order::Name:
+        case SortOrder::Name:
             break;
-        case Order::Status:
-            return by(concern(a.member->shown_status()), concern(b.member->shown_status()));
-        case Order::RoundTrip:
-            return by(a.trip.value_or(Duration::max()), b.trip.value_or(Duration::max()));
-        case Order::Failures:
+        case SortOrder::Status:
+            return by(severity_rank(a.member->shown_status()),
+                      severity_rank(b.member->shown_status()));
+        case SortOrder::RoundTrip:
+            return by(a.rtt.value_or(Duration::max()), b.rtt.value_or(Duration::max()));
+        case SortOrder::Failures:
             return by(-std::int64_t{a.failures}, -std::int64_t{b.failures});
-        case Order::Since:
+        case SortOrder::Since:
             return by(-a.since_ns, -b.since_ns);
-        case Order::Address:
+        case SortOrder::Address:
             return by(address(*a.member), address(*b.member));
     }
     return a.member->name < b.member->name;
@@ -77,50 +78,50 @@ bool comes_before(const MemberRow& a, const MemberRow& b, Order order) {
 
 }  // namespace
 
-int concern(BytesView status) {
-    constexpr std::array<std::string_view, 5> by_concern{"failed", "suspect", "leaving", "alive",
-                                                         "left"};
-    return static_cast<int>(std::find(by_concern.begin(), by_concern.end(), status) -
-                            by_concern.begin());
+int severity_rank(BytesView status) {
+    constexpr std::array<std::string_view, 5> by_severity{"failed", "suspect", "leaving", "alive",
+                                                          "left"};
+    return static_cast<int>(std::find(by_severity.begin(), by_severity.end(), status) -
+                            by_severity.begin());
 }
 
 std::vector<std::string> tag_texts(const api::ReadMember& member) {
     std::vector<std::string> texts;
     for (const auto& [key, value] : member.tags) {
-        if (key != cluster::mark_tag)
-            texts.push_back(api::printable(key) + "=" + api::printable(value));
+        if (key != cluster::muster_tag_name)
+            texts.push_back(format::printable(key) + "=" + format::printable(value));
     }
     return texts;
 }
 
-std::vector<MemberRow> member_rows(const Facts& facts, const View& view, std::int64_t now_ns) {
-    std::map<BytesView, const cluster::Coordinate*> places;
-    for (const auto& [name, coordinate] : facts.coordinates.all)
-        places.emplace(name, &coordinate);
-    const auto own = places.find(facts.coordinates.self);
-    const std::map<Bytes, unsigned> failures = facts.past.failures(now_ns - day_ns);
-    const std::vector<std::string> words = words_of(lower(view.filter));
+std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::int64_t now_ns) {
+    std::map<BytesView, const cluster::Coordinate*> coordinates;
+    for (const auto& [name, coordinate] : model.coordinates.all)
+        coordinates.emplace(name, &coordinate);
+    const auto own = coordinates.find(model.coordinates.self);
+    const std::map<Bytes, unsigned> failures = model.history.failures(now_ns - day_ns);
+    const std::vector<std::string> words = split_filter(lower(ui.filter));
     std::vector<MemberRow> rows;
-    for (const api::ReadMember& member : facts.members.members) {
-        if (!is_found(member, words))
+    for (const api::ReadMember& member : model.members.members) {
+        if (!matches_filter(member, words))
             continue;
         MemberRow row;
         row.member = &member;
         row.since_ns = member.since_ns.value_or(0);
-        const auto place = places.find(member.name);
-        if (own != places.end() && place != places.end() && place != own)
-            row.trip = cluster::distance(*own->second, *place->second);
+        const auto found = coordinates.find(member.name);
+        if (own != coordinates.end() && found != coordinates.end() && found != own)
+            row.rtt = cluster::distance(*own->second, *found->second);
         if (const auto count = failures.find(member.name); count != failures.end())
             row.failures = count->second;
         // A suspect still counts as alive, so member.since_ns predates the suspicion.
-        const api::ReadChange* suspicion =
-            member.shown_status() == "suspect" ? facts.past.suspicion(member.name) : nullptr;
+        const history::ChangeRecord* suspicion =
+            member.shown_status() == "suspect" ? model.history.suspicion(member.name) : nullptr;
         if (suspicion != nullptr)
             row.since_ns = suspicion->wall_ns;
         rows.push_back(row);
     }
     std::sort(rows.begin(), rows.end(), [&](const MemberRow& a, const MemberRow& b) {
-        return view.turned ? comes_before(b, a, view.order) : comes_before(a, b, view.order);
+        return ui.reversed ? comes_before(b, a, ui.order) : comes_before(a, b, ui.order);
     });
     return rows;
 }

@@ -13,16 +13,16 @@ namespace muster::cli {
 
 struct MemberRow {
     const api::ReadMember* member = nullptr;  // points into the Model
-    std::optional<Duration> trip;             // from the polled agent; nullopt if unknown or self
+    std::optional<Duration> rtt;              // from the polled agent; nullopt if unknown or self
     unsigned failures = 0;                    // in the 24 hours before `now_ns`
     std::int64_t since_ns = 0;                // Unix time when the status began; 0 if unknown
 };
 
 // Returns the members that match the filter in `ui`, in its sort order. `now_ns` is Unix time.
-std::vector<MemberRow> member_rows(const Facts& facts, const View& view, std::int64_t now_ns);
+std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::int64_t now_ns);
 
 // Returns the rank of a status by severity. 0 is the most severe.
-int concern(BytesView status);
+int severity_rank(BytesView status);
 
 // Returns the member's tags as "key=value" for display and filtering. Omits the muster tag.
 std::vector<std::string> tag_texts(const api::ReadMember& member);

@@ -11,18 +11,18 @@
 
 namespace muster::cli {
 
-enum class Style : std::uint8_t { Plain, Strong, Title, Soft, Good, Doubt, Bad };
+enum class Style : std::uint8_t { Plain, Bold, Title, Muted, Good, Warning, Bad };
 
 // Styled text at a given column. The text is not escaped, so the caller must make bytes from peers
 // printable first.
-struct Piece {
+struct TextSpan {
     std::size_t column = 0;
     std::string text;
     Style style = Style::Plain;
-    bool operator==(const Piece&) const = default;
+    bool operator==(const TextSpan&) const = default;
 };
-using Line = std::vector<Piece>;  // left to right, without overlaps
-using Picture = std::vector<Line>;
+using Line = std::vector<TextSpan>;  // left to right, without overlaps
+using Frame = std::vector<Line>;
 
 struct Size {
     std::size_t columns = 80;
@@ -32,15 +32,15 @@ struct Size {
 
 // Returns the bytes that update the terminal from `shown` to `next`. If `shown` is empty, they
 // clear the screen and draw everything.
-std::string redrawn(const Picture& shown, const Picture& wanted, bool colours);
+std::string diff_frames(const Frame& shown, const Frame& next, bool colours);
 // Returns the frame as lines of text. Without `colours`, the result has no escape sequences.
-std::string printed(const Picture& picture, bool colours);
+std::string frame_to_text(const Frame& frame, bool colours);
 
 // Switch to the alternate screen with the cursor hidden and line wrapping off, and back.
 inline constexpr std::string_view enter_screen = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 inline constexpr std::string_view leave_screen = "\x1b[0m\x1b[?7h\x1b[?25h\x1b[?1049l";
 
 // Truncates `text` to at most `columns` columns. Truncated text ends with `~`.
-std::string clipped(std::string text, std::size_t columns);
+std::string clip_to_width(std::string text, std::size_t columns);
 
 }  // namespace muster::cli

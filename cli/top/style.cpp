@@ -11,21 +11,21 @@ Style style_of(BytesView status) {
     if (status == "alive")
         return Style::Good;
     if (status == "suspect")
-        return Style::Doubt;
-    return status == "failed" ? Style::Bad : Style::Soft;
+        return Style::Warning;
+    return status == "failed" ? Style::Bad : Style::Muted;
 }
 
 std::string milliseconds(double ms) {
-    constexpr double least = 0.1;
+    constexpr double min_ms = 0.1;
     constexpr double precise_below = 10;
-    if (ms < least)
+    if (ms < min_ms)
         return "<0.1 ms";
     char text[32];
     std::snprintf(text, sizeof text, "%.*f ms", ms < precise_below ? 1 : 0, ms);
     return text;
 }
 
-std::string rough_time(std::int64_t ns) {
+std::string coarse_duration(std::int64_t ns) {
     constexpr std::int64_t ns_in_s = 1'000'000'000;
     constexpr std::int64_t minute = 60;
     constexpr std::int64_t hour = 60 * minute;
@@ -41,11 +41,11 @@ std::string rough_time(std::int64_t ns) {
 std::string time_of_day(std::int64_t wall_ns) {
     constexpr std::size_t date = 11;
     constexpr std::size_t digits = 8;
-    return api::to_rfc3339(wall_ns).substr(date, digits);
+    return format::to_rfc3339(wall_ns).substr(date, digits);
 }
 
-std::string plural(std::size_t count, const std::string& one) {
-    return std::to_string(count) + " " + one + (count == 1 ? "" : "s");
+std::string plural(std::size_t count, const std::string& singular) {
+    return std::to_string(count) + " " + singular + (count == 1 ? "" : "s");
 }
 
 }  // namespace muster::cli

@@ -8,7 +8,7 @@ namespace muster::cli {
 
 namespace {
 
-constexpr std::size_t longest_filter = 60;
+constexpr std::size_t max_filter_bytes = 60;
 
 void drop_last_character(std::string& text) {
     while (!text.empty() && (octet(text.back()) & 0xc0) == 0x80)
@@ -19,47 +19,48 @@ void drop_last_character(std::string& text) {
 
 }  // namespace
 
-View::Next View::press(const Press& press) {
+UiState::Action UiState::handle_key(const KeyPress& press) {
     if (press.key == Key::Redraw)
-        return Next::Redraw;
-    if (finding)
-        write(press);
+        return Action::Redraw;
+    if (editing_filter)
+        edit_filter(press);
     else if (press.key != Key::Text)
         scroll(press.key);
     else if (press.text == "q")
-        return Next::Quit;
+        return Action::Quit;
     else
-        command(press.text.front());
-    return Next::GoOn;
+        handle_command(press.text.front());
+    return Action::Continue;
 }
 
-void View::write(const Press& press) {
-    first = 0;
-    if (press.key == Key::Text && filter.size() < longest_filter)
+void UiState::edit_filter(const KeyPress& press) {
+    first_row = 0;
+    if (press.key == Key::Text && filter.size() < max_filter_bytes)
         filter += press.text;
     else if (press.key == Key::Backspace)
         drop_last_character(filter);
     else if (press.key == Key::Escape)
         filter.clear();
     if (press.key == Key::Escape || press.key == Key::Enter)
-        finding = false;
+        editing_filter = false;
 }
 
-void View::command(char letter) {
-    const auto go_to = [this](Page wanted) { page = page == wanted ? Page::Members : wanted; };
+void UiState::handle_command(char letter) {
+    const auto go_to = [this](Page target) { page = page == target ? Page::Members : target; };
     switch (letter) {
         case 's':
-            order = static_cast<Order>((static_cast<std::size_t>(order) + 1) % orders);
-            turned = false;
-            first = 0;
+            order =
+                static_cast<SortOrder>((static_cast<std::size_t>(order) + 1) % sort_order_count);
+            reversed = false;
+            first_row = 0;
             break;
         case 'r':
-            turned = !turned;
-            first = 0;
+            reversed = !reversed;
+            first_row = 0;
             break;
         case '/':
             page = page == Page::Help ? Page::Members : page;
-            finding = true;
+            editing_filter = true;
             break;
         case 'm':
             go_to(Page::Map);
@@ -73,23 +74,23 @@ void View::command(char letter) {
     }
 }
 
-void View::scroll(Key key) {
-    const auto up = [this](std::size_t lines) { first -= std::min(first, lines); };
+void UiState::scroll(Key key) {
+    const auto up = [this](std::size_t lines) { first_row -= std::min(first_row, lines); };
     switch (key) {
         case Key::Up:
             return up(1);
         case Key::PageUp:
-            return up(at_once);
+            return up(page_size);
         case Key::Home:
-            return up(first);
+            return up(first_row);
         case Key::Down:
-            ++first;
+            ++first_row;
             break;
         case Key::PageDown:
-            first += at_once;
+            first_row += page_size;
             break;
         case Key::End:
-            first = static_cast<std::size_t>(-1) / 2;
+            first_row = static_cast<std::size_t>(-1) / 2;
             break;
         case Key::Escape:
             page == Page::Members ? filter.clear() : void(page = Page::Members);

@@ -15,8 +15,8 @@ namespace muster {
 // The [[ring]] tables ("ring.NAME") and [[hook]] tables ("hook.NAME") follow, each with its keys as
 // written in the file.
 // REQUIRES: `settings` was loaded without errors from these origins and tables.
-std::vector<api::ConfigEntry> shown(const Settings& settings, const Places& places,
-                                    const std::vector<ListedTable>& rings,
-                                    const std::vector<ListedTable>& hooks);
+std::vector<api::ConfigEntry> effective_config(const Settings& settings, const Origins& origins,
+                                               const std::vector<ConfigTable>& rings,
+                                               const std::vector<ConfigTable>& hooks);
 
 }  // namespace muster

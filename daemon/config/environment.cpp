@@ -31,14 +31,14 @@ std::string get_host_name() {
 
 }  // namespace
 
-Surroundings real_surroundings() {
+Environment process_environment() {
     return {.variable = get_variable,
             .read_file = read_whole_file,
             .host_name = get_host_name(),
             .is_root = geteuid() == 0,
-            .read_keyring = load_keyring,
-            .list_folder = toml_files_in,
-            .read_credential = load_credential,
+            .read_keyring = store::load_keyring,
+            .list_directory = toml_files_in,
+            .read_credential = store::load_credential,
             .exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
             .variables = variable_names};
 }

@@ -10,7 +10,7 @@
 
 namespace muster {
 
-struct Surroundings {
+struct Environment {
     // Returns the value of an environment variable, or null if it is unset.
     std::function<const char*(const char*)> variable;
     std::function<Result<std::string>(const std::string&)> read_file;
@@ -19,7 +19,7 @@ struct Surroundings {
     std::function<Result<swim::Keyring>(const std::string&)> read_keyring;
     // Returns the sorted names of the configuration files in a directory. If null, conf.d is
     // skipped.
-    std::function<Result<std::vector<std::string>>(const std::string&)> list_folder = {};
+    std::function<Result<std::vector<std::string>>(const std::string&)> list_directory = {};
     // Reads a keyring from a systemd credential. Called only for a path that `exists`.
     std::function<Result<swim::Keyring>(const std::string&)> read_credential = {};
     // Returns true if a file exists. If null, no file does.
@@ -29,6 +29,6 @@ struct Surroundings {
 };
 
 // Returns the environment of this process.
-Surroundings real_surroundings();
+Environment process_environment();
 
 }  // namespace muster

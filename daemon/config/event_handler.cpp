@@ -10,26 +10,26 @@ namespace muster {
 
 namespace {
 
-std::string name_of(std::string_view text) {
-    return std::string(event_handler_name) + hex16(xxh3_64(text)).substr(0, 8);
+std::string handler_hook_name(std::string_view text) {
+    return std::string(event_handler_prefix) + hex16(xxh3_64(text)).substr(0, 8);
 }
 
-Result<hooks::Spec> event_handler(const std::string& text) {
+Result<hooks::Spec> parse_event_handler(const std::string& text) {
     const std::size_t equals = text.find('=');
     const bool has_filter = equals != std::string::npos;
     hooks::Spec spec;
     spec.serf = true;
-    spec.name = name_of(text);
+    spec.name = handler_hook_name(text);
     spec.on_text = has_filter && equals > 0 ? text.substr(0, equals) : "*";
     const std::string command = has_filter ? text.substr(equals + 1) : text;
-    const std::string shown = "'" + api::printable(text) + "': ";
+    const std::string prefix = "'" + format::printable(text) + "': ";
     if (command.find_first_not_of(" \t\n") == std::string::npos)
-        return Error{shown + "there is no command in it (write EVENT=COMMAND, or COMMAND alone)"};
+        return Error{prefix + "there is no command in it (write EVENT=COMMAND, or COMMAND alone)"};
     if (command.find('\0') != std::string::npos)
-        return Error{shown + "a command cannot hold a zero byte"};
-    const Result<hooks::Interest> on = hooks::Interest::parse(spec.on_text);
+        return Error{prefix + "a command cannot hold a zero byte"};
+    const Result<hooks::EventSet> on = hooks::EventSet::parse(spec.on_text);
     if (!on) {
-        return Error{shown + on.error().text +
+        return Error{prefix + on.error().text +
                      "; what stands before the first '=' are its events: a command with one is "
                      "written *=COMMAND"};
     }
@@ -44,17 +44,17 @@ Result<hooks::Spec> event_handler(const std::string& text) {
 
 }  // namespace
 
-Result<std::vector<hooks::Spec>> event_handlers(const std::vector<std::string>& texts) {
+Result<std::vector<hooks::Spec>> parse_event_handlers(const std::vector<std::string>& texts) {
     std::vector<hooks::Spec> specs;
     for (const std::string& text : texts) {
-        Result<hooks::Spec> spec = event_handler(text);
+        Result<hooks::Spec> spec = parse_event_handler(text);
         if (!spec)
             return spec.error();
-        const auto equal = std::count_if(
+        const auto duplicates = std::count_if(
             specs.begin(), specs.end(),
             [&](const hooks::Spec& before) { return before.name.starts_with(spec->name); });
-        if (equal > 0)
-            spec->name += "-" + std::to_string(equal + 1);
+        if (duplicates > 0)
+            spec->name += "-" + std::to_string(duplicates + 1);
         specs.push_back(*std::move(spec));
     }
     return specs;

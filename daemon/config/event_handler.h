@@ -12,7 +12,7 @@
 namespace muster {
 
 // The name prefix of these hooks. A [[hook]] must not use it.
-inline constexpr std::string_view event_handler_name = "event-handler-";
+inline constexpr std::string_view event_handler_prefix = "event-handler-";
 
 // Returns one hook for each `[FILTER[,FILTER...]=]COMMAND`, in order. An error quotes the invalid
 // specification.
@@ -20,6 +20,6 @@ inline constexpr std::string_view event_handler_name = "event-handler-";
 // Pending deliveries are stored under the hook's name, so the name must not depend on the position
 // in the list. It is `event-handler-` plus 8 hex digits of the specification's hash. Duplicates get
 // the suffix `-2`, `-3` and so on.
-Result<std::vector<hooks::Spec>> event_handlers(const std::vector<std::string>& texts);
+Result<std::vector<hooks::Spec>> parse_event_handlers(const std::vector<std::string>& texts);
 
 }  // namespace muster

@@ -14,7 +14,7 @@ namespace muster {
 
 namespace {
 
-constexpr std::size_t max_file = 1 << 20;
+constexpr std::size_t max_file_size = 1 << 20;
 // A directory with more files than this is assumed to be a mistake.
 constexpr std::size_t max_files = 1000;
 
@@ -23,9 +23,9 @@ Error cannot_read(const std::string& path) {
     return Error{"cannot read " + path + ": " + error.message()};
 }
 
-bool is_configuration(std::string_view name) {
-    constexpr std::string_view ending = ".toml";
-    return name.size() > ending.size() && name.front() != '.' && name.ends_with(ending);
+bool is_config_file_name(std::string_view name) {
+    constexpr std::string_view suffix = ".toml";
+    return name.size() > suffix.size() && name.front() != '.' && name.ends_with(suffix);
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ bool is_read_once(const std::string& path) {
            (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status));
 }
 
-std::string folder_beside(const std::string& path) {
+std::string conf_d_directory(const std::string& path) {
     const std::size_t slash = path.rfind('/');
     return (slash == std::string::npos ? "" : path.substr(0, slash + 1)) + "conf.d";
 }
@@ -49,10 +49,10 @@ Result<std::string> read_whole_file(const std::string& path) {
     if (!file)
         return cannot_read(path);
     std::string text;
-    char space[4096];
-    while (const std::size_t size = std::fread(space, 1, sizeof space, file.get())) {
-        text.append(space, size);
-        if (text.size() > max_file)
+    char buffer[4096];
+    while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) {
+        text.append(buffer, size);
+        if (text.size() > max_file_size)
             return Error{path + " is larger than 1 MiB: this is no configuration"};
     }
     if (std::ferror(file.get()) != 0)
@@ -60,28 +60,28 @@ Result<std::string> read_whole_file(const std::string& path) {
     return text;
 }
 
-Result<std::vector<std::string>> toml_files_in(const std::string& folder) {
-    const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(folder.c_str()), &closedir);
+Result<std::vector<std::string>> toml_files_in(const std::string& directory) {
+    const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(directory.c_str()), &closedir);
     if (!open) {
         if (errno == ENOENT)
             return std::vector<std::string>{};
-        return cannot_read(folder);
+        return cannot_read(directory);
     }
     std::vector<std::string> names;
     errno = 0;
     // Safe because no other thread uses this directory stream.
     // NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* const entry = readdir(open.get())) {
-        if (is_configuration(entry->d_name))
+        if (is_config_file_name(entry->d_name))
             names.emplace_back(entry->d_name);
         if (names.size() > max_files)
-            return Error{folder +
+            return Error{directory +
                          " holds more than 1000 files: this is no configuration (see "
                          "--config)"};
         errno = 0;
     }
     if (errno != 0)
-        return cannot_read(folder);
+        return cannot_read(directory);
     std::sort(names.begin(), names.end());
     return names;
 }

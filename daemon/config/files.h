@@ -15,13 +15,13 @@ inline constexpr char standard_input[] = "-";
 bool is_read_once(const std::string& path);
 
 // Returns the conf.d directory next to the file at `path`, such as "/etc/muster/conf.d".
-std::string folder_beside(const std::string& path);
+std::string conf_d_directory(const std::string& path);
 
 // Returns the file's contents. Fails if it is larger than 1 MiB. `path` may be standard_input.
 Result<std::string> read_whole_file(const std::string& path);
 
 // Returns the names in `folder` that end in ".toml" and do not start with a dot, sorted bytewise.
 // Returns an empty list if the directory does not exist.
-Result<std::vector<std::string>> toml_files_in(const std::string& folder);
+Result<std::vector<std::string>> toml_files_in(const std::string& directory);
 
 }  // namespace muster

@@ -12,7 +12,8 @@ namespace muster {
 namespace {
 
 // Returns the error for an unrecognized argument, with a suggestion if there is one.
-std::string unknown(const std::string& argument, const std::vector<Option>& options) {
+std::string unknown_argument_error(const std::string& argument,
+                                   const std::vector<Option>& options) {
     if (argument.substr(0, 2) != "--")
         return "unexpected argument '" + argument + "' (see --help)";
     const std::string flag = argument.substr(0, argument.find('='));
@@ -26,39 +27,43 @@ std::string unknown(const std::string& argument, const std::vector<Option>& opti
                    option.variable() + ")";
         }
     }
-    const std::string meant = api::nearest(flag, flags);
+    const std::string suggestion = format::closest_match(flag, flags);
     return "unknown flag " + flag +
-           (meant.empty() ? " (see --help)" : " (did you mean " + meant + "?)");
+           (suggestion.empty() ? " (see --help)" : " (did you mean " + suggestion + "?)");
 }
 
 // Returns the error for an empty flag value, which usually comes from an unset shell variable.
 // Ignoring the flag would start an agent without its configuration, keys or label.
-std::string no_value(const std::string& flag) {
+std::string empty_value_error(const std::string& flag) {
     return flag + " has no value (is a variable empty?)";
 }
 
 // `rehearse` also accepts all other flags. They define the configuration to simulate.
-CLI::App* add_rehearsal(CLI::App& app, RehearsalWishes& wishes, std::string& format) {
+CLI::App* add_rehearse_command(CLI::App& app, RehearseFlags& rehearse_flags, std::string& format) {
     CLI::App* const command = app.add_subcommand(
         "rehearse", "run this configuration as a cluster in a simulator, and say how it does");
     command->fallthrough();
     command->set_help_flag();
     command->get_formatter()->column_width(32);
-    command->add_option("--scenario", wishes.scenario, "what goes wrong; a wrong one lists them")
+    command
+        ->add_option("--scenario", rehearse_flags.scenario,
+                     "what goes wrong; a wrong one lists them")
         ->option_text("NAME");
-    command->add_option("--nodes", wishes.nodes, "how many members, 3 to 2000 (500)")
+    command->add_option("--nodes", rehearse_flags.nodes, "how many members, 3 to 2000 (500)")
         ->option_text("N")
-        ->check(api::not_whole);
-    command->add_option("--seed", wishes.seed, "of all chance: the same gives the same run (1)")
+        ->check(format::whole_number_error);
+    command
+        ->add_option("--seed", rehearse_flags.seed,
+                     "of all chance: the same gives the same run (1)")
         ->option_text("S")
-        ->check(api::not_whole);
+        ->check(format::whole_number_error);
     command->add_option("--format", format, "how the report is written (text)")
         ->option_text("text|json")
         ->check(CLI::IsMember({"text", "json"}));
     return command;
 }
 
-CLI::App* add_import(CLI::App& app, std::vector<std::string>& files) {
+CLI::App* add_import_command(CLI::App& app, std::vector<std::string>& files) {
     CLI::App* const command = app.add_subcommand(
         "import-serf", "print a Serf agent's JSON configuration as one for musterd");
     command->fallthrough();
@@ -79,7 +84,7 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     std::vector<std::vector<std::string>> values(options.size());
     bool help = false;
     app.set_help_flag();
-    const CLI::Option* const configuration =
+    const CLI::Option* const config_flag =
         app.add_option("--config", out.config, "the TOML file; its keys are the flags' words")
             ->option_text("FILE");
     std::vector<CLI::Option*> flags(options.size(), nullptr);
@@ -92,22 +97,22 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
             flags[i] = app.add_flag(option.flag(), text);
             continue;
         }
-        const bool many =
+        const bool repeatable =
             option.value.kind == ValueKind::List || option.value.kind == ValueKind::Pairs;
         flags[i] = app.add_option(option.flag(), values[i], text)
                        ->option_text(option.argument)
                        ->expected(1)
                        ->allow_extra_args(false)
-                       ->multi_option_policy(many ? CLI::MultiOptionPolicy::TakeAll
-                                                  : CLI::MultiOptionPolicy::TakeLast);
+                       ->multi_option_policy(repeatable ? CLI::MultiOptionPolicy::TakeAll
+                                                        : CLI::MultiOptionPolicy::TakeLast);
     }
     app.add_flag("--validate", out.validate, "check the configuration, and stop");
     app.add_flag("--version", out.version, "print the version, and stop");
     app.add_flag("--help,-h", help, "print this, and stop");
-    RehearsalWishes wishes;
+    RehearseFlags rehearse_flags;
     std::string format;
-    const CLI::App* const rehearse = add_rehearsal(app, wishes, format);
-    const CLI::App* const importing = add_import(app, out.serf_files);
+    const CLI::App* const rehearse = add_rehearse_command(app, rehearse_flags, format);
+    const CLI::App* const import_command = add_import_command(app, out.serf_files);
     app.require_subcommand(0, 1);
     app.footer(
         "Every flag has a key of the same words in the file (--rpc-addr: rpc_addr) and a\n"
@@ -120,28 +125,28 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         out.errors.push_back(std::string(error.what()) + " (see --help)");
         return out;
     }
-    if (configuration->count() > 0 && out.config.empty())
-        out.errors.push_back(no_value("--config"));
+    if (config_flag->count() > 0 && out.config.empty())
+        out.errors.push_back(empty_value_error("--config"));
     if (rehearse->parsed()) {
-        wishes.json = format == "json";
-        out.rehearsal = wishes;
+        rehearse_flags.json = format == "json";
+        out.rehearsal = rehearse_flags;
     }
-    if (importing->parsed() && out.serf_files.empty() && !help)
+    if (import_command->parsed() && out.serf_files.empty() && !help)
         out.errors.emplace_back("import-serf: name the JSON files to read (see --help)");
     if (help)
-        out.help = rehearse->parsed()    ? rehearse->help()
-                   : importing->parsed() ? importing->help()
-                                         : app.help();
+        out.help = rehearse->parsed()         ? rehearse->help()
+                   : import_command->parsed() ? import_command->help()
+                                              : app.help();
     for (const std::string& argument : app.remaining(/*recurse=*/true))
-        out.errors.push_back(unknown(argument, options));
+        out.errors.push_back(unknown_argument_error(argument, options));
     for (std::size_t i = 0; i < options.size(); ++i) {
         if (flags[i] == nullptr || flags[i]->count() == 0)
             continue;
         if (options[i].value.kind == ValueKind::Switch)
             values[i] = {"true"};
-        std::string error = api::missing_value(arguments, options[i].flag(), values[i]);
+        std::string error = format::missing_value_error(arguments, options[i].flag(), values[i]);
         if (error.empty() && std::count(values[i].begin(), values[i].end(), "") > 0)
-            error = no_value(options[i].flag());
+            error = empty_value_error(options[i].flag());
         if (!error.empty())
             out.errors.push_back(std::move(error));
         out.values.push_back({&options[i], std::move(values[i]), {Source::Flag, {}, 0}});

@@ -12,7 +12,7 @@
 namespace muster {
 
 // The flags of `musterd rehearse`.
-struct RehearsalWishes {
+struct RehearseFlags {
     std::string scenario;
     std::size_t nodes = 500;
     std::uint64_t seed = 1;
@@ -20,14 +20,14 @@ struct RehearsalWishes {
 };
 
 struct FlagValues {
-    std::vector<Given> values;
+    std::vector<ConfigValue> values;
     std::vector<std::string> errors;
     std::string config;  // --config; empty if not given
     bool validate = false;
     bool version = false;
-    std::optional<RehearsalWishes> rehearsal;  // set for the `rehearse` command
-    std::vector<std::string> serf_files;       // arguments of the `import-serf` command
-    std::string help;                          // the help text if --help was given, else empty
+    std::optional<RehearseFlags> rehearsal;  // set for the `rehearse` command
+    std::vector<std::string> serf_files;     // arguments of the `import-serf` command
+    std::string help;                        // the help text if --help was given, else empty
 };
 
 // Parses `arguments`, which excludes the program name. REQUIRES: `options` outlives the result.

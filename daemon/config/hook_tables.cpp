@@ -29,53 +29,53 @@ bool is_digit(char c) {
     return c >= '0' && c <= '9';
 }
 
-bool is_name(std::string_view text) {
+bool is_valid_hook_name(std::string_view text) {
     return !text.empty() && text.size() <= hooks::max_name_size && text.front() != '-' &&
            text.front() != '.' && std::all_of(text.begin(), text.end(), [](char c) {
                return is_letter(c) || is_digit(c) || c == '.' || c == '_' || c == '-';
            });
 }
 
-bool is_variable(std::string_view text) {
+bool is_valid_variable_name(std::string_view text) {
     return !text.empty() && !is_digit(text.front()) &&
            std::all_of(text.begin(), text.end(),
                        [](char c) { return is_letter(c) || is_digit(c) || c == '_'; });
 }
 
-bool has_zero(std::string_view text) {
+bool has_nul(std::string_view text) {
     return text.find('\0') != std::string_view::npos;
 }
 
-bool wants_any(const hooks::Interest& on, bool (*is_one)(Kind)) {
+bool matches_any(const hooks::EventSet& on, bool (*predicate)(Kind)) {
     for (auto kind = static_cast<unsigned>(Kind::Start);
          kind <= static_cast<unsigned>(history::last_kind); ++kind) {
-        if (is_one(static_cast<Kind>(kind)) && on.wants(static_cast<Kind>(kind), {}))
+        if (predicate(static_cast<Kind>(kind)) && on.contains(static_cast<Kind>(kind), {}))
             return true;
     }
     return false;
 }
 
 bool has_member(Kind kind) {
-    return history::is_of_member(kind) || kind == Kind::Conflict;
+    return history::is_member_event(kind) || kind == Kind::Conflict;
 }
 
 // Parses one [[hook]] table.
-class TableReader {
+class HookTableReader {
 public:
-    explicit TableReader(const ListedTable& table) : table_(table) {
+    explicit HookTableReader(const ConfigTable& table) : table_(table) {
         if (const Values* const name = find("name"))
             spec_.name = name->front();
     }
 
     // Returns the hook, or nullopt if the table has errors. append_errors() returns them.
     std::optional<Spec> read() {
-        take_name();
-        take_events();
-        take_command();
-        take_filters();
-        take_numbers();
-        take_times();
-        take_surroundings();
+        read_name();
+        read_events();
+        read_command();
+        read_filters();
+        read_numbers();
+        read_durations();
+        read_process_options();
         if (errors_.empty())
             check();
         if (errors_.empty())
@@ -85,9 +85,9 @@ public:
 
     void check(election::Mode mode) {
         const bool needs_voters = spec_.only == Spec::Only::Quorum;
-        const bool has_none =
+        const bool is_unavailable =
             mode == election::Mode::Off || (mode == election::Mode::View && needs_voters);
-        if (has_none && (needs_voters || spec_.only == Spec::Only::Leader)) {
+        if (is_unavailable && (needs_voters || spec_.only == Spec::Only::Leader)) {
             fail("only", std::string("it would never run, as there is no ") +
                              (needs_voters ? "quorum" : "leader") + " with election.mode = \"" +
                              (mode == election::Mode::Off ? "off" : "view") +
@@ -96,15 +96,16 @@ public:
     }
 
     void fail(std::string_view key, const std::string& text) {
-        const auto given = std::find_if(table_.values.begin(), table_.values.end(),
-                                        [&](const Given& each) { return each.option->key == key; });
-        const Place& place = given == table_.values.end() ? table_.place : given->place;
-        errors_.emplace_back(place.line, place.file + ":" + std::to_string(place.line) +
-                                             ": hook '" + api::printable(spec_.name) +
-                                             "': " + std::string(key) + ": " + text);
+        const auto setting =
+            std::find_if(table_.values.begin(), table_.values.end(),
+                         [&](const ConfigValue& each) { return each.option->key == key; });
+        const Origin& origin = setting == table_.values.end() ? table_.origin : setting->origin;
+        errors_.emplace_back(origin.line, origin.file + ":" + std::to_string(origin.line) +
+                                              ": hook '" + format::printable(spec_.name) +
+                                              "': " + std::string(key) + ": " + text);
     }
 
-    void give_errors(std::vector<std::string>& out) {
+    void append_errors(std::vector<std::string>& out) {
         std::stable_sort(errors_.begin(), errors_.end(),
                          [](const auto& a, const auto& b) { return a.first < b.first; });
         for (auto& [line, text] : errors_)
@@ -114,44 +115,44 @@ public:
 private:
     // Returns the values of `key`, or null if it is not set. A scalar has exactly one value.
     const Values* find(std::string_view key) const {
-        for (const Given& given : table_.values) {
-            if (given.option->key == key)
-                return &given.values;
+        for (const ConfigValue& setting : table_.values) {
+            if (setting.option->key == key)
+                return &setting.values;
         }
         return nullptr;
     }
 
-    void take_name() {
+    void read_name() {
         const std::string& name = spec_.name;
         if (find("name") == nullptr) {
             fail("name",
                  "a [[hook]] needs one (what waits to be run is kept under it, also while "
                  "the file changes)");
-        } else if (!is_name(name)) {
+        } else if (!is_valid_hook_name(name)) {
             fail("name",
-                 "'" + api::printable(name) + "' is not possible (1 to " +
+                 "'" + format::printable(name) + "' is not possible (1 to " +
                      std::to_string(hooks::max_name_size) +
                      " of the letters a to z and A to Z, digits, '-', '_' and '.', of which "
                      "'-' and '.' do not come first)");
-        } else if (name.starts_with(event_handler_name)) {
-            fail("name", "names that begin with '" + std::string(event_handler_name) +
+        } else if (name.starts_with(event_handler_prefix)) {
+            fail("name", "names that begin with '" + std::string(event_handler_prefix) +
                              "' are those of event_handler (choose another one)");
         }
     }
 
-    void take_events() {
+    void read_events() {
         const Values* const on = find("on");
         if (on == nullptr)
             return fail("on", "for which events? (such as on = \"member-join, member-failed\")");
-        const Result<hooks::Interest> interest = hooks::Interest::parse(*on);
-        if (!interest)
-            return fail("on", interest.error().text);
-        spec_.on = *interest;
+        const Result<hooks::EventSet> events = hooks::EventSet::parse(*on);
+        if (!events)
+            return fail("on", events.error().text);
+        spec_.on = *events;
         for (const std::string& event : *on)
             spec_.on_text += (spec_.on_text.empty() ? "" : ",") + event;
     }
 
-    void take_command() {
+    void read_command() {
         const Values* const run = find("run");
         const Values* const shell = find("shell");
         if (run != nullptr && shell != nullptr)
@@ -168,7 +169,7 @@ private:
                                                       : BytesView(run->front());
         if (first.find_first_not_of(" \t\n") == std::string_view::npos)
             return fail(key, "it names no program");
-        if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_zero))
+        if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_nul))
             fail(key, "a command cannot hold a zero byte");
     }
 
@@ -181,7 +182,7 @@ private:
             const std::size_t equals = pair.find('=');
             if (equals == std::string::npos || equals == 0)
                 fail(key, (key == "environment" ? "what stands there"
-                                                : "'" + api::printable(pair) + "'") +
+                                                : "'" + format::printable(pair) + "'") +
                               " is not one (write " + example + ")");
             else
                 out[pair.substr(0, equals)] = pair.substr(equals + 1);
@@ -190,36 +191,36 @@ private:
     }
 
     template <class T>
-    void take_word(std::string_view key, T& target,
-                   std::initializer_list<std::pair<std::string_view, T>> words) {
+    void read_choice(std::string_view key, T& target,
+                     std::initializer_list<std::pair<std::string_view, T>> choices) {
         const Values* const values = find(key);
         if (values == nullptr)
             return;
         std::string all;
-        for (const auto& [word, value] : words) {
-            if (word == values->front()) {
+        for (const auto& [choice, value] : choices) {
+            if (choice == values->front()) {
                 target = value;
                 return;
             }
-            all += (all.empty() ? "" : ", ") + std::string(word);
+            all += (all.empty() ? "" : ", ") + std::string(choice);
         }
         fail(key,
-             "'" + api::printable(values->front()) + "' is not one of its words (" + all + ")");
+             "'" + format::printable(values->front()) + "' is not one of its words (" + all + ")");
     }
 
-    void take_filters() {
+    void read_filters() {
         if (const Values* const member = find("member"))
             spec_.member = member->front();
         spec_.tags = pairs("tags", "{ role = \"web|db\" }");
-        take_word("whose", spec_.whose,
-                  {{"anybody", Spec::Whose::Anybody},
-                   {"self", Spec::Whose::Self},
-                   {"others", Spec::Whose::Others}});
-        take_word("only", spec_.only,
-                  {{"always", Spec::Only::Always},
-                   {"leader", Spec::Only::Leader},
-                   {"quorum", Spec::Only::Quorum},
-                   {"majority", Spec::Only::Majority}});
+        read_choice("whose", spec_.whose,
+                    {{"anybody", Spec::Whose::Anybody},
+                     {"self", Spec::Whose::Self},
+                     {"others", Spec::Whose::Others}});
+        read_choice("only", spec_.only,
+                    {{"always", Spec::Only::Always},
+                     {"leader", Spec::Only::Leader},
+                     {"quorum", Spec::Only::Quorum},
+                     {"majority", Spec::Only::Majority}});
         if (const auto filter = hooks::Filter::compile(spec_, {}); !filter) {
             const std::string& text = filter.error().text;
             const std::size_t colon = text.find(": ");
@@ -228,74 +229,75 @@ private:
     }
 
     template <class T>
-    void take_number(std::string_view key, T& target, std::uint64_t least, std::uint64_t most) {
+    void read_number(std::string_view key, T& target, std::uint64_t min, std::uint64_t max) {
         const Values* const values = find(key);
         if (values == nullptr)
             return;
         const std::string& text = values->front();
         std::uint64_t number = 0;
         const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-        if (error != std::errc{} || end != text.data() + text.size() || number < least ||
-            number > most)
+        if (error != std::errc{} || end != text.data() + text.size() || number < min ||
+            number > max)
             return fail(key, "'" + text + "' is not possible (a whole number from " +
-                                 std::to_string(least) + " to " + std::to_string(most) + ")");
+                                 std::to_string(min) + " to " + std::to_string(max) + ")");
         target = static_cast<T>(number);
     }
 
-    void take_numbers() {
-        take_number("retries", spec_.retries, 0, hooks::max_retries);
-        take_number("concurrency", spec_.concurrency, 1, hooks::max_concurrency);
-        take_number("queue", spec_.queue, 1, hooks::max_queue);
+    void read_numbers() {
+        read_number("retries", spec_.retries, 0, hooks::max_retries);
+        read_number("concurrency", spec_.concurrency, 1, hooks::max_concurrency);
+        read_number("queue", spec_.queue, 1, hooks::max_queue);
     }
 
-    void take_time(std::string_view key, Duration& target, Duration least, Duration most) {
+    void read_duration(std::string_view key, Duration& target, Duration min, Duration max) {
         const Values* const values = find(key);
         if (values == nullptr)
             return;
-        const Result<Duration> duration = api::parse_duration(values->front());
+        const Result<Duration> duration = format::parse_duration(values->front());
         if (!duration)
             return fail(key, duration.error().text);
-        if (*duration < least || *duration > most)
+        if (*duration < min || *duration > max)
             return fail(key, "'" + values->front() + "' is not possible (from " +
-                                 api::to_string(least) + " to " + api::to_string(most) + ")");
+                                 format::duration_to_string(min) + " to " +
+                                 format::duration_to_string(max) + ")");
         target = *duration;
     }
 
-    void take_times() {
-        take_time("timeout", spec_.timeout, std::chrono::milliseconds(1), hooks::max_timeout);
-        take_time("batch", spec_.batch, Duration::zero(), hooks::max_pause);
-        take_time("debounce", spec_.debounce, Duration::zero(), hooks::max_pause);
+    void read_durations() {
+        read_duration("timeout", spec_.timeout, std::chrono::milliseconds(1), hooks::max_timeout);
+        read_duration("batch", spec_.batch, Duration::zero(), hooks::max_event_delay);
+        read_duration("debounce", spec_.debounce, Duration::zero(), hooks::max_event_delay);
     }
 
-    void take_surroundings() {
-        take_word("json", spec_.json, {{"stdin", Json::Input}, {"fd3", Json::Descriptor}});
+    void read_process_options() {
+        read_choice("json", spec_.json, {{"stdin", Json::Stdin}, {"fd3", Json::Fd3}});
         spec_.environment = pairs("environment", "{ NAME = \"VALUE\" }");
         for (const auto& [name, value] : spec_.environment) {
-            const std::string shown = "'" + api::printable(name) + "' ";
-            if (!is_variable(name))
-                fail("environment", shown +
+            const std::string prefix = "'" + format::printable(name) + "' ";
+            if (!is_valid_variable_name(name))
+                fail("environment", prefix +
                                         "is not the name of a variable (letters, digits and "
                                         "'_', of which no digit comes first)");
             else if (hooks::is_reserved(name))
-                fail("environment", shown +
+                fail("environment", prefix +
                                         "is for musterd to set: choose a name that does not "
                                         "begin with SERF_ or MUSTER_");
-            else if (has_zero(value))
-                fail("environment", shown + "has a zero byte in its value, which no variable can");
+            else if (has_nul(value))
+                fail("environment", prefix + "has a zero byte in its value, which no variable can");
         }
         const Values* const directory = find("directory");
         if (directory == nullptr)
             return;
         spec_.directory = directory->front();
-        if (!spec_.directory.starts_with('/') || has_zero(spec_.directory))
-            fail("directory", "'" + api::printable(spec_.directory) +
+        if (!spec_.directory.starts_with('/') || has_nul(spec_.directory))
+            fail("directory", "'" + format::printable(spec_.directory) +
                                   "' is not a path from the root (write it with a / first)");
     }
 
     // Rejects combinations of keys that conflict or would have no effect.
     void check() {
-        const hooks::Interest& on = spec_.on;
-        if (on.wants_any_query()) {
+        const hooks::EventSet& on = spec_.on;
+        if (on.has_queries()) {
             for (const auto& [key, is_used] :
                  {std::pair("batch", spec_.batch > Duration::zero()),
                   std::pair("debounce", spec_.debounce > Duration::zero()),
@@ -307,20 +309,20 @@ private:
                          "query)");
             }
         }
-        if (!wants_any(on, has_member)) {
+        if (!matches_any(on, has_member)) {
             for (const auto& [key, is_used] :
                  {std::pair("member", !spec_.member.empty()),
                   std::pair("whose", spec_.whose != Spec::Whose::Anybody)}) {
                 if (is_used)
-                    fail(key, no_member);
+                    fail(key, no_member_events_error);
             }
         }
-        if (!wants_any(on, history::is_of_member)) {
+        if (!matches_any(on, history::is_member_event)) {
             if (!spec_.tags.empty())
-                fail("tags", no_member);
+                fail("tags", no_member_events_error);
             if (spec_.debounce > Duration::zero())
-                fail("debounce", no_member);
-        } else if (!on.wants_any_query() && spec_.batch > Duration::zero() &&
+                fail("debounce", no_member_events_error);
+        } else if (!on.has_queries() && spec_.batch > Duration::zero() &&
                    spec_.debounce > Duration::zero()) {
             fail("debounce",
                  "it does nothing beside batch, which gathers the events of members too, and gives "
@@ -335,17 +337,17 @@ private:
         for (const auto& [key, pause] :
              {std::pair("batch", spec_.batch), std::pair("debounce", spec_.debounce)}) {
             if (pause >= hooks::max_wait_for_leader)
-                fail(key, api::to_string(pause) +
+                fail(key, format::duration_to_string(pause) +
                               " is too long with only = \"leader\", where an "
                               "event is done with after " +
-                              api::to_string(hooks::max_wait_for_leader));
+                              format::duration_to_string(hooks::max_wait_for_leader));
         }
     }
 
-    static constexpr char no_member[] =
+    static constexpr char no_member_events_error[] =
         "it is about members, and none of the hook's events is (leave it out, or see on)";
 
-    const ListedTable& table_;
+    const ConfigTable& table_;
     Spec spec_;
     std::vector<std::pair<unsigned, std::string>> errors_;
 };
@@ -376,12 +378,12 @@ const std::vector<Option>& hook_options() {
     return options;
 }
 
-std::vector<hooks::Spec> hooks_of_tables(const std::vector<ListedTable>& tables,
-                                         election::Mode mode, std::vector<std::string>& errors) {
+std::vector<hooks::Spec> parse_hook_tables(const std::vector<ConfigTable>& tables,
+                                           election::Mode mode, std::vector<std::string>& errors) {
     std::vector<Spec> specs;
-    std::vector<const ListedTable*> accepted;
-    for (const ListedTable& table : tables) {
-        TableReader reader(table);
+    std::vector<const ConfigTable*> accepted;
+    for (const ConfigTable& table : tables) {
+        HookTableReader reader(table);
         const std::optional<Spec> spec = reader.read();
         if (spec) {
             reader.check(mode);
@@ -389,19 +391,19 @@ std::vector<hooks::Spec> hooks_of_tables(const std::vector<ListedTable>& tables,
                 return each.name == spec->name;
             });
             if (other != specs.end()) {
-                const ListedTable& first =
+                const ConfigTable& first =
                     *accepted[static_cast<std::size_t>(other - specs.begin())];
                 reader.fail("name", "there are two of this name (the first stands at " +
-                                        first.place.seen_from(table.place) + ")");
+                                        first.origin.relative_to(table.origin) + ")");
             }
             specs.push_back(*spec);
             accepted.push_back(&table);
         }
-        reader.give_errors(errors);
+        reader.append_errors(errors);
     }
     if (specs.size() > hooks::max_hooks) {
-        const Place& place = accepted[hooks::max_hooks]->place;
-        errors.push_back(place.file + ":" + std::to_string(place.line) + ": there are " +
+        const Origin& origin = accepted[hooks::max_hooks]->origin;
+        errors.push_back(origin.file + ":" + std::to_string(origin.line) + ": there are " +
                          std::to_string(specs.size()) + " hooks, at most " +
                          std::to_string(hooks::max_hooks) + " are possible");
     }

@@ -16,7 +16,7 @@ const std::vector<Option>& hook_options();
 // Returns the hooks that `tables` define, in file order. Appends errors, each with its file, line
 // and key, to `errors`. `mode` is used to reject hooks that need a leader or quorum that cannot
 // exist.
-std::vector<hooks::Spec> hooks_of_tables(const std::vector<ListedTable>& tables,
-                                         election::Mode mode, std::vector<std::string>& errors);
+std::vector<hooks::Spec> parse_hook_tables(const std::vector<ConfigTable>& tables,
+                                           election::Mode mode, std::vector<std::string>& errors);
 
 }  // namespace muster

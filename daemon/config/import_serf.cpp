@@ -21,8 +21,8 @@ enum class SerfKind : std::uint8_t { Text, Number, Switch, List, Tags, Group };
 // is set. Either may be empty.
 struct SerfKey {
     SerfKind kind = SerfKind::Text;
-    std::string_view ours;
-    std::string_view instead;
+    std::string_view muster_key;
+    std::string_view note;
 };
 
 using Keys = std::map<std::string, SerfKey, std::less<>>;
@@ -99,7 +99,7 @@ const Keys& serf_keys() {
     return keys;
 }
 
-const char* wanted(SerfKind kind) {
+const char* expected_type(SerfKind kind) {
     switch (kind) {
         case SerfKind::Text:
             return "a string";
@@ -117,7 +117,7 @@ const char* wanted(SerfKind kind) {
     return "?";
 }
 
-bool is(SerfKind kind, const SerfJson& value) {
+bool has_serf_type(SerfKind kind, const SerfJson& value) {
     const auto is_text = [](const SerfJson& each) { return each.is_string(); };
     switch (kind) {
         case SerfKind::Text:
@@ -136,29 +136,29 @@ bool is(SerfKind kind, const SerfJson& value) {
     return false;
 }
 
-std::string in_small_letters(std::string text) {
+std::string to_lower(std::string text) {
     std::transform(text.begin(), text.end(), text.begin(),
                    [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
     return text;
 }
 
 // Returns `text` as a TOML string. A JSON string serves, because both use the same escapes.
-std::string quoted(const std::string& text) {
+std::string toml_string(const std::string& text) {
     return SerfJson(text).dump(-1, ' ', /*ensure_ascii=*/false, SerfJson::error_handler_t::replace);
 }
 
 // Returns true for an empty, zero or false value. Serf ignores such values when it merges files.
-bool is_nothing(const SerfJson& value) {
+bool is_unset(const SerfJson& value) {
     const auto* const text = value.get_ptr<const std::string*>();
     return (text != nullptr && text->empty()) || value == 0 || value == false || value.empty();
 }
 
-std::string nearest_to(const std::string& key) {
+std::string suggestion_for(const std::string& key) {
     std::vector<std::string> all;
     for (const auto& [known, unused] : serf_keys())
         all.push_back(known);
-    const std::string meant = api::nearest(key, all);
-    return meant.empty() ? "" : " (did you mean '" + meant + "'?)";
+    const std::string suggestion = format::closest_match(key, all);
+    return suggestion.empty() ? "" : " (did you mean '" + suggestion + "'?)";
 }
 
 class Importer {
@@ -180,20 +180,21 @@ public:
         if (!parsed.is_object())
             return fail(file.name, "this is no JSON object, as Serf's agent reads them");
         for (const auto& [written, value] : parsed.items()) {
-            const std::string key = in_small_letters(written);  // Serf ignores case
+            const std::string key = to_lower(written);  // Serf ignores case
             const auto known = serf_keys().find(key);
             if (known == serf_keys().end())
-                fail(file.name, "'" + written + "' is no key of Serf's agent" + nearest_to(key));
-            else if (!is(known->second.kind, value))
-                fail(file.name, key + " must be " + wanted(known->second.kind));
+                fail(file.name,
+                     "'" + written + "' is no key of Serf's agent" + suggestion_for(key));
+            else if (!has_serf_type(known->second.kind, value))
+                fail(file.name, key + " must be " + expected_type(known->second.kind));
             else
                 merge(key, value);
         }
     }
 
-    Imported take() {
-        take_tags_file();
-        if (given_.contains("encrypt_key") && given_.contains("keyring_file"))
+    ImportResult take() {
+        read_tags_file();
+        if (merged_.contains("encrypt_key") && merged_.contains("keyring_file"))
             fail("encrypt_key", "it cannot stand beside keyring_file, as with Serf");
         if (out_.errors.empty())
             write();
@@ -207,13 +208,13 @@ private:
 
     void merge(const std::string& key, const SerfJson& value) {
         // Serf treats false as unset, except for enable_compression, which defaults to true.
-        if (is_nothing(value) && key != "enable_compression") {
+        if (is_unset(value) && key != "enable_compression") {
             // Keep an explicit false here, because musterd leaves by default.
             if (key == "leave_on_terminate")
-                given_.emplace(key, value);
+                merged_.emplace(key, value);
             return;
         }
-        SerfJson& before = given_[key];
+        SerfJson& before = merged_[key];
         if (value.is_array())
             before.insert(before.is_array() ? before.end() : (before = SerfJson::array()).end(),
                           value.begin(), value.end());
@@ -223,11 +224,11 @@ private:
             before = value;
     }
 
-    void take_tags_file() {
-        const auto named = given_.find("tags_file");
-        if (named == given_.end())
+    void read_tags_file() {
+        const auto named = merged_.find("tags_file");
+        if (named == merged_.end())
             return;
-        if (given_.contains("tags"))
+        if (merged_.contains("tags"))
             return fail("tags_file", "it cannot stand beside tags, as with Serf");
         const Result<std::string> text = read_file_(named->second.get<std::string>());
         if (!text) {
@@ -236,14 +237,14 @@ private:
             return;
         }
         SerfJson tags = SerfJson::parse(*text, nullptr, /*allow_exceptions=*/false);
-        if (!is(SerfKind::Tags, tags))
+        if (!has_serf_type(SerfKind::Tags, tags))
             return fail(named->second.get<std::string>(), "this is no JSON object of tags");
-        given_["tags"] = std::move(tags);
+        merged_["tags"] = std::move(tags);
     }
 
     const SerfJson* find(const std::string& key) const {
-        const auto found = given_.find(key);
-        return found == given_.end() ? nullptr : &found->second;
+        const auto found = merged_.find(key);
+        return found == merged_.end() ? nullptr : &found->second;
     }
 
     // Writes KEY = VALUE at the top level if the Serf key is set.
@@ -251,13 +252,14 @@ private:
         if (const SerfJson* const value = find(serf)) {
             if (!comment.empty())
                 out_.toml += "# " + comment + "\n";
-            line(serf_keys().at(serf).ours, *value);
+            line(serf_keys().at(serf).muster_key, *value);
         }
     }
 
     void line(std::string_view key, const SerfJson& value) {
         out_.toml += std::string(key) + " = " +
-                     (value.is_string() ? quoted(value.get<std::string>()) : value.dump()) + "\n";
+                     (value.is_string() ? toml_string(value.get<std::string>()) : value.dump()) +
+                     "\n";
     }
 
     void write() {
@@ -289,11 +291,11 @@ private:
                 "leaves all the same, and musterd does not: take leave_on_shutdown out if a stop "
                 "is to be a leave");
         }
-        for (const auto& [key, value] : given_) {
+        for (const auto& [key, value] : merged_) {
             const SerfKey& known = serf_keys().at(key);
-            const bool said = key == "skip_leave_on_interrupt" && never_leaves();
-            if (!known.instead.empty() && !said)
-                out_.notes.push_back(key + ": " + std::string(known.instead));
+            const bool is_covered = key == "skip_leave_on_interrupt" && never_leaves();
+            if (!known.note.empty() && !is_covered)
+                out_.notes.push_back(key + ": " + std::string(known.note));
         }
     }
 
@@ -310,12 +312,12 @@ private:
         const SerfJson* const file = find("keyring_file");
         if (file == nullptr)
             return;
-        const std::string ours = "/var/lib/muster/keyring";
-        line("keyring", ours);
+        const std::string path = "/var/lib/muster/keyring";
+        line("keyring", path);
         out_.notes.push_back(
             "keyring_file: bring it to where musterd.service can replace it: install -D -m 600 -o "
             "muster " +
-            file->get<std::string>() + " " + ours);
+            file->get<std::string>() + " " + path);
     }
 
     void write_join() {
@@ -335,21 +337,22 @@ private:
 
     // Serf serves RPC by default, but musterd does so only if rpc_addr is set.
     void write_rpc() {
-        constexpr char serfs[] = "127.0.0.1:7373";
+        constexpr char serf_default[] = "127.0.0.1:7373";
         if (find("rpc_addr") == nullptr && find("rpc_auth") == nullptr) {
-            out_.toml += "#rpc_addr = " + quoted(serfs) + "\n";
-            out_.notes.push_back(std::string("rpc_addr: Serf's agent serves its RPC on ") + serfs +
+            out_.toml += "#rpc_addr = " + toml_string(serf_default) + "\n";
+            out_.notes.push_back(std::string("rpc_addr: Serf's agent serves its RPC on ") +
+                                 serf_default +
                                  " unless it is told otherwise: set rpc_addr if Serf's tools are "
                                  "to go on");
             return;
         }
-        line("rpc_addr", find("rpc_addr") == nullptr ? SerfJson(serfs) : *find("rpc_addr"));
+        line("rpc_addr", find("rpc_addr") == nullptr ? SerfJson(serf_default) : *find("rpc_addr"));
         put("rpc_auth");
     }
 
     void write_log_level() {
         if (const SerfJson* const value = find("log_level")) {
-            const std::string level = in_small_letters(value->get<std::string>());
+            const std::string level = to_lower(value->get<std::string>());
             line("log_level", level == "err" ? "error" : level);
         }
     }
@@ -374,20 +377,20 @@ private:
             return;
         out_.toml += "\n[tag]\n";
         for (const auto& [key, value] : tags.items())
-            line(quoted(key), value);
+            line(toml_string(key), value);
     }
 
     // Writes [section] with the settings that map to `section.KEY`, if there are any.
     void write_section(const std::string& section) {
         std::string text;
         std::swap(text, out_.toml);
-        for (const auto& [key, value] : given_) {
-            const std::string_view ours = serf_keys().at(key).ours;
-            if (!ours.starts_with(section + "."))
+        for (const auto& [key, value] : merged_) {
+            const std::string_view muster_key = serf_keys().at(key).muster_key;
+            if (!muster_key.starts_with(section + "."))
                 continue;
-            const bool is_opposite = key == "disable_name_resolution";
-            line(ours.substr(section.size() + 1),
-                 is_opposite ? SerfJson(!value.get<bool>()) : value);
+            const bool is_negated = key == "disable_name_resolution";
+            line(muster_key.substr(section.size() + 1),
+                 is_negated ? SerfJson(!value.get<bool>()) : value);
         }
         std::swap(text, out_.toml);
         if (!text.empty())
@@ -395,14 +398,14 @@ private:
     }
 
     const std::function<Result<std::string>(const std::string&)>& read_file_;
-    std::map<std::string, SerfJson> given_;
-    Imported out_;
+    std::map<std::string, SerfJson> merged_;
+    ImportResult out_;
 };
 
 }  // namespace
 
-Imported import_serf(const std::vector<SerfFile>& files,
-                     const std::function<Result<std::string>(const std::string&)>& read_file) {
+ImportResult import_serf(const std::vector<SerfFile>& files,
+                         const std::function<Result<std::string>(const std::string&)>& read_file) {
     Importer importer(read_file);
     for (const SerfFile& file : files)
         importer.read(file);

@@ -15,7 +15,7 @@ struct SerfFile {
     std::string text;
 };
 
-struct Imported {
+struct ImportResult {
     std::string toml;                 // includes the encryption key if the input has one
     std::vector<std::string> notes;   // settings without an equivalent, and what to do instead
     std::vector<std::string> errors;  // if not empty, `toml` is empty
@@ -23,7 +23,7 @@ struct Imported {
 
 // Merges `files` as Serf does, and converts the result. Lists are concatenated, tags are merged by
 // key, and for other settings the last file wins. `read_file` is called for `tags_file`.
-Imported import_serf(const std::vector<SerfFile>& files,
-                     const std::function<Result<std::string>(const std::string&)>& read_file);
+ImportResult import_serf(const std::vector<SerfFile>& files,
+                         const std::function<Result<std::string>(const std::string&)>& read_file);
 
 }  // namespace muster

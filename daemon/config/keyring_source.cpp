@@ -9,42 +9,42 @@ namespace {
 
 constexpr char file_name[] = "/keyring";
 
-bool is_there(const Surroundings& surroundings, const std::string& path) {
-    return !path.empty() && surroundings.exists && surroundings.exists(path);
+bool file_exists(const Environment& environment, const std::string& path) {
+    return !path.empty() && environment.exists && environment.exists(path);
 }
 
 // Returns the path of the keyring credential, or an empty string if there is none.
-std::string credential_path(const Surroundings& surroundings) {
-    const char* const folder = surroundings.variable("CREDENTIALS_DIRECTORY");
-    const std::string path = folder == nullptr ? "" : std::string(folder) + file_name;
-    return is_there(surroundings, path) ? path : "";
+std::string credential_path(const Environment& environment) {
+    const char* const directory = environment.variable("CREDENTIALS_DIRECTORY");
+    const std::string path = directory == nullptr ? "" : std::string(directory) + file_name;
+    return file_exists(environment, path) ? path : "";
 }
 
 // Returns a warning if the unused credential is unreadable or has keys that `used` lacks. Otherwise
 // returns an empty string.
-std::string difference(const swim::Keyring& used, const std::string& file,
-                       const Result<swim::Keyring>& credential) {
+std::string unused_credential_warning(const swim::Keyring& used, const std::string& file,
+                                      const Result<swim::Keyring>& credential) {
     if (!credential) {
         return credential.error().text + ": it is not used, since " + file +
                " has the keys (take the credential out, or correct it)";
     }
     const auto keys = credential->keys();
-    const auto gone = std::count_if(keys.begin(), keys.end(), [&](const swim::Key& key) {
-        const auto ours = used.keys();
-        return std::find(ours.begin(), ours.end(), key) == ours.end();
+    const auto missing = std::count_if(keys.begin(), keys.end(), [&](const swim::Key& key) {
+        const auto used_keys = used.keys();
+        return std::find(used_keys.begin(), used_keys.end(), key) == used_keys.end();
     });
-    if (gone == 0)
+    if (missing == 0)
         return "";
-    return "the credential keyring has " + std::to_string(gone) + (gone == 1 ? " key" : " keys") +
-           " that " + file +
+    return "the credential keyring has " + std::to_string(missing) +
+           (missing == 1 ? " key" : " keys") + " that " + file +
            " has not: rotated away, and not used (put today's keys into the credential, or take it "
            "out)";
 }
 
 }  // namespace
 
-std::optional<Error> find_keys(Settings& settings, const Surroundings& surroundings) {
-    const std::string credential = credential_path(surroundings);
+std::optional<Error> find_keys(Settings& settings, const Environment& environment) {
+    const std::string credential = credential_path(environment);
     if (!settings.agent.keyring.empty()) {
         if (!credential.empty() && settings.agent.keyring_file.empty())
             settings.notes.emplace_back(
@@ -57,27 +57,27 @@ std::optional<Error> find_keys(Settings& settings, const Surroundings& surroundi
                              : settings.agent.data_dir.empty()
                                  ? ""
                                  : settings.agent.data_dir + file_name;
-    const bool has_file = is_there(surroundings, file);
+    const bool has_file = file_exists(environment, file);
     if (has_file || (is_named && credential.empty())) {
-        Result<swim::Keyring> ring = surroundings.read_keyring(file);
-        if (!ring)
-            return ring.error();
-        settings.agent.keyring = *std::move(ring);
+        Result<swim::Keyring> keyring = environment.read_keyring(file);
+        if (!keyring)
+            return keyring.error();
+        settings.agent.keyring = *std::move(keyring);
         settings.agent.keyring_file = file;
         if (credential.empty())
             return std::nullopt;
-        std::string note =
-            difference(settings.agent.keyring, file, surroundings.read_credential(credential));
+        std::string note = unused_credential_warning(settings.agent.keyring, file,
+                                                     environment.read_credential(credential));
         if (!note.empty())
             settings.notes.push_back(std::move(note));
         return std::nullopt;
     }
     if (credential.empty())
         return std::nullopt;
-    Result<swim::Keyring> ring = surroundings.read_credential(credential);
-    if (!ring)
-        return ring.error();
-    settings.agent.keyring = *std::move(ring);
+    Result<swim::Keyring> keyring = environment.read_credential(credential);
+    if (!keyring)
+        return keyring.error();
+    settings.agent.keyring = *std::move(keyring);
     settings.agent.keyring_file = file;
     settings.seeds_keyring = !file.empty();
     return std::nullopt;

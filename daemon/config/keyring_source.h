@@ -19,6 +19,6 @@ namespace muster {
 
 // Sets agent.keyring, agent.keyring_file, seeds_keyring and notes in `settings`.
 // REQUIRES: agent.data_dir has its final value.
-std::optional<Error> find_keys(Settings& settings, const Surroundings& surroundings);
+std::optional<Error> find_keys(Settings& settings, const Environment& environment);
 
 }  // namespace muster

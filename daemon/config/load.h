@@ -13,10 +13,10 @@
 
 namespace muster {
 
-struct Loaded {
-    enum class Wish : std::uint8_t { Run, Validate, Version, Help, Rehearse, ImportSerf };
-    Wish wish = Wish::Run;
-    RehearsalWishes rehearsal;            // for Action::Rehearse
+struct LoadedConfig {
+    enum class Action : std::uint8_t { Run, Validate, Version, Help, Rehearse, ImportSerf };
+    Action action = Action::Run;
+    RehearseFlags rehearsal;              // for Action::Rehearse
     std::vector<std::string> serf_files;  // for Action::ImportSerf
     std::string help;
     Settings settings;
@@ -24,19 +24,20 @@ struct Loaded {
     std::vector<std::string> warnings;  // input that is ignored but probably intended
     // The only error is an unreadable keyring file. A later start may succeed, because the file may
     // still be on its way to this host.
-    bool only_lacks_keyring = false;
+    bool only_keyring_failed = false;
     // A hash of the input for each option that was set, and one for all [[ring]] tables. The values
     // themselves are not kept because they may be secret.
-    std::map<std::string, std::size_t> given = {};
+    std::map<std::string, std::size_t> value_hashes = {};
     std::vector<api::ConfigEntry> entries = {};  // effective configuration; empty on errors
     std::string config_file = {};                // empty if no file was given
 };
 
 // Returns the keys of the options that changed and need a restart, and "[[ring]]" if a ring
 // changed. Hooks, tags and the log level are never listed, because a reload applies them.
-std::vector<std::string> differences(const Loaded& before, const Loaded& now);
+std::vector<std::string> changes_needing_restart(const LoadedConfig& before,
+                                                 const LoadedConfig& now);
 
 // Loads the configuration. `arguments` excludes the program name.
-Loaded load(const std::vector<std::string>& arguments, const Surroundings& surroundings);
+LoadedConfig load(const std::vector<std::string>& arguments, const Environment& environment);
 
 }  // namespace muster

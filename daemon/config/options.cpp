@@ -218,7 +218,7 @@ std::string show_value(T value) {
 }
 
 std::string show_value(Duration value) {
-    return api::to_string(value);
+    return format::duration_to_string(value);
 }
 
 std::string show_value(const Endpoint& value) {
@@ -331,7 +331,7 @@ ParseError parse_number(const Option& option, Settings& settings, const Values& 
 
 template <auto Member>
 ParseError parse_time(const Option& /*option*/, Settings& settings, const Values& values) {
-    const Result<Duration> duration = api::parse_duration(values.front());
+    const Result<Duration> duration = format::parse_duration(values.front());
     if (!duration)
         return duration.error().text;
     field_in(settings, Member) = *duration;
@@ -382,15 +382,15 @@ const char* with_flag(const char* argument = "") {
 
 // Computed defaults.
 
-void default_node_name(Settings& settings, const Surroundings& environment) {
+void default_node_name(Settings& settings, const Environment& environment) {
     settings.agent.node.swim.name = environment.host_name;
 }
 
-void default_bind(Settings& settings, const Surroundings& /*environment*/) {
+void default_bind(Settings& settings, const Environment& /*environment*/) {
     settings.agent.bind = *Endpoint::from_bytes(BytesView("\0\0\0\0", 4), default_port);
 }
 
-void default_socket_path(Settings& settings, const Surroundings& environment) {
+void default_socket_path(Settings& settings, const Environment& environment) {
     settings.agent.api.path =
         api::default_socket({environment.variable("MUSTER_API"),
                              environment.variable("XDG_RUNTIME_DIR"), environment.is_root});
@@ -399,11 +399,11 @@ void default_socket_path(Settings& settings, const Surroundings& environment) {
 // Options that are not shown as the plain value of their field.
 
 std::string show_node_name(const Settings& settings) {
-    return api::printable(settings.agent.node.swim.name);
+    return format::printable(settings.agent.node.swim.name);
 }
 
 std::string show_label(const Settings& settings) {
-    return api::printable(settings.agent.label);
+    return format::printable(settings.agent.label);
 }
 
 std::string show_rpc_auth(const Settings& settings) {
@@ -428,7 +428,7 @@ OptionValue tags_value() {
             const std::size_t equals = value.find('=');
             if (equals == std::string::npos || equals == 0)
                 return "'" + value + "' is not a tag (write KEY=VALUE)";
-            if (std::string_view(value).substr(0, equals) == cluster::mark_tag)
+            if (std::string_view(value).substr(0, equals) == cluster::muster_tag_name)
                 return "the tag 'muster' is reserved for musterd itself: leave it out";
             settings.agent.node.tags[value.substr(0, equals)] = value.substr(equals + 1);
         }
@@ -474,7 +474,7 @@ OptionValue profile_value() {
 // Serf's event handlers share AgentConfig::hooks with the [[hook]] tables, which are added later.
 OptionValue event_handlers_value() {
     const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
-        Result<std::vector<hooks::Spec>> specs = event_handlers(values);
+        Result<std::vector<hooks::Spec>> specs = parse_event_handlers(values);
         if (!specs)
             return specs.error().text;
         settings.agent.hooks = *std::move(specs);

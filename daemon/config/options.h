@@ -33,7 +33,7 @@ struct OptionValue {
                                                  const std::vector<std::string>& values);
     // Returns the current value as text, or "" if it is unset. Hides secrets.
     using Show = std::string (*)(const Settings& settings);
-    using SetDefault = void (*)(Settings& settings, const Surroundings& environment);
+    using SetDefault = void (*)(Settings& settings, const Environment& environment);
 
     ValueKind kind = ValueKind::Text;
     Parse parse = nullptr;

@@ -2,7 +2,7 @@
 
 namespace muster {
 
-std::string Place::name_of(const Option& option) const {
+std::string Origin::name_of(const Option& option) const {
     switch (source) {
         case Source::Default:
         case Source::File:
@@ -15,14 +15,14 @@ std::string Place::name_of(const Option& option) const {
     return option.flag();
 }
 
-std::string Place::before(const Option& option) const {
+std::string Origin::error_prefix(const Option& option) const {
     const std::string name = name_of(option);
     return source == Source::File ? file + ":" + std::to_string(line) + ": " + name : name;
 }
 
-std::string Place::seen_from(const Place& other) const {
-    const bool is_near = source == other.source && file == other.file;
-    return (is_near ? "line " : file + ":") + std::to_string(line);
+std::string Origin::relative_to(const Origin& other) const {
+    const bool same_file = source == other.source && file == other.file;
+    return (same_file ? "line " : file + ":") + std::to_string(line);
 }
 
 }  // namespace muster

@@ -12,35 +12,35 @@ namespace muster {
 // In increasing order of precedence.
 enum class Source : std::uint8_t { Default, File, Environment, Flag };
 
-struct Place {
+struct Origin {
     Source source = Source::Default;
     std::string file;
     unsigned line = 0;
 
     // Returns the prefix for an error about `option`: "muster.toml:12: swim.probe_timeout",
     // "MUSTER_BIND" or "--bind".
-    std::string before(const Option& option) const;
+    std::string error_prefix(const Option& option) const;
     // Describes this origin in an error about `other`: "line 12" if both are in the same file,
     // otherwise "FILE:12".
-    std::string seen_from(const Place& other) const;
+    std::string relative_to(const Origin& other) const;
     // Returns the option's name in this source: "swim.probe_timeout", "MUSTER_BIND" or "--bind".
     std::string name_of(const Option& option) const;
 };
 
 // The unparsed value of an option from one source.
-struct Given {
+struct ConfigValue {
     const Option* option = nullptr;
     std::vector<std::string> values;
-    Place place;
+    Origin origin;
 };
 
 // One [[ring]] or [[hook]] table. Its values refer to ring_options() or hook_options().
-struct ListedTable {
-    Place place;
-    std::vector<Given> values;
+struct ConfigTable {
+    Origin origin;
+    std::vector<ConfigValue> values;
 };
 
 // Maps the full_key() of each option that was set to its origin of highest precedence.
-using Places = std::map<std::string, Place, std::less<>>;
+using Origins = std::map<std::string, Origin, std::less<>>;
 
 }  // namespace muster

@@ -9,17 +9,18 @@ namespace muster {
 
 namespace {
 
-std::string at(const Place& place) {
-    return place.file + ":" + std::to_string(place.line) + ": ";
+std::string location_prefix(const Origin& origin) {
+    return origin.file + ":" + std::to_string(origin.line) + ": ";
 }
 
 // Stores one value in `text`, or returns an error. The TOML reader has already checked its type.
-std::optional<std::string> take(const Given& given, ring::RingText& text) {
-    const std::string& value = given.values.empty() ? std::string() : given.values.front();
-    const std::string_view key = given.option->key;
+std::optional<std::string> store_ring_value(const ConfigValue& setting,
+                                            ring::RawRingSettings& text) {
+    const std::string& value = setting.values.empty() ? std::string() : setting.values.front();
+    const std::string_view key = setting.option->key;
     if (key == "filter") {
         text.filter.emplace();
-        for (const std::string& pair : given.values) {
+        for (const std::string& pair : setting.values) {
             const std::size_t equals = pair.find('=');
             if (equals == std::string::npos)
                 return "filter: '" + pair +
@@ -27,18 +28,22 @@ std::optional<std::string> take(const Given& given, ring::RingText& text) {
             text.filter->emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
         }
     } else if (key == "settle") {
-        const Result<Duration> duration = api::parse_duration(value);
+        const Result<Duration> duration = format::parse_duration(value);
         if (!duration)
             return "settle: " + duration.error().text;
         text.settle = *duration;
     } else {
-        const std::pair<std::string_view, std::optional<std::string> ring::RingText::*> texts[] = {
-            {"name", &ring::RingText::name},         {"algorithm", &ring::RingText::algorithm},
-            {"vnodes", &ring::RingText::vnodes},     {"replicas", &ring::RingText::replicas},
-            {"zone_tag", &ring::RingText::zone_tag}, {"weight_tag", &ring::RingText::weight_tag},
-        };
-        for (const auto& [its_key, member] : texts) {
-            if (its_key == key)
+        const std::pair<std::string_view, std::optional<std::string> ring::RawRingSettings::*>
+            texts[] = {
+                {"name", &ring::RawRingSettings::name},
+                {"algorithm", &ring::RawRingSettings::algorithm},
+                {"vnodes", &ring::RawRingSettings::vnodes},
+                {"replicas", &ring::RawRingSettings::replicas},
+                {"zone_tag", &ring::RawRingSettings::zone_tag},
+                {"weight_tag", &ring::RawRingSettings::weight_tag},
+            };
+        for (const auto& [field_key, member] : texts) {
+            if (field_key == key)
                 text.*member = value;
         }
     }
@@ -46,12 +51,12 @@ std::optional<std::string> take(const Given& given, ring::RingText& text) {
 }
 
 // Returns the origin of the key that `error` names, or that of the table if it names none.
-const Place& place_of(const std::string& error, const ListedTable& table) {
+const Origin& origin_of_error(const std::string& error, const ConfigTable& table) {
     const auto found =
-        std::find_if(table.values.begin(), table.values.end(), [&](const Given& given) {
-            return error.find("': " + std::string(given.option->key) + ": ") != std::string::npos;
+        std::find_if(table.values.begin(), table.values.end(), [&](const ConfigValue& setting) {
+            return error.find("': " + std::string(setting.option->key) + ": ") != std::string::npos;
         });
-    return found == table.values.end() ? table.place : found->place;
+    return found == table.values.end() ? table.origin : found->origin;
 }
 
 }  // namespace
@@ -71,38 +76,39 @@ const std::vector<Option>& ring_options() {
     return options;
 }
 
-std::vector<ring::RingSettings> rings_of_tables(const std::vector<ListedTable>& tables,
-                                                std::vector<std::string>& errors) {
+std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>& tables,
+                                                  std::vector<std::string>& errors) {
     std::vector<ring::RingSettings> rings;
-    std::vector<const ListedTable*> accepted;
-    for (const ListedTable& table : tables) {
-        ring::RingText text;
+    std::vector<const ConfigTable*> accepted;
+    for (const ConfigTable& table : tables) {
+        ring::RawRingSettings text;
         const std::size_t before = errors.size();
-        for (const Given& given : table.values) {
-            if (const auto error = take(given, text))
-                errors.push_back(at(given.place) + "ring." + *error);
+        for (const ConfigValue& setting : table.values) {
+            if (const auto error = store_ring_value(setting, text))
+                errors.push_back(location_prefix(setting.origin) + "ring." + *error);
         }
         if (errors.size() > before)
             continue;
         const Result<ring::RingSettings> ring = ring::settings_of(text);
         if (!ring) {
-            errors.push_back(at(place_of(ring.error().text, table)) + ring.error().text);
+            errors.push_back(location_prefix(origin_of_error(ring.error().text, table)) +
+                             ring.error().text);
             continue;
         }
         const auto other = std::find_if(rings.begin(), rings.end(),
                                         [&](const auto& each) { return each.name == ring->name; });
         if (other != rings.end()) {
-            const ListedTable& first = *accepted[static_cast<std::size_t>(other - rings.begin())];
-            errors.push_back(at(table.place) + "ring '" + ring->name +
+            const ConfigTable& first = *accepted[static_cast<std::size_t>(other - rings.begin())];
+            errors.push_back(location_prefix(table.origin) + "ring '" + ring->name +
                              "': there are two of this name (the first stands at " +
-                             first.place.seen_from(table.place) + ")");
+                             first.origin.relative_to(table.origin) + ")");
             continue;
         }
         rings.push_back(*ring);
         accepted.push_back(&table);
     }
     if (rings.size() > ring::max_rings)
-        errors.push_back(at(accepted[ring::max_rings]->place) + "there are " +
+        errors.push_back(location_prefix(accepted[ring::max_rings]->origin) + "there are " +
                          std::to_string(rings.size()) + " rings, at most " +
                          std::to_string(ring::max_rings) + " are possible");
     return rings;

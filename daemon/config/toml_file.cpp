@@ -31,7 +31,7 @@ namespace muster {
 
 namespace {
 
-const char* wanted(ValueKind kind) {
+const char* expected_type(ValueKind kind) {
     switch (kind) {
         case ValueKind::Text:
             return "a string";
@@ -51,7 +51,7 @@ const char* wanted(ValueKind kind) {
     return "?";
 }
 
-const char* found(const toml::node& node) {
+const char* actual_type(const toml::node& node) {
     switch (node.type()) {
         case toml::node_type::table:
             return "a table";
@@ -109,7 +109,7 @@ std::optional<std::vector<std::string>> as_text(const toml::node& node, ValueKin
         case ValueKind::Words:
             if (node.as_string() == nullptr)
                 return as_list(node);
-            return hooks::Interest::split(node.as_string()->get());
+            return hooks::EventSet::split(node.as_string()->get());
         case ValueKind::Pairs:
             if (node.as_table() == nullptr)
                 return as_list(node);
@@ -123,9 +123,9 @@ std::optional<std::vector<std::string>> as_text(const toml::node& node, ValueKin
     return std::nullopt;
 }
 
-class Reader {
+class TomlReader {
 public:
-    Reader(const std::string& name, const std::vector<Option>& options)
+    TomlReader(const std::string& name, const std::vector<Option>& options)
         : name_(name), options_(options) {}
 
     void read(const toml::table& table, std::string_view section) {
@@ -141,9 +141,10 @@ public:
                 if (node.as_table() != nullptr)
                     read(*node.as_table(), key.str());
                 else
-                    fail(line, std::string(key.str()) + " must be a table, not " + found(node));
+                    fail(line,
+                         std::string(key.str()) + " must be a table, not " + actual_type(node));
             } else {
-                fail(line, unknown(section, key.str()));
+                fail(line, unknown_key_error(section, key.str()));
             }
         }
     }
@@ -165,7 +166,7 @@ private:
         // Pairs are passed on as NAME=VALUE, so a name must not contain '='.
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
             if (option.section.empty() && !node.as_table()->is_inline() &&
-                find_stray(*node.as_table(), option.key))
+                report_misplaced_keys(*node.as_table(), option.key))
                 return;
             for (const auto& [key, value] : *node.as_table()) {
                 if (key.str().find('=') != std::string_view::npos)
@@ -177,8 +178,8 @@ private:
         if (!values && fail_element(option, node))
             return;
         if (!values) {
-            return fail(line, option.full_key() + " must be " + wanted(option.value.kind) +
-                                  ", not " + found(node));
+            return fail(line, option.full_key() + " must be " + expected_type(option.value.kind) +
+                                  ", not " + actual_type(node));
         }
         values_.push_back({&option, *std::move(values), {Source::File, name_, line}});
     }
@@ -188,7 +189,7 @@ private:
     bool fail_element(const Option& option, const toml::node& node) {
         const auto fail_one = [&](const toml::node& element, const std::string& name) {
             fail(static_cast<unsigned>(element.source().begin.line),
-                 name + " must be a string, not " + found(element));
+                 name + " must be a string, not " + actual_type(element));
             return true;
         };
         const bool takes_list = option.value.kind == ValueKind::List ||
@@ -212,13 +213,13 @@ private:
     // Reports top-level keys that were written below [tag], and returns true if there are any. As
     // tags they would have no effect, and secrets among them would be gossiped to every member.
     // Keys that are also plausible tag names are allowed.
-    bool find_stray(const toml::table& table, std::string_view section) {
+    bool report_misplaced_keys(const toml::table& table, std::string_view section) {
         const std::size_t before = errors_.size();
         for (const auto& [key, value] : table) {
             const std::string name(key.str());
-            const bool describes =
+            const bool is_plausible_tag =
                 name == "node" || name == "api" || name == "profile" || name == "label";
-            if (describes || find_option(options_, "", name) == nullptr)
+            if (is_plausible_tag || find_option(options_, "", name) == nullptr)
                 continue;
             std::string error = "'" + name + "' in [" + std::string(section);
             error.append("] (it belongs at the top of the file, before any [table]; a tag of that ")
@@ -234,7 +235,7 @@ private:
 
     // Reads an array of tables whose keys are defined by `options`.
     void read_tables(const toml::node& node, unsigned line, const std::string& section,
-                     const std::vector<Option>& options, std::vector<ListedTable>& out) {
+                     const std::vector<Option>& options, std::vector<ConfigTable>& out) {
         const toml::array* tables = node.as_array();
         const bool are_tables =
             tables != nullptr && std::all_of(tables->begin(), tables->end(), [](const auto& each) {
@@ -245,12 +246,12 @@ private:
                         section + " must be an array of tables, as [[" + section + "]] makes one");
         }
         for (const toml::node& table : *tables) {
-            Reader its_keys(name_, options);
-            its_keys.read(*table.as_table(), section);
-            const auto its_line = static_cast<unsigned>(table.source().begin.line);
-            if (its_keys.errors_.empty())
-                out.push_back({{Source::File, name_, its_line}, std::move(its_keys.values_)});
-            errors_.insert(errors_.end(), its_keys.errors_.begin(), its_keys.errors_.end());
+            TomlReader table_reader(name_, options);
+            table_reader.read(*table.as_table(), section);
+            const auto table_line = static_cast<unsigned>(table.source().begin.line);
+            if (table_reader.errors_.empty())
+                out.push_back({{Source::File, name_, table_line}, std::move(table_reader.values_)});
+            errors_.insert(errors_.end(), table_reader.errors_.begin(), table_reader.errors_.end());
         }
     }
 
@@ -260,13 +261,13 @@ private:
     }
 
     // Returns the error for an unknown key, with a suggestion if there is one.
-    std::string unknown(std::string_view section, std::string_view key) const {
+    std::string unknown_key_error(std::string_view section, std::string_view key) const {
         const std::string where = section.empty() ? "" : " in [" + std::string(section) + "]";
         const std::string text = "unknown key '" + std::string(key) + "'" + where;
-        std::vector<std::string> here;
+        std::vector<std::string> candidates;
         for (const Option& option : options_) {
             if (option.section == section)
-                here.emplace_back(option.key);
+                candidates.emplace_back(option.key);
             if (option.key == key && option.section != section) {
                 return text + (option.section.empty()
                                    ? " (it belongs at the top of the file, before any [table])"
@@ -275,19 +276,19 @@ private:
         }
         if (section.empty()) {
             for (const Option& option : options_)
-                here.emplace_back(option.section);
-            here.emplace_back("ring");
-            here.emplace_back("hook");
+                candidates.emplace_back(option.section);
+            candidates.emplace_back("ring");
+            candidates.emplace_back("hook");
         }
-        const std::string meant = api::nearest(key, here);
-        return meant.empty() ? text : text + " (did you mean '" + meant + "'?)";
+        const std::string suggestion = format::closest_match(key, candidates);
+        return suggestion.empty() ? text : text + " (did you mean '" + suggestion + "'?)";
     }
 
     const std::string& name_;
     const std::vector<Option>& options_;
-    std::vector<Given> values_;
-    std::vector<ListedTable> rings_;
-    std::vector<ListedTable> hooks_;
+    std::vector<ConfigValue> values_;
+    std::vector<ConfigTable> rings_;
+    std::vector<ConfigTable> hooks_;
     std::vector<std::pair<unsigned, std::string>> errors_;
 };
 
@@ -295,11 +296,11 @@ private:
 
 FileValues read_toml(std::string_view text, const std::string& name,
                      const std::vector<Option>& options) {
-    Reader reader(name, options);
+    TomlReader reader(name, options);
     const toml::parse_result parsed = toml::parse(text);
     if (!parsed) {
         reader.fail(static_cast<unsigned>(parsed.error().source().begin.line),
-                    "this is not TOML: " + api::printable(parsed.error().description()));
+                    "this is not TOML: " + format::printable(parsed.error().description()));
         return reader.take();
     }
     reader.read(parsed.table(), "");

@@ -12,9 +12,9 @@
 namespace muster {
 
 struct FileValues {
-    std::vector<Given> values;
-    std::vector<ListedTable> rings;   // the [[ring]] tables
-    std::vector<ListedTable> hooks;   // the [[hook]] tables
+    std::vector<ConfigValue> values;
+    std::vector<ConfigTable> rings;   // the [[ring]] tables
+    std::vector<ConfigTable> hooks;   // the [[hook]] tables
     std::vector<std::string> errors;  // each starts with the file name and line
 };
 

@@ -12,10 +12,10 @@ namespace muster {
 
 namespace {
 
-class Checker {
+class Validator {
 public:
-    Checker(const Settings& settings, const Places& places, const std::vector<Option>& options)
-        : settings_(settings), places_(places), options_(options) {}
+    Validator(const Settings& settings, const Origins& origins, const std::vector<Option>& options)
+        : settings_(settings), origins_(origins), options_(options) {}
 
     std::vector<std::string> run() {
         check_addresses();
@@ -25,15 +25,15 @@ public:
         check_swim();
         check_cluster();
         check_election();
-        positive("journal.keep", settings_.agent.retention.keep);
+        require_positive("journal.keep", settings_.agent.retention.keep);
         return std::move(errors_);
     }
 
 private:
-    const Place& place_of(std::string_view full_key) const {
-        static const Place nowhere;
-        const auto found = places_.find(full_key);
-        return found == places_.end() ? nowhere : found->second;
+    const Origin& origin_of(std::string_view full_key) const {
+        static const Origin default_origin;
+        const auto found = origins_.find(full_key);
+        return found == origins_.end() ? default_origin : found->second;
     }
 
     const Option& option_of(std::string_view full_key) const {
@@ -48,18 +48,18 @@ private:
 
     // Returns the option's name as the operator wrote it: key, variable or flag.
     std::string name(std::string_view full_key) const {
-        return place_of(full_key).name_of(option_of(full_key));
+        return origin_of(full_key).name_of(option_of(full_key));
     }
 
     // Reports a conflict between two options at the origin of higher precedence.
     void fail(std::string_view key, std::string_view other, const std::string& text) {
-        const bool second = !other.empty() && place_of(other).source > place_of(key).source;
-        const std::string_view blamed = second ? other : key;
-        errors_.push_back(place_of(blamed).before(option_of(blamed)) + ": " + text);
+        const bool other_wins = !other.empty() && origin_of(other).source > origin_of(key).source;
+        const std::string_view blamed = other_wins ? other : key;
+        errors_.push_back(origin_of(blamed).error_prefix(option_of(blamed)) + ": " + text);
     }
     void fail(std::string_view key, const std::string& text) { fail(key, {}, text); }
 
-    void positive(std::string_view key, Duration value) {
+    void require_positive(std::string_view key, Duration value) {
         if (value <= Duration::zero())
             fail(key, "it must be longer than 0");
     }
@@ -74,9 +74,9 @@ private:
         if (!s.agent.api.auth_key.empty() && !s.agent.api.rpc)
             fail("rpc_auth",
                  "the token protects nothing without rpc_addr (set that, or leave it out)");
-        const bool is_both = s.agent.bind.is_wildcard() && !s.agent.bind.is_ipv4();
+        const bool is_dual_stack = s.agent.bind.is_wildcard() && !s.agent.bind.is_ipv4();
         if (s.agent.advertise && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
-            !is_both) {
+            !is_dual_stack) {
             fail("advertise", "bind",
                  "nobody reaches " + s.agent.advertise->to_string() +
                      " at a socket that is bound to " + s.agent.bind.to_string() +
@@ -85,9 +85,9 @@ private:
     }
 
     void check_tags() {
-        const Bytes mark = election::longest_mark(settings_.election().candidate);
-        if (const Result<Bytes> encoded =
-                cluster::encode_own(settings_.agent.node.tags, mark, /*drained=*/false);
+        const Bytes muster_tag = election::longest_candidate_tag(settings_.election().candidate);
+        if (const Result<Bytes> encoded = cluster::encode_local_meta(settings_.agent.node.tags,
+                                                                     muster_tag, /*drained=*/false);
             !encoded)
             fail("tag", encoded.error().text);
     }
@@ -102,7 +102,7 @@ private:
 
     void check_keys() {
         if (!settings_.agent.keyring_file.empty() &&
-            place_of("encrypt_key").source != Source::Default) {
+            origin_of("encrypt_key").source != Source::Default) {
             fail("encrypt_key", "keyring",
                  "a single key is given, and " + name("keyring") +
                      " has keys too (leave one of the two out)");
@@ -113,39 +113,41 @@ private:
         const swim::Config& c = settings_.agent.node.swim;
         if (c.probe_interval > Duration::zero() && c.probe_timeout >= c.probe_interval) {
             fail("swim.probe_timeout", "swim.probe_interval",
-                 "probe_timeout (" + api::to_string(c.probe_timeout) +
-                     ") must be shorter than probe_interval (" + api::to_string(c.probe_interval) +
+                 "probe_timeout (" + format::duration_to_string(c.probe_timeout) +
+                     ") must be shorter than probe_interval (" +
+                     format::duration_to_string(c.probe_interval) +
                      "): no time would be left to ask others");
         }
-        positive("swim.probe_timeout", c.probe_timeout);
-        positive("swim.tcp_timeout", c.tcp_timeout);
-        positive("swim.gossip_to_the_dead_time", c.gossip_to_the_dead_time);
+        require_positive("swim.probe_timeout", c.probe_timeout);
+        require_positive("swim.tcp_timeout", c.tcp_timeout);
+        require_positive("swim.gossip_to_the_dead_time", c.gossip_to_the_dead_time);
     }
 
     void check_cluster() {
         const cluster::Config& c = settings_.agent.node.cluster;
-        constexpr Duration least_broadcast_timeout = std::chrono::seconds(1);
-        if (c.broadcast_timeout < least_broadcast_timeout) {
+        constexpr Duration min_broadcast_timeout = std::chrono::seconds(1);
+        if (c.broadcast_timeout < min_broadcast_timeout) {
             fail("cluster.broadcast_timeout", "broadcast_timeout (" +
-                                                  api::to_string(c.broadcast_timeout) +
+                                                  format::duration_to_string(c.broadcast_timeout) +
                                                   ") must be at least 1s");
         }
         if (c.retry_first > c.retry_max) {
             fail("cluster.retry_first", "cluster.retry_max",
-                 "retry_first (" + api::to_string(c.retry_first) +
-                     ") must not be longer than retry_max (" + api::to_string(c.retry_max) + ")");
+                 "retry_first (" + format::duration_to_string(c.retry_first) +
+                     ") must not be longer than retry_max (" +
+                     format::duration_to_string(c.retry_max) + ")");
         }
-        positive("cluster.reap_interval", c.reap_interval);
-        positive("cluster.retry_first", c.retry_first);
-        positive("cluster.seed_retry_max", c.seed_retry_max);
+        require_positive("cluster.reap_interval", c.reap_interval);
+        require_positive("cluster.retry_first", c.retry_first);
+        require_positive("cluster.seed_retry_max", c.seed_retry_max);
     }
 
-    bool given(std::string_view key) const { return place_of(key).source != Source::Default; }
+    bool is_set(std::string_view key) const { return origin_of(key).source != Source::Default; }
 
     void check_election() {
         const election::Config& e = settings_.election();
         if (e.candidate && (settings_.ephemeral || settings_.agent.data_dir.empty())) {
-            fail("voter", given("ephemeral") ? "ephemeral" : "",
+            fail("voter", is_set("ephemeral") ? "ephemeral" : "",
                  "a voter that keeps nothing would forget its votes and promises, and vote twice "
                  "(give it --data-dir, or leave --voter out)");
         }
@@ -168,29 +170,29 @@ private:
         }
         for (const std::string_view key :
              {std::string_view("expect"), std::string_view("election.voters")}) {
-            if (given(key) && !e.candidate)
+            if (is_set(key) && !e.candidate)
                 fail(key, "it is for a host that votes, and this one does not (see --voter)");
         }
         if (e.replace_after)
-            positive("election.replace_after", *e.replace_after);
+            require_positive("election.replace_after", *e.replace_after);
         std::vector<Bytes> names = e.list;
         std::sort(names.begin(), names.end());
-        const auto twice = std::adjacent_find(names.begin(), names.end());
-        if (twice != names.end())
-            fail("election.voters", "\"" + *twice + "\" is named twice");
+        const auto duplicate = std::adjacent_find(names.begin(), names.end());
+        if (duplicate != names.end())
+            fail("election.voters", "\"" + *duplicate + "\" is named twice");
     }
 
     const Settings& settings_;
-    const Places& places_;
+    const Origins& origins_;
     const std::vector<Option>& options_;
     std::vector<std::string> errors_;
 };
 
 }  // namespace
 
-std::vector<std::string> contradictions(const Settings& settings, const Places& places,
-                                        const std::vector<Option>& options) {
-    return Checker(settings, places, options).run();
+std::vector<std::string> validate_settings(const Settings& settings, const Origins& origins,
+                                           const std::vector<Option>& options) {
+    return Validator(settings, origins, options).run();
 }
 
 }  // namespace muster

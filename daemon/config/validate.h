@@ -8,7 +8,7 @@
 namespace muster {
 
 // Returns an error for each conflict or invalid value. Each error starts with the value's origin.
-std::vector<std::string> contradictions(const Settings& settings, const Places& places,
-                                        const std::vector<Option>& options);
+std::vector<std::string> validate_settings(const Settings& settings, const Origins& origins,
+                                           const std::vector<Option>& options);
 
 }  // namespace muster

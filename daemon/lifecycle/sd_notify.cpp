@@ -13,7 +13,7 @@ namespace muster {
 
 namespace {
 
-std::optional<std::uint64_t> number_in(const char* text) {
+std::optional<std::uint64_t> parse_decimal(const char* text) {
     if (text == nullptr)
         return std::nullopt;
     const std::string_view all(text);
@@ -26,14 +26,14 @@ std::optional<std::uint64_t> number_in(const char* text) {
 
 }  // namespace
 
-std::optional<Duration> watchdog_of(const Variable& variable, pid_t pid) {
-    const char* const of = variable("WATCHDOG_PID");
-    if (of != nullptr && number_in(of) != static_cast<std::uint64_t>(pid))
+std::optional<Duration> watchdog_timeout(const VariableLookup& variable, pid_t pid) {
+    const char* const watchdog_pid = variable("WATCHDOG_PID");
+    if (watchdog_pid != nullptr && parse_decimal(watchdog_pid) != static_cast<std::uint64_t>(pid))
         return std::nullopt;
-    const std::optional<std::uint64_t> microseconds = number_in(variable("WATCHDOG_USEC"));
+    const std::optional<std::uint64_t> microseconds = parse_decimal(variable("WATCHDOG_USEC"));
     // Treat more than about a century as no watchdog. Much larger values would overflow Duration.
-    constexpr std::uint64_t most = 3'600'000'000'000'000;
-    if (!microseconds || *microseconds == 0 || *microseconds > most)
+    constexpr std::uint64_t max_microseconds = 3'600'000'000'000'000;
+    if (!microseconds || *microseconds == 0 || *microseconds > max_microseconds)
         return std::nullopt;
     return std::chrono::microseconds(*microseconds);
 }

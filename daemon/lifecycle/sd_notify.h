@@ -13,11 +13,11 @@
 
 namespace muster {
 
-using Variable = std::function<const char*(const char* name)>;  // null if unset
+using VariableLookup = std::function<const char*(const char* name)>;  // null if unset
 
 // Returns the watchdog timeout from WATCHDOG_USEC, or nullopt if it is unset or invalid, or if
 // WATCHDOG_PID names a process other than `pid`.
-std::optional<Duration> watchdog_of(const Variable& variable, pid_t pid);
+std::optional<Duration> watchdog_timeout(const VariableLookup& variable, pid_t pid);
 
 // Thread safety: send() may be called from any thread.
 class NotifySocket {

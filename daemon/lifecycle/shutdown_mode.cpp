@@ -2,22 +2,23 @@
 
 namespace muster {
 
-Ending ending_after(Ending before, EndingWish wish, bool leave_on_shutdown) {
-    const bool leaves = wish == EndingWish::End && leave_on_shutdown;
-    switch (before) {
-        case Ending::None:
-            return leaves ? Ending::Leave : Ending::HandOver;
-        case Ending::HandOver:
+ShutdownMode next_shutdown_mode(ShutdownMode current, ShutdownRequest request,
+                                bool leave_on_shutdown) {
+    const bool leaves = request == ShutdownRequest::Stop && leave_on_shutdown;
+    switch (current) {
+        case ShutdownMode::None:
+            return leaves ? ShutdownMode::Leave : ShutdownMode::StopForRestart;
+        case ShutdownMode::StopForRestart:
             // A stop request turns a restart into a leave, or exits at once if leaving is disabled.
-            return leaves                    ? Ending::Leave
-                   : wish == EndingWish::End ? Ending::Now
-                                             : Ending::HandOver;
-        case Ending::Leave:
-            return wish == EndingWish::End ? Ending::Now : Ending::Leave;
-        case Ending::Now:
+            return leaves                             ? ShutdownMode::Leave
+                   : request == ShutdownRequest::Stop ? ShutdownMode::Immediate
+                                                      : ShutdownMode::StopForRestart;
+        case ShutdownMode::Leave:
+            return request == ShutdownRequest::Stop ? ShutdownMode::Immediate : ShutdownMode::Leave;
+        case ShutdownMode::Immediate:
             break;
     }
-    return Ending::Now;
+    return ShutdownMode::Immediate;
 }
 
 }  // namespace muster

@@ -10,16 +10,17 @@
 
 namespace muster {
 
-enum class Ending : std::uint8_t {
-    None,      // not shutting down
-    HandOver,  // exit without leaving the cluster
+enum class ShutdownMode : std::uint8_t {
+    None,            // not shutting down
+    StopForRestart,  // exit without leaving the cluster
     Leave,
-    Now,
+    Immediate,
 };
 
-enum class EndingWish : std::uint8_t { End, Restart };
+enum class ShutdownRequest : std::uint8_t { Stop, Restart };
 
 // Returns the mode after `request`. The mode only escalates: a restart never cancels a leave.
-Ending ending_after(Ending before, EndingWish wish, bool leave_on_shutdown);
+ShutdownMode next_shutdown_mode(ShutdownMode current, ShutdownRequest request,
+                                bool leave_on_shutdown);
 
 }  // namespace muster

@@ -34,16 +34,17 @@ Signals::~Signals() {
     close(fd_);
 }
 
-Signals::Taken Signals::take() const {
-    Taken taken;
-    signalfd_siginfo one{};
-    while (read(fd_, &one, sizeof one) == static_cast<ssize_t>(sizeof one)) {
-        if (one.ssi_signo == SIGHUP)
-            taken.reload = true;
+Signals::Received Signals::take() const {
+    Received received;
+    signalfd_siginfo info{};
+    while (read(fd_, &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
+        if (info.ssi_signo == SIGHUP)
+            received.reload = true;
         else
-            taken.ends.push_back(one.ssi_signo == SIGUSR1 ? EndingWish::Restart : EndingWish::End);
+            received.shutdown_requests.push_back(
+                info.ssi_signo == SIGUSR1 ? ShutdownRequest::Restart : ShutdownRequest::Stop);
     }
-    return taken;
+    return received;
 }
 
 }  // namespace muster

@@ -21,12 +21,12 @@ public:
     Signals& operator=(const Signals&) = delete;
 
     int fd() const { return fd_; }
-    struct Taken {
-        std::vector<EndingWish> ends;  // SIGTERM, SIGINT and SIGUSR1
-        bool reload = false;           // SIGHUP
+    struct Received {
+        std::vector<ShutdownRequest> shutdown_requests;  // SIGTERM, SIGINT and SIGUSR1
+        bool reload = false;                             // SIGHUP
     };
     // Returns the signals received since the last call.
-    Taken take() const;
+    Received take() const;
 
 private:
     int fd_;

@@ -9,12 +9,12 @@ namespace muster {
 
 namespace {
 
-constexpr Duration status_pace = std::chrono::seconds(1);
-constexpr Duration start_pace = std::chrono::milliseconds(50);
+constexpr Duration status_interval = std::chrono::seconds(1);
+constexpr Duration startup_poll_interval = std::chrono::milliseconds(50);
 // Added to the expected duration when extending the manager's timeout.
 constexpr Duration grace = std::chrono::seconds(20);
 
-std::string in_us(Duration duration) {
+std::string microseconds_text(Duration duration) {
     return std::to_string(std::chrono::duration_cast<std::chrono::microseconds>(duration).count());
 }
 
@@ -26,85 +26,87 @@ void append_line(const std::string& line, std::string& message) {
 
 }  // namespace
 
-std::string status_text(const Pulse& pulse) {
-    std::string text =
-        std::to_string(pulse.alive) + (pulse.alive == 1 ? " member" : " members") + " alive";
-    if (pulse.known > pulse.alive)
-        text += ", " + std::to_string(pulse.known - pulse.alive) + " not";
-    if (pulse.mode == election::Mode::Off)
+std::string status_text(const AgentStatus& agent_status) {
+    std::string text = std::to_string(agent_status.alive) +
+                       (agent_status.alive == 1 ? " member" : " members") + " alive";
+    if (agent_status.known > agent_status.alive)
+        text += ", " + std::to_string(agent_status.known - agent_status.alive) + " not";
+    if (agent_status.mode == election::Mode::Off)
         return text;
-    if (pulse.leader) {
-        text += "; leader " + api::printable(*pulse.leader);
-        text += pulse.term ? ", term " + std::to_string(*pulse.term) : ", not fenced";
+    if (agent_status.leader) {
+        text += "; leader " + format::printable(*agent_status.leader);
+        text += agent_status.term ? ", term " + std::to_string(*agent_status.term) : ", not fenced";
     } else {
         text += "; no leader";
     }
-    if (pulse.mode == election::Mode::Quorum && pulse.voters_needed > 0) {
-        text += "; " + std::to_string(pulse.voters_reachable) + " voters reachable, " +
-                std::to_string(pulse.voters_needed) + " needed";
+    if (agent_status.mode == election::Mode::Quorum && agent_status.voters_needed > 0) {
+        text += "; " + std::to_string(agent_status.voters_reachable) + " voters reachable, " +
+                std::to_string(agent_status.voters_needed) + " needed";
     }
     return text;
 }
 
-ServiceReports::ServiceReports(Rules rules, TimePoint started)
-    : rules_(rules), started_(started), next_status_(started), next_feed_(started) {}
+StatusReporter::StatusReporter(Timeouts timeouts, TimePoint started)
+    : timeouts_(timeouts), started_(started), next_status_(started), next_keepalive_(started) {}
 
-Duration ServiceReports::pace() const {
+Duration StatusReporter::poll_interval() const {
     if (!ready_)
-        return start_pace;
-    return rules_.watchdog ? std::min(status_pace, *rules_.watchdog / 2) : status_pace;
+        return startup_poll_interval;
+    return timeouts_.watchdog ? std::min(status_interval, *timeouts_.watchdog / 2)
+                              : status_interval;
 }
 
-std::string ServiceReports::next(TimePoint now, const Pulse& pulse) {
+std::string StatusReporter::next(TimePoint now, const AgentStatus& agent_status) {
     std::string message;
-    if (stops_)
+    if (stopping_)
         return message;
-    const bool late = now - started_ >= rules_.ready_timeout;
-    if (!ready_ && (pulse.joined || late)) {
+    const bool late = now - started_ >= timeouts_.ready_timeout;
+    if (!ready_ && (agent_status.joined || late)) {
         ready_ = true;
-        ready_alone_ = !pulse.joined;
-        reloads_ = false;
+        ready_alone_ = !agent_status.joined;
+        ready_pending_ = false;
         append_line("READY=1", message);
-    } else if (ready_ && std::exchange(reloads_, false)) {
+    } else if (ready_ && std::exchange(ready_pending_, false)) {
         append_line("READY=1", message);
     }
     if (now >= next_status_) {
-        std::string status = status_text(pulse);
+        std::string status = status_text(agent_status);
         if (!ready_)
             status += "; looking for the others";
-        if (status != told_) {
+        if (status != last_status_) {
             append_line("STATUS=" + status, message);
-            told_ = std::move(status);
-            next_status_ = now + status_pace;
+            last_status_ = std::move(status);
+            next_status_ = now + status_interval;
         }
     }
     // A tick may fire slightly early, so allow half a tick of slack.
-    if (rules_.watchdog && now + pace() / 2 >= next_feed_ && pulse.overdue < *rules_.watchdog / 2) {
+    if (timeouts_.watchdog && now + poll_interval() / 2 >= next_keepalive_ &&
+        agent_status.overdue < *timeouts_.watchdog / 2) {
         append_line("WATCHDOG=1", message);
-        next_feed_ = now + *rules_.watchdog / 2;
+        next_keepalive_ = now + *timeouts_.watchdog / 2;
     }
     return message;
 }
 
-void ServiceReports::not_taken() {
-    told_.clear();
-    next_feed_ = TimePoint{};
-    reloads_ = ready_;
+void StatusReporter::on_send_failed() {
+    last_status_.clear();
+    next_keepalive_ = TimePoint{};
+    ready_pending_ = ready_;
 }
 
-std::string ServiceReports::starting() const {
-    return "EXTEND_TIMEOUT_USEC=" + in_us(rules_.ready_timeout + grace);
+std::string StatusReporter::starting() const {
+    return "EXTEND_TIMEOUT_USEC=" + microseconds_text(timeouts_.ready_timeout + grace);
 }
 
-std::string ServiceReports::reloading(std::uint64_t monotonic_us) {
-    reloads_ = true;
+std::string StatusReporter::reloading(std::uint64_t monotonic_us) {
+    ready_pending_ = true;
     return "RELOADING=1\nMONOTONIC_USEC=" + std::to_string(monotonic_us);
 }
 
-std::string ServiceReports::stopping(Duration at_most) {
-    if (std::exchange(stops_, true))
+std::string StatusReporter::stopping(Duration timeout) {
+    if (std::exchange(stopping_, true))
         return "";
-    return "STOPPING=1\nSTATUS=going\nEXTEND_TIMEOUT_USEC=" + in_us(at_most + grace);
+    return "STOPPING=1\nSTATUS=going\nEXTEND_TIMEOUT_USEC=" + microseconds_text(timeout + grace);
 }
 
 }  // namespace muster

@@ -17,44 +17,44 @@
 namespace muster {
 
 // Returns, for example, "3 members alive, 1 not; leader n1, term 4; 3 voters reachable, 2 needed".
-std::string status_text(const Pulse& pulse);
+std::string status_text(const AgentStatus& agent_status);
 
-class ServiceReports {
+class StatusReporter {
 public:
-    struct Rules {
+    struct Timeouts {
         Duration ready_timeout{};
         std::optional<Duration> watchdog;  // the manager kills the process after this much silence
     };
-    ServiceReports(Rules rules, TimePoint started);
+    StatusReporter(Timeouts timeouts, TimePoint started);
 
     // Returns the message to send now, or an empty string if there is none.
-    std::string next(TimePoint now, const Pulse& pulse);
+    std::string next(TimePoint now, const AgentStatus& agent_status);
     // Call if the last message could not be sent. next() then repeats its contents.
-    void not_taken();
+    void on_send_failed();
     // Returns the longest time to wait before calling next() again.
-    Duration pace() const;
+    Duration poll_interval() const;
 
     // Returns the first message, which extends the manager's startup timeout.
     std::string starting() const;
     // Returns the message that announces a reload. The following next() reports its completion.
     std::string reloading(std::uint64_t monotonic_us);
     // Returns the message that announces shutdown. Later calls return an empty string.
-    std::string stopping(Duration at_most);
+    std::string stopping(Duration timeout);
 
     bool ready() const { return ready_; }
     // Returns true if READY was sent before any other member was met.
     bool ready_alone() const { return ready_alone_; }
 
 private:
-    Rules rules_;
+    Timeouts timeouts_;
     TimePoint started_;
     TimePoint next_status_;
-    TimePoint next_feed_;
-    std::string told_;
+    TimePoint next_keepalive_;
+    std::string last_status_;
     bool ready_ = false;
     bool ready_alone_ = false;
-    bool reloads_ = false;
-    bool stops_ = false;
+    bool ready_pending_ = false;
+    bool stopping_ = false;
 };
 
 }  // namespace muster

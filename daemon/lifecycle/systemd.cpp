@@ -23,66 +23,68 @@ Duration monotonic() {
 
 }  // namespace
 
-Service::Service(const ServiceSettings& settings, const Variable& variable, Log& log)
+SystemdService::SystemdService(const ServiceSettings& settings, const VariableLookup& variable,
+                               Log& log)
     : socket_(variable("NOTIFY_SOCKET")),
-      reports_({settings.ready_timeout, watchdog_of(variable, getpid())}, TimePoint(monotonic())),
+      reporter_({settings.ready_timeout, watchdog_timeout(variable, getpid())},
+                TimePoint(monotonic())),
       log_(log) {
     if (!socket_.is_open())
         return;
     timer_ = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     if (timer_ < 0)
         throw std::system_error(errno, std::generic_category(), "cannot make a timer");
-    socket_.send(reports_.starting());
+    socket_.send(reporter_.starting());
 }
 
-Service::~Service() {
+SystemdService::~SystemdService() {
     if (timer_ >= 0)
         close(timer_);
 }
 
-void Service::wake_in(Duration time) const {
+void SystemdService::wake_in(Duration time) const {
     const auto ns = std::max(time, Duration(1)).count();
     constexpr std::int64_t second = 1'000'000'000;
     const itimerspec when{.it_interval = {}, .it_value = {ns / second, ns % second}};
     timerfd_settime(timer_, 0, &when, nullptr);
 }
 
-void Service::begin(Agent& agent) {
+void SystemdService::start(Agent& agent) {
     if (timer_ < 0)
         return;
     agent.watch(timer_, [this, &agent] {
         std::uint64_t expired = 0;
         while (read(timer_, &expired, sizeof expired) == static_cast<ssize_t>(sizeof expired)) {
         }
-        turn(agent);
+        tick(agent);
     });
     wake_in(Duration::zero());
 }
 
-void Service::turn(const Agent& agent) {
-    const Pulse pulse = agent.pulse();
-    if (pulse.ending)
+void SystemdService::tick(const Agent& agent) {
+    const AgentStatus agent_status = agent.status();
+    if (agent_status.shutting_down)
         stopping(agent.longest_leave());
-    if (!socket_.send(reports_.next(TimePoint(monotonic()), pulse)))
-        reports_.not_taken();
-    if (reports_.ready_alone() && !std::exchange(said_alone_, true)) {
+    if (!socket_.send(reporter_.next(TimePoint(monotonic()), agent_status)))
+        reporter_.on_send_failed();
+    if (reporter_.ready_alone() && !std::exchange(warned_alone_, true)) {
         log_.warn(
             "ready without having met another member: none of the seeds has answered yet (they are "
             "asked again; see service.ready_timeout)");
     }
-    wake_in(reports_.pace());
+    wake_in(reporter_.poll_interval());
 }
 
-void Service::reloading() {
+void SystemdService::reloading() {
     if (timer_ < 0)
         return;
     const auto now = std::chrono::duration_cast<std::chrono::microseconds>(monotonic());
-    socket_.send(reports_.reloading(static_cast<std::uint64_t>(now.count())));
+    socket_.send(reporter_.reloading(static_cast<std::uint64_t>(now.count())));
     wake_in(Duration::zero());
 }
 
-void Service::stopping(Duration at_most) {
-    socket_.send(reports_.stopping(at_most));
+void SystemdService::stopping(Duration timeout) {
+    socket_.send(reporter_.stopping(timeout));
 }
 
 }  // namespace muster

@@ -13,30 +13,30 @@
 
 namespace muster {
 
-class Service {
+class SystemdService {
 public:
     // Throws std::system_error if the timer cannot be created. REQUIRES: `log` outlives this.
-    Service(const ServiceSettings& settings, const Variable& variable, Log& log);
-    ~Service();
-    Service(const Service&) = delete;
-    Service& operator=(const Service&) = delete;
+    SystemdService(const ServiceSettings& settings, const VariableLookup& variable, Log& log);
+    ~SystemdService();
+    SystemdService(const SystemdService&) = delete;
+    SystemdService& operator=(const SystemdService&) = delete;
 
     // Starts periodic reports, which run within Agent::run(). REQUIRES: `agent` has been started.
-    void begin(Agent& agent);
+    void start(Agent& agent);
     // Reports a reload. REQUIRES: the reload finishes within this loop iteration.
     void reloading();
     // Reports that the agent will exit within `timeout`, plus a short grace period for hooks.
-    void stopping(Duration at_most);
+    void stopping(Duration timeout);
 
 private:
-    void turn(const Agent& agent);
+    void tick(const Agent& agent);
     void wake_in(Duration time) const;
 
     NotifySocket socket_;
-    ServiceReports reports_;
+    StatusReporter reporter_;
     Log& log_;
     int timer_ = -1;
-    bool said_alone_ = false;
+    bool warned_alone_ = false;
 };
 
 }  // namespace muster

@@ -29,8 +29,8 @@ public:
         if (limits_.rate == 0)
             return std::nullopt;
         // The token count is implicit. The bucket was empty at empty_at_ and has filled since.
-        const Duration most = per_token_ * std::max(1U, limits_.burst);
-        empty_at_ = started_ ? std::max(empty_at_, now - most) : now - most;
+        const Duration capacity = per_token_ * std::max(1U, limits_.burst);
+        empty_at_ = started_ ? std::max(empty_at_, now - capacity) : now - capacity;
         started_ = true;
         if (now - empty_at_ < per_token_)
             return per_token_ - (now - empty_at_);

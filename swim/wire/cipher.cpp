@@ -49,9 +49,9 @@ std::uint8_t* octets(std::span<char> bytes) {
 }
 
 template <class Aes>
-void begin(Aes& aes, BytesView nonce, BytesView authenticated) {
+void start_gcm(Aes& aes, BytesView nonce, BytesView aad) {
     Aes::set_nonce(&aes.context, nonce.size(), octets(nonce));
-    Aes::authenticate(&aes.context, authenticated.size(), octets(authenticated));
+    Aes::authenticate(&aes.context, aad.size(), octets(aad));
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ Cipher::Cipher(const Key& key) : key_(key), state_(std::make_unique<State>()) {
     std::visit([&](auto& aes) { aes.set_key(&aes.context, octets(key.bytes())); }, state_->aes);
 }
 
-std::span<const char> Cipher::tables() const {
+std::span<const char> Cipher::key_schedule() const {
     return {reinterpret_cast<const char*>(state_.get()), sizeof *state_};
 }
 
@@ -88,12 +88,12 @@ Cipher& Cipher::operator=(Cipher&& other) noexcept {
     return *this;
 }
 
-std::array<char, tag_size> Cipher::encrypt(const Nonce& nonce, BytesView authenticated,
+std::array<char, tag_size> Cipher::encrypt(const Nonce& nonce, BytesView aad,
                                            std::span<char> text) {
     std::array<char, tag_size> tag{};
     std::visit(
         [&](auto& aes) {
-            begin(aes, BytesView(nonce.data(), nonce.size()), authenticated);
+            start_gcm(aes, BytesView(nonce.data(), nonce.size()), aad);
             aes.encrypt(&aes.context, text.size(), octets(text), octets(text));
             aes.digest(&aes.context, tag.size(), octets(std::span(tag)));
         },
@@ -101,14 +101,14 @@ std::array<char, tag_size> Cipher::encrypt(const Nonce& nonce, BytesView authent
     return tag;
 }
 
-bool Cipher::decrypt(BytesView nonce, BytesView authenticated, BytesView ciphertext, BytesView tag,
+bool Cipher::decrypt(BytesView nonce, BytesView aad, BytesView ciphertext, BytesView tag,
                      std::span<char> text) {
     MUSTER_ASSERT(nonce.size() == nonce_size && tag.size() == tag_size &&
                   text.size() == ciphertext.size());
     std::array<char, tag_size> expected{};
     std::visit(
         [&](auto& aes) {
-            begin(aes, nonce, authenticated);
+            start_gcm(aes, nonce, aad);
             aes.decrypt(&aes.context, text.size(), octets(text), octets(ciphertext));
             aes.digest(&aes.context, expected.size(), octets(std::span(expected)));
         },

@@ -29,15 +29,14 @@ public:
     const Key& key() const { return key_; }
     // Returns the memory from which the key could be recovered, so that the caller can keep it out
     // of swap.
-    std::span<const char> tables() const;
+    std::span<const char> key_schedule() const;
 
     // Encrypts `text` in place. Returns the tag that authenticates it together with `aad`.
-    std::array<char, tag_size> encrypt(const Nonce& nonce, BytesView authenticated,
-                                       std::span<char> text);
+    std::array<char, tag_size> encrypt(const Nonce& nonce, BytesView aad, std::span<char> text);
     // Decrypts `ciphertext` into `text`. Returns false if the tag does not verify, in which case
     // the contents of `text` are unspecified.
     // REQUIRES: `text` has the size of `ciphertext` and does not overlap it.
-    bool decrypt(BytesView nonce, BytesView authenticated, BytesView ciphertext, BytesView tag,
+    bool decrypt(BytesView nonce, BytesView aad, BytesView ciphertext, BytesView tag,
                  std::span<char> text);
 
 private:

@@ -15,7 +15,7 @@ namespace {
 
 // ---- Encoding ----
 
-void begin(MessageType type, std::size_t fields, Bytes& out) {
+void begin_message(MessageType type, std::size_t fields, Bytes& out) {
     out.push_back(static_cast<char>(type));
     write_map(fields, out);
 }
@@ -35,7 +35,7 @@ void write_octets(BytesView key, BytesView value, Bytes& out) {
     write_bytes_or_nil(value, out);
 }
 
-std::size_t fields_of(const Source& source) {
+std::size_t field_count(const Source& source) {
     return std::size_t{!source.ip.empty()} + std::size_t{!source.node.empty()} +
            std::size_t{source.port != 0};
 }
@@ -53,12 +53,12 @@ void write(const Source& source, Bytes& out) {
 }
 
 // Suspect and Dead have the same fields.
-template <class Accusation>
-void write_accusation(MessageType type, const Accusation& accusation, Bytes& out) {
-    begin(type, 3, out);
-    write_text("From", accusation.from, out);
-    write("Incarnation", accusation.incarnation, out);
-    write_text("Node", accusation.node, out);
+template <class SuspectOrDead>
+void write_suspect_or_dead(MessageType type, const SuspectOrDead& message, Bytes& out) {
+    begin_message(type, 3, out);
+    write_text("From", message.from, out);
+    write("Incarnation", message.incarnation, out);
+    write_text("Node", message.node, out);
 }
 
 // ---- Decoding ----
@@ -213,7 +213,7 @@ struct Layout<CompressBody> {
 };
 
 // Returns the reader's error, prefixed with the names of the body and the field.
-Error trouble(const char* body, BytesView field, const MsgpackReader& in) {
+Error decode_error(const char* body, BytesView field, const MsgpackReader& in) {
     std::string text = body;
     if (!field.empty()) {
         text.append(" ").append(field);
@@ -234,14 +234,14 @@ Result<Message> decode_as(BytesView body, Scratch& scratch) {
 }  // namespace
 
 void encode(const Ping& ping, Bytes& out) {
-    begin(MessageType::Ping, 2 + fields_of(ping.source), out);
+    begin_message(MessageType::Ping, 2 + field_count(ping.source), out);
     write_text("Node", ping.node, out);
     write("SeqNo", ping.sequence, out);
     write(ping.source, out);
 }
 
 void encode(const IndirectPing& ping, Bytes& out) {
-    begin(MessageType::IndirectPing, 5 + fields_of(ping.source), out);
+    begin_message(MessageType::IndirectPing, 5 + field_count(ping.source), out);
     write_string("Nack", out);
     write_bool(ping.nack, out);
     write_text("Node", ping.node, out);
@@ -252,22 +252,22 @@ void encode(const IndirectPing& ping, Bytes& out) {
 }
 
 void encode(const Ack& ack, Bytes& out) {
-    begin(MessageType::Ack, 2, out);
+    begin_message(MessageType::Ack, 2, out);
     write_octets("Payload", ack.payload, out);
     write("SeqNo", ack.sequence, out);
 }
 
 void encode(const Nack& nack, Bytes& out) {
-    begin(MessageType::Nack, 1, out);
+    begin_message(MessageType::Nack, 1, out);
     write("SeqNo", nack.sequence, out);
 }
 
 void encode(const Suspect& suspect, Bytes& out) {
-    write_accusation(MessageType::Suspect, suspect, out);
+    write_suspect_or_dead(MessageType::Suspect, suspect, out);
 }
 
 void encode(const Alive& alive, Bytes& out) {
-    begin(MessageType::Alive, 6, out);
+    begin_message(MessageType::Alive, 6, out);
     write_octets("Addr", alive.ip, out);
     write("Incarnation", alive.incarnation, out);
     write_octets("Meta", alive.meta, out);
@@ -277,7 +277,7 @@ void encode(const Alive& alive, Bytes& out) {
 }
 
 void encode(const Dead& dead, Bytes& out) {
-    write_accusation(MessageType::Dead, dead, out);
+    write_suspect_or_dead(MessageType::Dead, dead, out);
 }
 
 void encode(const User& user, Bytes& out) {
@@ -286,13 +286,13 @@ void encode(const User& user, Bytes& out) {
 }
 
 void encode(const RemoteError& error, Bytes& out) {
-    begin(MessageType::Error, 1, out);
+    begin_message(MessageType::Error, 1, out);
     write_text("Error", error.text, out);
 }
 
 void encode_push_pull_header(bool join, std::size_t nodes, std::size_t user_state_size,
                              Bytes& out) {
-    begin(MessageType::PushPull, 3, out);
+    begin_message(MessageType::PushPull, 3, out);
     write_string("Join", out);
     write_bool(join, out);
     write("Nodes", nodes, out);
@@ -312,13 +312,13 @@ void encode(const NodeState& node, Bytes& out) {
 }
 
 void encode_stream_user(BytesView payload, Bytes& out) {
-    begin(MessageType::User, 1, out);
+    begin_message(MessageType::User, 1, out);
     write("UserMsgLen", payload.size(), out);
     out.append(payload);
 }
 
 void encode_compress_header(std::size_t lzw_size, Bytes& out) {
-    begin(MessageType::Compress, 2, out);
+    begin_message(MessageType::Compress, 2, out);
     write("Algo", lzw_algorithm, out);
     write_string("Buf", out);
     write_string_head(lzw_size, out);
@@ -329,7 +329,7 @@ Result<T> read_body(MsgpackReader& in) {
     T body;
     MsgpackReader::Container container;
     if (!in.read_container(container)) {
-        return trouble(Layout<T>::name, {}, in);
+        return decode_error(Layout<T>::name, {}, in);
     }
     const auto& fields = Layout<T>::fields;
     for (std::size_t i = 0; i < container.entries; ++i) {
@@ -337,7 +337,7 @@ Result<T> read_body(MsgpackReader& in) {
         if (container.is_map) {
             BytesView key;
             if (!in.read_string(key)) {
-                return trouble(Layout<T>::name, "key", in);
+                return decode_error(Layout<T>::name, "key", in);
             }
             field = std::find_if(std::begin(fields), std::end(fields),
                                  [key](const Field<T>& known) { return known.name == key; });
@@ -345,7 +345,7 @@ Result<T> read_body(MsgpackReader& in) {
         }
         if (field == nullptr ? !in.skip() : !field->read(in, body)) {
             const BytesView name = field == nullptr ? "unknown field" : field->name;
-            return trouble(Layout<T>::name, name, in);
+            return decode_error(Layout<T>::name, name, in);
         }
     }
     return body;

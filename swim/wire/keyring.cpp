@@ -9,9 +9,10 @@ namespace {
 
 constexpr std::string_view alphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::size_t group_text = 4;
-constexpr std::size_t group_bytes = 3;
-constexpr std::size_t largest_text = (max_key_size + group_bytes - 1) / group_bytes * group_text;
+constexpr std::size_t chars_per_group = 4;
+constexpr std::size_t bytes_per_group = 3;
+constexpr std::size_t max_base64_size =
+    (max_key_size + bytes_per_group - 1) / bytes_per_group * chars_per_group;
 
 Error not_base64() {
     return Error{"expected a key of 16, 24 or 32 bytes in base64, with its padding"};
@@ -20,37 +21,37 @@ Error not_base64() {
 // A minimal parser for the JSON array of a keyring file.
 class ArrayReader {
 public:
-    explicit ArrayReader(std::string_view text) : left_(text) {}
+    explicit ArrayReader(std::string_view text) : remaining_(text) {}
 
-    bool take(char c) {
+    bool consume(char c) {
         skip_space();
-        if (left_.empty() || left_.front() != c) {
+        if (remaining_.empty() || remaining_.front() != c) {
             return false;
         }
-        left_.remove_prefix(1);
+        remaining_.remove_prefix(1);
         return true;
     }
 
     // Reads a JSON string into `out`, unescaped. Returns false if the next token is not a string or
     // is longer than a base64 key.
-    bool take_string(Bytes& out) {
+    bool consume_string(Bytes& out) {
         out.clear();
-        if (!take('"')) {
+        if (!consume('"')) {
             return false;
         }
-        while (!left_.empty() && out.size() <= largest_text) {
-            char c = left_.front();
-            left_.remove_prefix(1);
+        while (!remaining_.empty() && out.size() <= max_base64_size) {
+            char c = remaining_.front();
+            remaining_.remove_prefix(1);
             if (c == '"') {
                 return true;
             }
             if (c == '\\') {
                 // "\/" is the only escape that a JSON writer uses for a base64 character.
-                if (left_.empty() || left_.front() != '/') {
+                if (remaining_.empty() || remaining_.front() != '/') {
                     return false;
                 }
                 c = '/';
-                left_.remove_prefix(1);
+                remaining_.remove_prefix(1);
             }
             out.push_back(c);
         }
@@ -59,15 +60,16 @@ public:
 
     bool at_end() {
         skip_space();
-        return left_.empty();
+        return remaining_.empty();
     }
 
 private:
     void skip_space() {
-        left_.remove_prefix(std::min(left_.find_first_not_of(" \t\r\n"), left_.size()));
+        remaining_.remove_prefix(
+            std::min(remaining_.find_first_not_of(" \t\r\n"), remaining_.size()));
     }
 
-    std::string_view left_;
+    std::string_view remaining_;
 };
 
 }  // namespace
@@ -94,22 +96,22 @@ Result<Key> Key::from_bytes(BytesView raw) {
 }
 
 Result<Key> Key::from_base64(std::string_view text) {
-    if (text.size() % group_text != 0 || text.size() > largest_text || text.empty()) {
+    if (text.size() % chars_per_group != 0 || text.size() > max_base64_size || text.empty()) {
         return not_base64();
     }
     const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-    std::array<char, largest_text / group_text * group_bytes> bytes{};
+    std::array<char, max_base64_size / chars_per_group * bytes_per_group> bytes{};
     std::size_t size = 0;
     std::uint32_t bits = 0;
     for (std::size_t i = 0; i < text.size(); ++i) {
         const std::size_t value = alphabet.find(text[i]);
-        const bool pads = i >= text.size() - padding;
-        if (value == std::string_view::npos && !pads) {
+        const bool is_padding = i >= text.size() - padding;
+        if (value == std::string_view::npos && !is_padding) {
             wipe(std::span(bytes));
             return not_base64();
         }
-        bits = bits << 6U | (pads ? 0U : static_cast<std::uint32_t>(value));
-        if (i % group_text == group_text - 1) {
+        bits = bits << 6U | (is_padding ? 0U : static_cast<std::uint32_t>(value));
+        if (i % chars_per_group == chars_per_group - 1) {
             for (unsigned shift = 24; shift != 0; shift -= 8) {
                 bytes[size++] = static_cast<char>(bits >> (shift - 8));
             }
@@ -123,15 +125,15 @@ Result<Key> Key::from_base64(std::string_view text) {
 
 std::string Key::base64() const {
     std::string text;
-    text.reserve(largest_text);
-    for (std::size_t i = 0; i < size_; i += group_bytes) {
-        const std::size_t held = std::min(group_bytes, size_ - i);
+    text.reserve(max_base64_size);
+    for (std::size_t i = 0; i < size_; i += bytes_per_group) {
+        const std::size_t count = std::min(bytes_per_group, size_ - i);
         std::uint32_t bits = 0;
-        for (std::size_t j = 0; j < group_bytes; ++j) {
-            bits = bits << 8U | (j < held ? octet(bytes_[i + j]) : 0U);
+        for (std::size_t j = 0; j < bytes_per_group; ++j) {
+            bits = bits << 8U | (j < count ? octet(bytes_[i + j]) : 0U);
         }
-        for (std::size_t j = 0; j < group_text; ++j) {
-            text.push_back(j <= held ? alphabet[bits >> (18U - 6U * j) & 63U] : '=');
+        for (std::size_t j = 0; j < chars_per_group; ++j) {
+            text.push_back(j <= count ? alphabet[bits >> (18U - 6U * j) & 63U] : '=');
         }
     }
     return text;
@@ -180,43 +182,43 @@ std::optional<Error> Keyring::remove(const Key& key) {
 }
 
 Result<Keyring> read_keyring(std::string_view text) {
-    if (text.size() > max_keyring_text) {
-        return Error{"the keyring: expected at most " + std::to_string(max_keyring_text) +
+    if (text.size() > max_keyring_file_size) {
+        return Error{"the keyring: expected at most " + std::to_string(max_keyring_file_size) +
                      " bytes, found more"};
     }
     Keyring ring;
     ArrayReader in(text);
     Bytes item;
-    item.reserve(largest_text + 1);
-    const auto refuse = [&item](std::string why) {
+    item.reserve(max_base64_size + 1);
+    const auto fail = [&item](std::string reason) {
         wipe(item);
-        return Error{"the keyring: " + std::move(why)};
+        return Error{"the keyring: " + std::move(reason)};
     };
-    if (!in.take('[')) {
-        return refuse("expected a JSON array of base64 strings");
+    if (!in.consume('[')) {
+        return fail("expected a JSON array of base64 strings");
     }
-    for (std::size_t number = 1; !in.take(']'); ++number) {
-        const std::string which = "key " + std::to_string(number) + ": ";
-        if (number > 1 && !in.take(',')) {
-            return refuse(which + "expected a comma before it, or the array's end");
+    for (std::size_t number = 1; !in.consume(']'); ++number) {
+        const std::string prefix = "key " + std::to_string(number) + ": ";
+        if (number > 1 && !in.consume(',')) {
+            return fail(prefix + "expected a comma before it, or the array's end");
         }
-        if (!in.take_string(item)) {
-            return refuse(which + "expected a base64 string between quotes");
+        if (!in.consume_string(item)) {
+            return fail(prefix + "expected a base64 string between quotes");
         }
         const Result<Key> key = Key::from_base64(item);
         if (!key) {
-            return refuse(which + key.error().text);
+            return fail(prefix + key.error().text);
         }
         if (const std::optional<Error> error = ring.install(*key)) {
-            return refuse(which + error->text);
+            return fail(prefix + error->text);
         }
     }
     wipe(item);
     if (!in.at_end()) {
-        return refuse("expected nothing after the array");
+        return fail("expected nothing after the array");
     }
     if (ring.empty()) {
-        return refuse("expected at least one key, found none");
+        return fail("expected at least one key, found none");
     }
     return ring;
 }
@@ -224,7 +226,7 @@ Result<Keyring> read_keyring(std::string_view text) {
 std::string write_keyring(const Keyring& ring) {
     std::string text;
     // Reserve up front. A reallocation would leave copies of the keys in freed memory.
-    text.reserve(max_keyring_text);
+    text.reserve(max_keyring_file_size);
     text += '[';
     const char* separator = "\n  \"";
     for (const Key& key : ring.keys()) {

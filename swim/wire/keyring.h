@@ -25,7 +25,7 @@ namespace muster::swim {
 inline constexpr std::size_t max_key_size = 32;
 // muster's own limit. An unauthenticated sender can force the agent to try every key.
 inline constexpr std::size_t max_keys = 32;
-inline constexpr std::size_t max_keyring_text = std::size_t{16} * 1024;  // bytes
+inline constexpr std::size_t max_keyring_file_size = std::size_t{16} * 1024;  // bytes
 
 // Zeroes memory that held a key. The compiler cannot optimize the write away.
 void wipe(std::span<char> memory);

@@ -17,11 +17,11 @@ namespace {
 
 constexpr unsigned clear_code = 256;
 constexpr unsigned end_code = 257;
-constexpr unsigned last_width = 12;
-constexpr unsigned table_end = 1U << last_width;
+constexpr unsigned max_width = 12;
+constexpr unsigned table_size = 1U << max_width;
 constexpr unsigned first_code = end_code + 1;
 // Go clears the table one entry before it is full.
-constexpr std::size_t codes_max = table_end - first_code;
+constexpr std::size_t max_codes = table_size - first_code;
 
 // Returns the width of the next code, given the number of codes written since the last clear.
 unsigned width_after(std::size_t codes) {
@@ -72,8 +72,8 @@ public:
 private:
     // Maps a code to its pair, prefix << 8 | next byte. Every emitted code is the prefix of one new
     // entry, so the prefixes also form the output sequence.
-    std::array<std::uint32_t, table_end> pairs_;
-    std::array<std::uint16_t, 4 * table_end> slots_;  // hash table from pair to code; 0 is free
+    std::array<std::uint32_t, table_size> pairs_;
+    std::array<std::uint16_t, 4 * table_size> slots_;  // hash table from pair to code; 0 is free
     std::size_t size_ = 0;
 };
 
@@ -87,7 +87,7 @@ Codes::Codes(BytesView& plain) {
     std::size_t defined = first_code;  // the code that the next new pair gets
     std::size_t prefix = octet(plain.front());
     const auto* byte = plain.begin() + 1;
-    for (; byte != plain.end() && defined < table_end; ++byte) {
+    for (; byte != plain.end() && defined < table_size; ++byte) {
         const std::size_t next = octet(*byte);
         const std::size_t pair = prefix << 8U | next;
         std::size_t at = prefix ^ (next * 0x9E3779B1U >> 16U & mask);
@@ -97,13 +97,13 @@ Codes::Codes(BytesView& plain) {
             code = slots_[at];
         }
         // A comparison with 0 would be compiled to a branch.
-        const std::size_t if_new = (code - 1) >> last_width;  // all ones if new, otherwise 0
+        const std::size_t new_mask = (code - 1) >> max_width;  // all ones if new, otherwise 0
         pairs_[defined] = static_cast<std::uint32_t>(pair);
-        slots_[at] = static_cast<std::uint16_t>(code | (defined & if_new));
-        defined += if_new & 1U;
+        slots_[at] = static_cast<std::uint16_t>(code | (defined & new_mask));
+        defined += new_mask & 1U;
         prefix = std::max(code, next);  // any code is greater than any byte
     }
-    if (defined < table_end) {
+    if (defined < table_size) {
         pairs_[defined++] = static_cast<std::uint32_t>(prefix << 8U);
     } else {
         --byte;  // this byte completed the last pair and also starts the next table
@@ -125,8 +125,8 @@ void lzw_compress(BytesView plain, Bytes& out) {
         for (written = 0; written < codes.size(); ++written) {
             bits.put(codes[written], width_after(written));
         }
-        if (written == codes_max) {
-            bits.put(clear_code, last_width);
+        if (written == max_codes) {
+            bits.put(clear_code, max_width);
             written = 0;
         }
     }
@@ -141,10 +141,10 @@ namespace {
 std::uint32_t bits_at(BytesView bytes, std::size_t at) {
     std::array<unsigned char, 4> word{};
     const char* const first = bytes.data() + at / 8;
-    if (const std::size_t left = bytes.size() - at / 8; left >= word.size()) {
+    if (const std::size_t remaining = bytes.size() - at / 8; remaining >= word.size()) {
         std::memcpy(word.data(), first, word.size());
     } else {
-        std::memcpy(word.data(), first, left);
+        std::memcpy(word.data(), first, remaining);
     }
     using Word = std::uint32_t;
     return (word[0] | Word{word[1]} << 8U | Word{word[2]} << 16U | Word{word[3]} << 24U) >> at % 8;
@@ -153,30 +153,30 @@ std::uint32_t bits_at(BytesView bytes, std::size_t at) {
 // A range of the output decoded so far. A table entry is always the previous code's string plus the
 // byte that followed it. That string is already in the output, so the entry stores only its
 // location.
-struct Stretch {
+struct OutputRange {
     std::uint32_t offset;
     std::uint32_t size;
 };
 
 // Short strings are copied in one chunk of this many bytes. Later codes overwrite the excess.
-constexpr std::size_t at_once = 16;
+constexpr std::size_t copy_chunk_size = 16;
 
 // Appends the decompressed data to `out`. Returns an error message, or an empty string on success.
 //
 // Whether a code is a literal and whether it starts on a byte boundary are both unpredictable. The
 // loop branches on neither, because half of those branches would be mispredicted.
 std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
-    std::array<Stretch, table_end> table;  // entries [258, next) are defined
-    std::fill_n(table.begin(), clear_code, Stretch{0, 1});
+    std::array<OutputRange, table_size> table;  // entries [258, next) are defined
+    std::fill_n(table.begin(), clear_code, OutputRange{0, 1});
     const std::size_t base = out.size();
-    std::size_t room = std::min(limit, 3 * compressed.size());
-    out.resize(base + room + at_once);
+    std::size_t capacity = std::min(limit, 3 * compressed.size());
+    out.resize(base + capacity + copy_chunk_size);
     char* plain = out.data() + base;
     std::size_t size = 0;      // bytes decoded so far
     unsigned next = end_code;  // the entry that the current code defines
-    Stretch last{};            // the previous code's string
+    OutputRange last{};        // the previous code's string
     for (std::size_t at = 0;;) {
-        const unsigned width = std::min(static_cast<unsigned>(std::bit_width(next)), last_width);
+        const unsigned width = std::min(static_cast<unsigned>(std::bit_width(next)), max_width);
         if (at + width > 8 * compressed.size()) {
             return "LZW: the stream ends without its end code";
         }
@@ -196,29 +196,29 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
         }
         // An encoder may continue with a full table instead of clearing it. No entries are added
         // then.
-        if (next < table_end) {
+        if (next < table_size) {
             table[next++] = {last.offset, last.size + 1};
         }
-        const Stretch source = table[code];
-        if (room - size < source.size) {
+        const OutputRange source = table[code];
+        if (capacity - size < source.size) {
             if (limit - size < source.size) {
                 return "LZW: the plaintext exceeds " + std::to_string(limit) + " bytes";
             }
-            room = std::min(limit, 2 * (size + source.size));
-            out.resize(base + room + at_once);
+            capacity = std::min(limit, 2 * (size + source.size));
+            out.resize(base + capacity + copy_chunk_size);
             plain = out.data() + base;
         }
         char* const end = plain + size;
         const char* const from = plain + source.offset;
         const std::uint32_t is_literal = 0U - static_cast<std::uint32_t>(code < clear_code);
         const std::uint32_t first = (code & is_literal) | (octet(*from) & ~is_literal);
-        if (source.size > at_once || code + 1 == next) {
+        if (source.size > copy_chunk_size || code + 1 == next) {
             // A code may refer to the entry that it defines. Its last byte is then the first byte
             // copied here.
             std::memcpy(end, from, source.size - 1);
             end[source.size - 1] = from[source.size - 1];
         } else {
-            std::memmove(end, from, at_once);
+            std::memmove(end, from, copy_chunk_size);
         }
         *end = static_cast<char>(first);
         last = {static_cast<std::uint32_t>(size), source.size};
@@ -231,10 +231,10 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
 Result<std::size_t> lzw_decompress(BytesView compressed, std::size_t limit, Bytes& out) {
     MUSTER_ASSERT(limit <= std::numeric_limits<std::uint32_t>::max());
     const std::size_t before = out.size();
-    std::string trouble = decode(compressed, limit, out);
-    if (!trouble.empty()) {
+    std::string error = decode(compressed, limit, out);
+    if (!error.empty()) {
         out.resize(before);
-        return Error{std::move(trouble)};
+        return Error{std::move(error)};
     }
     return out.size() - before;
 }

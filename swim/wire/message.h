@@ -139,7 +139,7 @@ struct NodeState {
 };
 
 // One side's full state in a push/pull (section 3.9).
-struct PushPull {
+struct PushPullMessage {
     bool join = false;
     std::vector<NodeState> nodes;
     BytesView user_state;
@@ -152,7 +152,7 @@ struct RemoteError {
 };
 
 // A request or response on a stream.
-using StreamMessage = std::variant<Ping, Ack, PushPull, User, RemoteError>;
+using StreamMessage = std::variant<Ping, Ack, PushPullMessage, User, RemoteError>;
 MessageType type_of(const StreamMessage& message);
 
 }  // namespace muster::swim

@@ -29,10 +29,10 @@ public:
     };
 
     // REQUIRES: `message` is a complete message whose type is in packet_messages.
-    void note(BytesView message) {
-        note(static_cast<MessageType>(octet(message.front())), message.size());
+    void record(BytesView message) {
+        record(static_cast<MessageType>(octet(message.front())), message.size());
     }
-    void note(MessageType type, std::size_t size) {
+    void record(MessageType type, std::size_t size) {
         Count& count = counts_[static_cast<std::size_t>(type) % counts_.size()];
         ++count.messages;
         count.bytes += size;

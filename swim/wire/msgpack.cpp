@@ -166,15 +166,15 @@ bool read_head(BytesView bytes, MsgpackHead& head) {
             return Progress::Bad;
         }
         const std::size_t size = head.size + payload_size(head);
-        const std::uint64_t owed = pending_ - 1 + children(head);
-        if (position_ + size + owed > limit_) {
+        const std::uint64_t still_pending = pending_ - 1 + children(head);
+        if (position_ + size + still_pending > limit_) {
             return Progress::TooLong;  // each pending value takes at least one byte
         }
         if (bytes.size() - position_ < size) {
             return Progress::More;
         }
         position_ += size;
-        pending_ = owed;
+        pending_ = still_pending;
     }
     return Progress::Done;
 }
@@ -182,9 +182,9 @@ bool read_head(BytesView bytes, MsgpackHead& head) {
 std::string MsgpackReader::reason() const {
     MUSTER_ASSERT(failed_);
     MsgpackHead head;
-    const bool whole = !truncated_ && read_head(bytes_.substr(position_), head);
+    const bool has_head = !truncated_ && read_head(bytes_.substr(position_), head);
     return std::string("expected ") + expected_ + ", found " +
-           (whole ? describe(head) : "the end of the bytes");
+           (has_head ? describe(head) : "the end of the bytes");
 }
 
 bool MsgpackReader::fail(const char* expected) {
@@ -193,7 +193,7 @@ bool MsgpackReader::fail(const char* expected) {
     return false;
 }
 
-bool MsgpackReader::cut_off(const char* expected) {
+bool MsgpackReader::fail_truncated(const char* expected) {
     truncated_ = true;
     return fail(expected);
 }
@@ -203,14 +203,14 @@ bool MsgpackReader::peek(Kinds kinds, const char* expected, MsgpackHead& head) {
         return false;
     }
     if (!read_head(bytes_.substr(position_), head)) {
-        return cut_off(expected);
+        return fail_truncated(expected);
     }
     return ((kinds | bit(Kind::Nil)) & bit(head.kind)) != 0 || fail(expected);
 }
 
-bool MsgpackReader::take_payload(const MsgpackHead& head, const char* expected, BytesView& value) {
+bool MsgpackReader::read_payload(const MsgpackHead& head, const char* expected, BytesView& value) {
     if (bytes_.size() - position_ - head.size < head.number) {
-        return cut_off(expected);
+        return fail_truncated(expected);
     }
     value = bytes_.substr(position_ + head.size, static_cast<std::size_t>(head.number));
     position_ += head.size + value.size();
@@ -251,7 +251,7 @@ bool MsgpackReader::read_array(std::size_t& elements) {
 [[gnu::flatten]] bool MsgpackReader::read_string(BytesView& value) {
     MsgpackHead head;
     return peek(bit(Kind::String) | bit(Kind::Binary), "a string", head) &&
-           take_payload(head, "a string", value);
+           read_payload(head, "a string", value);
 }
 
 [[gnu::flatten]] bool MsgpackReader::read_bytes(BytesView& value) {
@@ -260,7 +260,7 @@ bool MsgpackReader::read_array(std::size_t& elements) {
         return false;
     }
     if (head.kind != Kind::Array) {
-        return take_payload(head, "bytes", value);
+        return read_payload(head, "bytes", value);
     }
     if (scratch_->size() >= max_scratch) {
         return fail("bytes, and no more of them as arrays");
@@ -354,7 +354,7 @@ bool MsgpackReader::skip() {
     const auto progress = scanner.scan(bytes_.substr(position_));
     position_ += scanner.position();
     if (progress == MsgpackScanner::Progress::More) {
-        return cut_off("a value");
+        return fail_truncated("a value");
     }
     return progress == MsgpackScanner::Progress::Done || fail("a value");
 }

@@ -129,9 +129,9 @@ public:
 private:
     using Kinds = unsigned;  // bit set of MsgpackKind
     bool peek(Kinds kinds, const char* expected, MsgpackHead& head);
-    bool take_payload(const MsgpackHead& head, const char* expected, BytesView& value);
+    bool read_payload(const MsgpackHead& head, const char* expected, BytesView& value);
     bool fail(const char* expected);
-    bool cut_off(const char* expected);
+    bool fail_truncated(const char* expected);
 
     BytesView bytes_;
     Scratch* scratch_;

@@ -17,17 +17,17 @@ constexpr std::size_t crc_header_size = 5;
 
 // The capacity that is kept for reuse between packets. Buffers that an unusually large packet grew
 // beyond this are freed.
-constexpr std::size_t kept_messages = 256;
-constexpr std::size_t kept_plaintext = std::size_t{64} * 1024;
+constexpr std::size_t max_retained_messages = 256;
+constexpr std::size_t max_retained_plaintext = std::size_t{64} * 1024;
 
 // LZW does not pay off below this size. The wrapper and the clear and end codes take 16 bytes, each
 // new byte costs 9 bits, and a pair saves space only when it repeats. Pings and acks with a
 // coordinate (150 bytes) are below the threshold and never shrink. Trying to compress them would
 // dominate the cost of responding to a ping.
-constexpr std::size_t smallest_compressible = 160;
-constexpr std::size_t largest_compress_header = 32;
+constexpr std::size_t min_compressible_size = 160;
+constexpr std::size_t max_compress_header_size = 32;
 
-void append_big_endian32(std::uint32_t value, char* at) {
+void store_big_endian32(std::uint32_t value, char* at) {
     for (unsigned i = 0; i < 4; ++i) {
         at[i] = static_cast<char>(value >> (24U - 8U * i));
     }
@@ -44,13 +44,13 @@ std::uint32_t read_big_endian(BytesView bytes) {
 // Replaces out[from, end) with its compressed form if that is strictly smaller.
 void compress_tail(std::size_t from, Bytes& out) {
     const std::size_t plain_size = out.size() - from;
-    if (plain_size < smallest_compressible) {
+    if (plain_size < min_compressible_size) {
         return;
     }
     // Append the LZW data and its header after the plaintext, which avoids a second buffer.
     // Reserving first keeps the view of the plaintext valid.
     const std::size_t stream_at = out.size();
-    out.reserve(stream_at + lzw_bound(plain_size) + largest_compress_header);
+    out.reserve(stream_at + lzw_bound(plain_size) + max_compress_header_size);
     lzw_compress(BytesView(out).substr(from), out);
     const std::size_t header_at = out.size();
     const std::size_t stream_size = header_at - stream_at;
@@ -67,31 +67,31 @@ void compress_tail(std::size_t from, Bytes& out) {
 
 }  // namespace
 
-const char* to_string(Fault fault) {
-    switch (fault) {
-        case Fault::Empty:
+const char* to_string(RejectReason reason) {
+    switch (reason) {
+        case RejectReason::Empty:
             return "empty";
-        case Fault::UnknownType:
+        case RejectReason::UnknownType:
             return "unknown-type";
-        case Fault::Crc:
+        case RejectReason::Crc:
             return "crc";
-        case Fault::Compression:
+        case RejectReason::Compression:
             return "compression";
-        case Fault::Compound:
+        case RejectReason::Compound:
             return "compound";
-        case Fault::Nesting:
+        case RejectReason::Nesting:
             return "nesting";
-        case Fault::Body:
+        case RejectReason::Body:
             return "body";
-        case Fault::Label:
+        case RejectReason::Label:
             return "label";
-        case Fault::Decrypt:
+        case RejectReason::Decrypt:
             return "decrypt";
     }
     return "unknown";
 }
 
-struct PacketReader::Space {
+struct PacketReader::Buffers {
     Scratch scratch;
     // One buffer per compression wrapper in the packet. Messages point into the buffers, so they
     // are kept in a list and never move. The first buffer is reused for the next packet.
@@ -104,7 +104,7 @@ struct PacketReader::Space {
         scratch.clear();
         plaintexts.resize(1);
         plaintexts.front().clear();
-        if (plaintexts.front().capacity() > kept_plaintext) {
+        if (plaintexts.front().capacity() > max_retained_plaintext) {
             plaintexts.front().shrink_to_fit();
         }
         plaintexts_used = 0;
@@ -117,26 +117,26 @@ struct PacketReader::Space {
     }
 };
 
-PacketReader::PacketReader() : space_(std::make_unique<Space>()) {}
+PacketReader::PacketReader() : buffers_(std::make_unique<Buffers>()) {}
 PacketReader::~PacketReader() = default;
 
-void PacketReader::open(BytesView packet) {
+void PacketReader::decode(BytesView packet) {
     messages_.clear();
-    if (messages_.capacity() > kept_messages) {
+    if (messages_.capacity() > max_retained_messages) {
         messages_.shrink_to_fit();
     }
-    faults_.clear();
-    space_->clear();
+    errors_.clear();
+    buffers_->clear();
 
     // A CRC wrapper is valid only in the outermost position (section 1.3). Anywhere deeper, type 12
     // is an unknown type.
     if (packet.size() >= crc_header_size &&
         octet(packet[0]) == static_cast<std::uint8_t>(MessageType::Crc)) {
-        const std::uint32_t claimed = read_big_endian(packet.substr(1, 4));
+        const std::uint32_t expected_crc = read_big_endian(packet.substr(1, 4));
         packet.remove_prefix(crc_header_size);
-        if (crc32(packet) != claimed) {
-            fault(Fault::Crc, "crc: the checksum does not match the " +
-                                  std::to_string(packet.size()) + " bytes after it");
+        if (crc32(packet) != expected_crc) {
+            add_error(RejectReason::Crc, "crc: the checksum does not match the " +
+                                             std::to_string(packet.size()) + " bytes after it");
             return;
         }
     }
@@ -144,24 +144,25 @@ void PacketReader::open(BytesView packet) {
 }
 
 void PacketReader::dispatch(BytesView message, std::size_t depth) {
-    if (space_->parts_left == 0) {
+    if (buffers_->parts_left == 0) {
         return;
     }
-    if (--space_->parts_left == 0) {
-        fault(Fault::Nesting, "packet: expected at most " + std::to_string(max_packet_parts) +
-                                  " messages and wrappers, found more");
+    if (--buffers_->parts_left == 0) {
+        add_error(RejectReason::Nesting, "packet: expected at most " +
+                                             std::to_string(max_packet_parts) +
+                                             " messages and wrappers, found more");
         return;
     }
     if (message.empty()) {
-        fault(Fault::Empty, "expected a message, found no bytes");
+        add_error(RejectReason::Empty, "expected a message, found no bytes");
         return;
     }
     switch (static_cast<MessageType>(octet(message[0]))) {
         case MessageType::Compound:
-            open_compound(message.substr(1), depth + 1);
+            decode_compound(message.substr(1), depth + 1);
             return;
         case MessageType::Compress:
-            open_compressed(message.substr(1), depth + 1);
+            decode_compressed(message.substr(1), depth + 1);
             return;
         case MessageType::Ping:
         case MessageType::IndirectPing:
@@ -173,27 +174,28 @@ void PacketReader::dispatch(BytesView message, std::size_t depth) {
         case MessageType::Nack:
             break;
         default:
-            fault(Fault::UnknownType, "expected the type of a packet message, found " +
-                                          std::to_string(octet(message[0])));
+            add_error(RejectReason::UnknownType, "expected the type of a packet message, found " +
+                                                     std::to_string(octet(message[0])));
             return;
     }
-    auto decoded = decode_message(message, space_->scratch);
+    auto decoded = decode_message(message, buffers_->scratch);
     if (decoded) {
-        counts_.note(message);
+        counts_.record(message);
         messages_.push_back(*std::move(decoded));
     } else {
-        fault(Fault::Body, decoded.error().text);
+        add_error(RejectReason::Body, decoded.error().text);
     }
 }
 
-void PacketReader::open_compound(BytesView body, std::size_t depth) {
+void PacketReader::decode_compound(BytesView body, std::size_t depth) {
     if (depth > max_nesting) {
-        fault(Fault::Nesting, "compound: expected at most " + std::to_string(max_nesting) +
-                                  " wrappers around a message");
+        add_error(RejectReason::Nesting, "compound: expected at most " +
+                                             std::to_string(max_nesting) +
+                                             " wrappers around a message");
         return;
     }
     if (body.empty() || body.size() - 1 < 2 * std::size_t{octet(body[0])}) {
-        fault(Fault::Compound, "compound: the count or the lengths are cut off");
+        add_error(RejectReason::Compound, "compound: the count or the lengths are cut off");
         return;
     }
     const std::size_t count = octet(body[0]);
@@ -202,8 +204,8 @@ void PacketReader::open_compound(BytesView body, std::size_t depth) {
     for (std::size_t i = 0; i < count; ++i) {
         const std::size_t size = read_big_endian(sizes.substr(2 * i, 2));
         if (size > parts.size()) {
-            fault(Fault::Compound, "compound: " + std::to_string(count - i) + " of " +
-                                       std::to_string(count) + " parts are cut off");
+            add_error(RejectReason::Compound, "compound: " + std::to_string(count - i) + " of " +
+                                                  std::to_string(count) + " parts are cut off");
             return;
         }
         dispatch(parts.substr(0, size), depth);
@@ -211,37 +213,38 @@ void PacketReader::open_compound(BytesView body, std::size_t depth) {
     }
 }
 
-void PacketReader::open_compressed(BytesView body, std::size_t depth) {
+void PacketReader::decode_compressed(BytesView body, std::size_t depth) {
     if (depth > max_nesting) {
-        fault(Fault::Nesting, "compress: expected at most " + std::to_string(max_nesting) +
-                                  " wrappers around a message");
+        add_error(RejectReason::Nesting, "compress: expected at most " +
+                                             std::to_string(max_nesting) +
+                                             " wrappers around a message");
         return;
     }
-    MsgpackReader in(body, space_->scratch);
+    MsgpackReader in(body, buffers_->scratch);
     const auto compressed = read_body<CompressBody>(in);
     if (!compressed) {
-        fault(Fault::Body, compressed.error().text);
+        add_error(RejectReason::Body, compressed.error().text);
         return;
     }
     if (compressed->algorithm != lzw_algorithm) {
-        fault(Fault::Compression,
-              "compress Algo: expected 0, found " + std::to_string(compressed->algorithm));
+        add_error(RejectReason::Compression,
+                  "compress Algo: expected 0, found " + std::to_string(compressed->algorithm));
         return;
     }
-    Bytes& plaintext = space_->next_plaintext();
-    const auto size = lzw_decompress(compressed->buffer, space_->decompressed_left, plaintext);
+    Bytes& plaintext = buffers_->next_plaintext();
+    const auto size = lzw_decompress(compressed->buffer, buffers_->decompressed_left, plaintext);
     // A failed decompression uses up the remaining budget, because it may have done that much work.
     // Only an attacker would send further compressed parts in the same packet.
-    space_->decompressed_left -= size ? *size : space_->decompressed_left;
+    buffers_->decompressed_left -= size ? *size : buffers_->decompressed_left;
     if (!size) {
-        fault(Fault::Compression, "compress Buf: " + size.error().text);
+        add_error(RejectReason::Compression, "compress Buf: " + size.error().text);
         return;
     }
     dispatch(plaintext, depth);
 }
 
-void PacketReader::fault(Fault fault, std::string detail) {
-    faults_.push_back({fault, std::move(detail)});
+void PacketReader::add_error(RejectReason reason, std::string detail) {
+    errors_.push_back({reason, std::move(detail)});
 }
 
 void frame_packet(std::span<const BytesView> parts, Framing framing, Bytes& out) {
@@ -269,7 +272,7 @@ void frame_packet(std::span<const BytesView> parts, Framing framing, Bytes& out)
         compress_tail(content, out);
     }
     if (framing.crc) {
-        append_big_endian32(crc32(BytesView(out).substr(content)), out.data() + start + 1);
+        store_big_endian32(crc32(BytesView(out).substr(content)), out.data() + start + 1);
     }
 }
 

@@ -21,7 +21,7 @@
 namespace muster::swim {
 
 // Why a packet or stream, or a part of one, was rejected. Rejections are counted by reason.
-enum class Fault : std::uint8_t {
+enum class RejectReason : std::uint8_t {
     Empty,        // no bytes where a message was expected
     UnknownType,  // a type that is unknown or not allowed in this position
     Crc,          // checksum mismatch
@@ -32,12 +32,12 @@ enum class Fault : std::uint8_t {
     Label,        // missing, unexpected or different label (see seal.h)
     Decrypt,      // no key matches, or plaintext where encryption is required (see seal.h)
 };
-inline constexpr std::size_t fault_count = 9;
+inline constexpr std::size_t reject_reason_count = 9;
 // Returns the name that `muster info` shows: "crc", "compression", ...
-const char* to_string(Fault fault);
+const char* to_string(RejectReason reason);
 
-struct PacketFault {
-    Fault fault;
+struct PacketError {
+    RejectReason reason;
     std::string detail;  // the field, what was expected and what was found
 };
 
@@ -61,24 +61,24 @@ public:
     // label and encryption must already have been removed. messages() and errors() stay valid until
     // the next call, provided that `packet` does. In the steady state, valid uncompressed packets
     // cause no allocation.
-    void open(BytesView packet);
+    void decode(BytesView packet);
 
     std::span<const Message> messages() const { return messages_; }
-    std::span<const PacketFault> faults() const { return faults_; }
+    std::span<const PacketError> errors() const { return errors_; }
     // Returns the totals over all packets decoded so far.
     const MessageCounts& counts() const { return counts_; }
 
 private:
     void dispatch(BytesView message, std::size_t depth);
-    void open_compound(BytesView body, std::size_t depth);
-    void open_compressed(BytesView body, std::size_t depth);
-    void fault(Fault fault, std::string detail);
+    void decode_compound(BytesView body, std::size_t depth);
+    void decode_compressed(BytesView body, std::size_t depth);
+    void add_error(RejectReason reason, std::string detail);
 
     std::vector<Message> messages_;
-    std::vector<PacketFault> faults_;
+    std::vector<PacketError> errors_;
     MessageCounts counts_;
-    struct Space;  // decompression buffers and decoder scratch space
-    std::unique_ptr<Space> space_;
+    struct Buffers;  // decompression buffers and decoder scratch space
+    std::unique_ptr<Buffers> buffers_;
 };
 
 struct Framing {

@@ -16,9 +16,9 @@ constexpr std::uint8_t unpadded = 1;
 constexpr std::size_t block_size = 16;
 
 // The plaintext buffer is freed if an unusually large packet grew it beyond this.
-constexpr std::size_t kept_plain = std::size_t{16} * 1024;
+constexpr std::size_t max_retained_decrypted = std::size_t{16} * 1024;
 
-bool begins_label(BytesView bytes) {
+bool starts_with_label(BytesView bytes) {
     return !bytes.empty() && octet(bytes[0]) == static_cast<std::uint8_t>(MessageType::Label);
 }
 
@@ -26,13 +26,13 @@ bool begins_label(BytesView bytes) {
 
 Opened open_label(BytesView datagram, BytesView label) {
     BytesView found;
-    if (begins_label(datagram)) {
+    if (starts_with_label(datagram)) {
         if (datagram.size() < label_header_size) {
-            return {{}, Fault::Label};
+            return {{}, RejectReason::Label};
         }
         const std::size_t size = octet(datagram[1]);
         if (size == 0 || datagram.size() - label_header_size < size) {
-            return {{}, Fault::Label};
+            return {{}, RejectReason::Label};
         }
         found = datagram.substr(label_header_size, size);
         datagram.remove_prefix(label_header_size + size);
@@ -40,7 +40,7 @@ Opened open_label(BytesView datagram, BytesView label) {
     // Reject any mismatch, including a label on only one side. Labels keep two clusters on the same
     // network from merging.
     if (found != label) {
-        return {{}, Fault::Label};
+        return {{}, RejectReason::Label};
     }
     return {datagram, std::nullopt};
 }
@@ -55,28 +55,28 @@ void write_label(BytesView label, Bytes& out) {
     out.append(label);
 }
 
-StreamLabel read_stream_label(BytesView first, BytesView label) {
-    constexpr StreamLabel more{true, 0, std::nullopt};
-    constexpr StreamLabel refused{false, 0, Fault::Label};
-    if (first.empty()) {
-        return more;
+StreamLabel read_stream_label(BytesView prefix, BytesView label) {
+    constexpr StreamLabel need_more{true, 0, std::nullopt};
+    constexpr StreamLabel rejected{false, 0, RejectReason::Label};
+    if (prefix.empty()) {
+        return need_more;
     }
-    if (!begins_label(first)) {
-        return label.empty() ? StreamLabel{} : refused;
+    if (!starts_with_label(prefix)) {
+        return label.empty() ? StreamLabel{} : rejected;
     }
     if (label.empty()) {
-        return refused;
+        return rejected;
     }
-    if (first.size() < label_header_size) {
-        return more;
+    if (prefix.size() < label_header_size) {
+        return need_more;
     }
     // Reject at the first byte that differs, without waiting for the rest of the label.
-    const BytesView found = first.substr(label_header_size, label.size());
-    if (octet(first[1]) != label.size() || found != label.substr(0, found.size())) {
-        return refused;
+    const BytesView found = prefix.substr(label_header_size, label.size());
+    if (octet(prefix[1]) != label.size() || found != label.substr(0, found.size())) {
+        return rejected;
     }
     if (found.size() < label.size()) {
-        return more;
+        return need_more;
     }
     return {false, label_header_size + label.size(), std::nullopt};
 }
@@ -113,10 +113,10 @@ void Seal::seal_packet(BytesView packet, const Nonce& nonce, Bytes& out) {
 
 Opened Seal::open_packet(BytesView datagram) {
     Opened opened = open_label(datagram, label_);
-    if (opened.fault || !has_keys()) {
+    if (opened.reject_reason || !has_keys()) {
         return opened;
     }
-    if (plain_.capacity() > kept_plain) {
+    if (plain_.capacity() > max_retained_decrypted) {
         Bytes().swap(plain_);
     }
     if (open(opened.content, label_, plain_)) {
@@ -126,7 +126,7 @@ Opened Seal::open_packet(BytesView datagram) {
     // plaintext. Decryption must be tried first, because a plaintext ping starts with the same byte
     // as an encrypted packet (section 12, item 23).
     if (requires_encryption()) {
-        return {{}, Fault::Decrypt};
+        return {{}, RejectReason::Decrypt};
     }
     return opened;
 }
@@ -137,36 +137,36 @@ void Seal::seal_stream(BytesView message, const Nonce& nonce, Bytes& out) {
         return;
     }
     const std::size_t length = seal_overhead + message.size();
-    Bytes authenticated;
-    authenticated.reserve(sealed_stream_header + label_.size());
-    authenticated.push_back(static_cast<char>(MessageType::Encrypt));
+    Bytes aad;
+    aad.reserve(sealed_stream_header + label_.size());
+    aad.push_back(static_cast<char>(MessageType::Encrypt));
     for (unsigned shift = 32; shift != 0; shift -= 8) {
-        authenticated.push_back(static_cast<char>(length >> (shift - 8)));
+        aad.push_back(static_cast<char>(length >> (shift - 8)));
     }
     out.reserve(out.size() + sealed_stream_header + length);
-    out.append(authenticated);
-    authenticated.append(label_);
-    seal(message, nonce, authenticated, out);
+    out.append(aad);
+    aad.append(label_);
+    seal(message, nonce, aad, out);
 }
 
 bool Seal::open_stream(BytesView header, BytesView payload, Bytes& out) {
     MUSTER_ASSERT(header.size() == sealed_stream_header);
-    Bytes authenticated(header);
-    authenticated.append(label_);
-    return open(payload, authenticated, out);
+    Bytes aad(header);
+    aad.append(label_);
+    return open(payload, aad, out);
 }
 
-void Seal::seal(BytesView plain, const Nonce& nonce, BytesView authenticated, Bytes& out) {
+void Seal::seal(BytesView plain, const Nonce& nonce, BytesView aad, Bytes& out) {
     out.push_back(static_cast<char>(unpadded));
     out.append(nonce.data(), nonce.size());
     const std::size_t text_at = out.size();
     out.append(plain);
-    const auto tag = ciphers_.front().encrypt(nonce, authenticated,
-                                              std::span(out.data() + text_at, plain.size()));
+    const auto tag =
+        ciphers_.front().encrypt(nonce, aad, std::span(out.data() + text_at, plain.size()));
     out.append(tag.data(), tag.size());
 }
 
-bool Seal::open(BytesView payload, BytesView authenticated, Bytes& out) {
+bool Seal::open(BytesView payload, BytesView aad, Bytes& out) {
     if (payload.size() < seal_overhead || octet(payload[0]) > unpadded) {
         return false;
     }
@@ -178,10 +178,10 @@ bool Seal::open(BytesView payload, BytesView authenticated, Bytes& out) {
         return false;
     }
     out.resize(ciphertext.size());
-    const auto fits = [&](Cipher& cipher) {
-        return cipher.decrypt(nonce, authenticated, ciphertext, tag, std::span(out));
+    const auto decrypts = [&](Cipher& cipher) {
+        return cipher.decrypt(nonce, aad, ciphertext, tag, std::span(out));
     };
-    if (std::none_of(ciphers_.begin(), ciphers_.end(), fits)) {
+    if (std::none_of(ciphers_.begin(), ciphers_.end(), decrypts)) {
         out.clear();
         return false;
     }

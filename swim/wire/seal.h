@@ -30,7 +30,7 @@ inline constexpr std::size_t max_label = 255;
 
 struct Opened {
     BytesView content;  // the data inside the label header and the encryption
-    std::optional<Fault> fault;
+    std::optional<RejectReason> reject_reason;
 };
 
 // Strips the label header from a datagram. Rejects the datagram unless its label equals `label`. A
@@ -45,11 +45,11 @@ void write_label(BytesView label, Bytes& out);
 // label is configured. `size` is the size of that header, or 0 if there is none. `need_more` is set
 // if the input is too short to decide.
 struct StreamLabel {
-    bool more = false;
+    bool need_more = false;
     std::size_t size = 0;
-    std::optional<Fault> fault;
+    std::optional<RejectReason> reject_reason;
 };
-StreamLabel read_stream_label(BytesView first, BytesView label);
+StreamLabel read_stream_label(BytesView prefix, BytesView label);
 
 // ---- Encryption ----
 
@@ -101,8 +101,8 @@ public:
     bool open_stream(BytesView header, BytesView payload, Bytes& out);
 
 private:
-    void seal(BytesView plain, const Nonce& nonce, BytesView authenticated, Bytes& out);
-    bool open(BytesView payload, BytesView authenticated, Bytes& out);
+    void seal(BytesView plain, const Nonce& nonce, BytesView aad, Bytes& out);
+    bool open(BytesView payload, BytesView aad, Bytes& out);
 
     Bytes label_;
     Verify verify_;

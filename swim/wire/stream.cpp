@@ -14,7 +14,7 @@ namespace muster::swim {
 namespace {
 
 // Returns an error message if `value` is outside [0, limit], or an empty string otherwise.
-std::string over_limit(const char* field, std::int64_t value, std::size_t limit) {
+std::string check_limit(const char* field, std::int64_t value, std::size_t limit) {
     if (value >= 0 && static_cast<std::uint64_t>(value) <= limit) {
         return {};
     }
@@ -45,27 +45,27 @@ struct StreamDecoder::State {
     std::size_t raw_size = 0;
 
     StreamMessage message;
-    StreamFault trouble{};
+    StreamError error{};
 
     void advance();
-    void fail(Fault fault, std::string detail, bool outer = false);
+    void fail(RejectReason reason, std::string detail, bool outer = false);
     bool scan_body(const char* what);
     template <class T>
     std::optional<T> read(BytesView bytes, bool outer = false);
 
-    void take_type();
-    void take_body();
+    void parse_type();
+    void parse_body();
     template <class T>
-    void take_message(BytesView body);
-    void take_push_pull_header(BytesView body);
-    void take_user_header(BytesView body);
-    void take_nodes();
-    void take_raw();
-    void take_compressed(BytesView body);
+    void parse_message(BytesView body);
+    void parse_push_pull_header(BytesView body);
+    void parse_user_header(BytesView body);
+    void parse_nodes();
+    void parse_raw();
+    void parse_compressed(BytesView body);
 };
 
-void StreamDecoder::State::fail(Fault fault, std::string detail, bool outer) {
-    trouble = {fault, std::move(detail), outer};
+void StreamDecoder::State::fail(RejectReason reason, std::string detail, bool outer) {
+    error = {reason, std::move(detail), outer};
     phase = Phase::Failed;
 }
 
@@ -76,16 +76,16 @@ void StreamDecoder::State::advance() {
         before = phase;
         switch (phase) {
             case Phase::Type:
-                take_type();
+                parse_type();
                 break;
             case Phase::Body:
-                take_body();
+                parse_body();
                 break;
             case Phase::Nodes:
-                take_nodes();
+                parse_nodes();
                 break;
             case Phase::Raw:
-                take_raw();
+                parse_raw();
                 break;
             case Phase::Done:
             case Phase::Failed:
@@ -94,7 +94,7 @@ void StreamDecoder::State::advance() {
     } while (phase != before);
 }
 
-void StreamDecoder::State::take_type() {
+void StreamDecoder::State::parse_type() {
     if (buffer.empty()) {
         return;
     }
@@ -113,11 +113,11 @@ void StreamDecoder::State::take_type() {
                 phase = Phase::Body;
                 return;
             }
-            fail(Fault::Nesting, "compress: expected one level of compression, found two");
+            fail(RejectReason::Nesting, "compress: expected one level of compression, found two");
             return;
         case MessageType::Encrypt:
             if (!inside_compression) {
-                fail(Fault::Decrypt,
+                fail(RejectReason::Decrypt,
                      "the peer encrypts its streams, and this agent has no key (give it the "
                      "cluster's keyring)",
                      /*outer=*/true);
@@ -127,7 +127,7 @@ void StreamDecoder::State::take_type() {
         default:
             break;
     }
-    fail(Fault::UnknownType,
+    fail(RejectReason::UnknownType,
          "expected the type of a stream message, found " + std::to_string(octet(buffer[0])));
 }
 
@@ -139,13 +139,13 @@ bool StreamDecoder::State::scan_body(const char* what) {
         case MsgpackScanner::Progress::More:
             return false;
         case MsgpackScanner::Progress::Bad:
-            fail(Fault::Body,
+            fail(RejectReason::Body,
                  std::string(what) + ": expected msgpack, found the reserved byte 0xC1");
             return false;
         case MsgpackScanner::Progress::TooLong:
-            fail(Fault::Body, std::string(what) + ": expected a stream of at most " +
-                                  std::to_string(max_stream_size) +
-                                  " bytes, found a claim of more");
+            fail(RejectReason::Body, std::string(what) + ": expected a stream of at most " +
+                                         std::to_string(max_stream_size) +
+                                         " bytes, found a claim of more");
             return false;
     }
     return false;
@@ -156,13 +156,13 @@ std::optional<T> StreamDecoder::State::read(BytesView bytes, bool outer) {
     MsgpackReader in(bytes, scratch);
     auto body = read_body<T>(in);
     if (!body) {
-        fail(Fault::Body, body.error().text, outer);
+        fail(RejectReason::Body, body.error().text, outer);
         return std::nullopt;
     }
     return *std::move(body);
 }
 
-void StreamDecoder::State::take_body() {
+void StreamDecoder::State::parse_body() {
     if (!scan_body("stream")) {
         return;
     }
@@ -170,46 +170,46 @@ void StreamDecoder::State::take_body() {
     position += body.size();
     switch (type) {
         case MessageType::Ping:
-            take_message<Ping>(body);
+            parse_message<Ping>(body);
             return;
         case MessageType::Ack:
-            take_message<Ack>(body);
+            parse_message<Ack>(body);
             return;
         case MessageType::Error:
-            take_message<RemoteError>(body);
+            parse_message<RemoteError>(body);
             return;
         case MessageType::PushPull:
-            take_push_pull_header(body);
+            parse_push_pull_header(body);
             return;
         case MessageType::User:
-            take_user_header(body);
+            parse_user_header(body);
             return;
         default:
             MUSTER_ASSERT(type == MessageType::Compress);
-            take_compressed(body);
+            parse_compressed(body);
     }
 }
 
 template <class T>
-void StreamDecoder::State::take_message(BytesView body) {
+void StreamDecoder::State::parse_message(BytesView body) {
     if (auto decoded = read<T>(body)) {
         message = *decoded;
         phase = Phase::Done;
     }
 }
 
-void StreamDecoder::State::take_push_pull_header(BytesView body) {
+void StreamDecoder::State::parse_push_pull_header(BytesView body) {
     const auto read_header = read<PushPullHeader>(body);
     if (!read_header) {
         return;
     }
     header = *read_header;
-    std::string over = over_limit("pushPull Nodes", header.nodes, max_push_pull_nodes);
-    if (over.empty()) {
-        over = over_limit("pushPull UserStateLen", header.user_state_size, max_user_state);
+    std::string limit_error = check_limit("pushPull Nodes", header.nodes, max_push_pull_nodes);
+    if (limit_error.empty()) {
+        limit_error = check_limit("pushPull UserStateLen", header.user_state_size, max_user_state);
     }
-    if (!over.empty()) {
-        fail(Fault::Body, std::move(over));
+    if (!limit_error.empty()) {
+        fail(RejectReason::Body, std::move(limit_error));
         return;
     }
     raw_size = static_cast<std::size_t>(header.user_state_size);
@@ -218,21 +218,21 @@ void StreamDecoder::State::take_push_pull_header(BytesView body) {
     phase = Phase::Nodes;
 }
 
-void StreamDecoder::State::take_user_header(BytesView body) {
+void StreamDecoder::State::parse_user_header(BytesView body) {
     const auto read_header = read<StreamUserHeader>(body);
     if (!read_header) {
         return;
     }
-    std::string over = over_limit("user UserMsgLen", read_header->size, max_stream_user);
-    if (!over.empty()) {
-        fail(Fault::Body, std::move(over));
+    std::string limit_error = check_limit("user UserMsgLen", read_header->size, max_stream_user);
+    if (!limit_error.empty()) {
+        fail(RejectReason::Body, std::move(limit_error));
         return;
     }
     raw_size = static_cast<std::size_t>(read_header->size);
     phase = Phase::Raw;
 }
 
-void StreamDecoder::State::take_nodes() {
+void StreamDecoder::State::parse_nodes() {
     while (nodes_complete < static_cast<std::size_t>(header.nodes)) {
         if (!scan_body("node state")) {
             return;
@@ -244,7 +244,7 @@ void StreamDecoder::State::take_nodes() {
     phase = Phase::Raw;
 }
 
-void StreamDecoder::State::take_raw() {
+void StreamDecoder::State::parse_raw() {
     if (buffer.size() - position < raw_size) {
         return;
     }
@@ -255,29 +255,30 @@ void StreamDecoder::State::take_raw() {
         return;
     }
     // All node states have arrived, so it is safe to reserve memory for the declared count.
-    PushPull exchange{header.join, {}, raw};
-    exchange.nodes.reserve(nodes_complete);
+    PushPullMessage push_pull{header.join, {}, raw};
+    push_pull.nodes.reserve(nodes_complete);
     MsgpackReader in(BytesView(buffer).substr(nodes_at, position - nodes_at), scratch);
     for (std::size_t i = 0; i < nodes_complete; ++i) {
         auto node = read_body<NodeState>(in);
         if (!node) {
-            fail(Fault::Body, "pushPull: of " + std::to_string(nodes_complete) + " nodes number " +
-                                  std::to_string(i + 1) + ": " + node.error().text);
+            fail(RejectReason::Body, "pushPull: of " + std::to_string(nodes_complete) +
+                                         " nodes number " + std::to_string(i + 1) + ": " +
+                                         node.error().text);
             return;
         }
-        exchange.nodes.push_back(*node);
+        push_pull.nodes.push_back(*node);
     }
-    message = std::move(exchange);
+    message = std::move(push_pull);
     phase = Phase::Done;
 }
 
-void StreamDecoder::State::take_compressed(BytesView body) {
+void StreamDecoder::State::parse_compressed(BytesView body) {
     const auto compressed = read<CompressBody>(body, /*outer=*/true);
     if (!compressed) {
         return;
     }
     if (compressed->algorithm != lzw_algorithm) {
-        fail(Fault::Compression,
+        fail(RejectReason::Compression,
              "compress Algo: expected 0, found " + std::to_string(compressed->algorithm),
              /*outer=*/true);
         return;
@@ -285,11 +286,12 @@ void StreamDecoder::State::take_compressed(BytesView body) {
     Bytes plaintext;
     const auto size = lzw_decompress(compressed->buffer, max_decompressed, plaintext);
     if (!size) {
-        fail(Fault::Compression, "compress Buf: " + size.error().text, /*outer=*/true);
+        fail(RejectReason::Compression, "compress Buf: " + size.error().text, /*outer=*/true);
         return;
     }
     if (*size == 0) {
-        fail(Fault::Empty, "compress Buf: expected a message, found no bytes", /*outer=*/true);
+        fail(RejectReason::Empty, "compress Buf: expected a message, found no bytes",
+             /*outer=*/true);
         return;
     }
     // Restart the state machine on the decompressed data, which must contain a complete message.
@@ -301,7 +303,7 @@ void StreamDecoder::State::take_compressed(BytesView body) {
     phase = Phase::Type;
     advance();
     if (phase != Phase::Done && phase != Phase::Failed) {
-        fail(Fault::Body, "stream: the compressed message is cut off");
+        fail(RejectReason::Body, "stream: the compressed message is cut off");
     }
 }
 
@@ -317,8 +319,9 @@ StreamDecoder::Progress StreamDecoder::feed(BytesView bytes) {
         state.advance();
         if (state.phase != State::Phase::Done && state.phase != State::Phase::Failed &&
             state.buffer.size() > max_stream_size) {
-            state.fail(Fault::Body, "stream: expected at most " + std::to_string(max_stream_size) +
-                                        " bytes, found more");
+            state.fail(RejectReason::Body, "stream: expected at most " +
+                                               std::to_string(max_stream_size) +
+                                               " bytes, found more");
         }
     }
     if (state.phase == State::Phase::Done) {
@@ -332,9 +335,9 @@ const StreamMessage& StreamDecoder::message() const {
     return state_->message;
 }
 
-const StreamFault& StreamDecoder::fault() const {
+const StreamError& StreamDecoder::error() const {
     MUSTER_ASSERT(state_->phase == State::Phase::Failed);
-    return state_->trouble;
+    return state_->error;
 }
 
 void compress_stream(BytesView message, Bytes& out) {

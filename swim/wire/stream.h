@@ -24,8 +24,8 @@ inline constexpr std::size_t max_stream_user = 20 * 1024 * 1024;  // section 4.3
 // muster's own limit on a whole plaintext stream.
 inline constexpr std::size_t max_stream_size = 64 * 1024 * 1024;
 
-struct StreamFault {
-    Fault fault;
+struct StreamError {
+    RejectReason reason;
     std::string detail;
     // True if the encryption or compression could not be undone. memberlist responds to such a
     // request with a RemoteError.
@@ -49,7 +49,7 @@ public:
     // REQUIRES: the last feed() returned Done.
     const StreamMessage& message() const;
     // REQUIRES: the last feed() returned Failed.
-    const StreamFault& fault() const;
+    const StreamError& error() const;
 
 private:
     struct State;

@@ -29,21 +29,21 @@ public:
     const StreamMessage& message() const { return decoder_.message(); }
     // Returns the error. If its reason is RejectReason::Label, the caller must not send a response.
     // REQUIRES: the last feed() returned Failed.
-    const StreamFault& fault() const;
+    const StreamError& error() const;
 
 private:
     // The layer that is being read.
     enum class Layer : std::uint8_t { Label, Type, Frame, Content, Failed };
 
-    Progress take_label(Seal& seal);
-    Progress take_type(Seal& seal);
-    Progress take_frame(Seal& seal);
-    Progress fail(Fault fault, std::string detail, bool outer);
+    Progress parse_label(Seal& seal);
+    Progress parse_type(Seal& seal);
+    Progress parse_frame(Seal& seal);
+    Progress fail(RejectReason reason, std::string detail, bool outer);
 
     Layer layer_;
-    Bytes held_;  // input that has not been passed to the decoder yet
+    Bytes buffer_;  // input that has not been passed to the decoder yet
     StreamDecoder decoder_;
-    StreamFault trouble_{};
+    StreamError error_{};
 };
 
 }  // namespace muster::swim

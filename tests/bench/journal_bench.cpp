@@ -27,7 +27,7 @@ using namespace muster;
 using namespace muster::journal;
 using history::Change;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
 constexpr std::size_t member_count = 1000;
 constexpr std::int64_t second = 1'000'000'000;
@@ -46,7 +46,7 @@ public:
         change.kind = is_there_[member] ? Kind::MemberFailed : Kind::MemberJoin;
         is_there_[member] = !is_there_[member];
         change.subject = name_of(member);
-        change.to = is_there_[member] ? Standing::Alive : Standing::Failed;
+        change.to = is_there_[member] ? MemberState::Alive : MemberState::Failed;
         change.wall_ns = at_ += second;
         change.clock_ns = at_;
         change.incarnation = ++incarnation_;
@@ -133,17 +133,17 @@ void run(const std::string& path, std::size_t rows, Figures& figures) {
 
     Random random(2);
     figures.time("history --member, the first page", 200, [&] {
-        Question question;
+        history::Query question;
         question.member = name_of(random.below(member_count));
         must(db.read(question));
     });
     figures.time("history --member, one that flaps, first page", 50, [&] {
-        Question question;
+        history::Query question;
         question.member = name_of(0);
         must(db.read(question));
     });
     figures.time("history --since an hour ago", 50, [&] {
-        Question question;
+        history::Query question;
         question.since_ns = churn.at() - 3600 * second;
         must(db.read(question));
     });
@@ -156,15 +156,15 @@ void run(const std::string& path, std::size_t rows, Figures& figures) {
     for (const auto& [what, member] : {std::pair{"explain: the last rows of a member", 7U},
                                        {"explain: of one that flaps", 0U}}) {
         figures.time(what, 50, [&, which = member] {
-            Question question;
+            history::Query question;
             question.member = name_of(which);
-            question.limit = history::most_changes;
+            question.limit = history::max_explained_changes;
             question.newest = true;
             must(db.read(question));
         });
     }
 
-    auto routes = std::make_shared<Routes>();
+    auto routes = std::make_shared<history::HookRoutes>();
     for (const char* hook : {"a", "b", "c"})
         routes->push_back({hook, 1'000'000, [](const Change&) { return true; }});
     figures.time("append of 10,000 changes", 5, [&] { must(db.append(churn.batch(at_once))); });

@@ -117,7 +117,7 @@ private:
     void settle(Effects&& effects) {
         std::vector<std::pair<Endpoint, std::uint32_t>> pings;
         for (const swim::Datagram& datagram : effects.wire.datagrams) {
-            reader_.open(BytesView(effects.wire.bytes).substr(datagram.offset, datagram.size));
+            reader_.decode(BytesView(effects.wire.bytes).substr(datagram.offset, datagram.size));
             for (const swim::Message& message : reader_.messages()) {
                 if (const auto* ping = std::get_if<swim::Ping>(&message))
                     pings.emplace_back(datagram.to, ping->sequence);
@@ -146,7 +146,7 @@ Work encoding(Message message) {
 
 Work opening(Bytes packet) {
     return [packet = std::move(packet), reader = std::make_shared<swim::PacketReader>()] {
-        reader->open(packet);
+        reader->decode(packet);
         benchmark::DoNotOptimize(reader->messages().data());
     };
 }
@@ -160,7 +160,7 @@ std::shared_ptr<swim::Seal> seal() {
     return made;
 }
 
-Work answering(api::Encoding encoding) {
+Work answering(format::Encoding encoding) {
     auto member = std::make_shared<Member>();
     std::vector<MemberView> views;
     member->node().members(views);
@@ -178,7 +178,7 @@ Work answering(api::Encoding encoding) {
     }
     return [member, records = std::move(records), encoding, out = std::string()]() mutable {
         out.clear();
-        write_members(*make_encoder(encoding, out), records, 1);
+        write_members(*format::make_encoder(encoding, out), records, 1);
         benchmark::DoNotOptimize(out.data());
     };
 }
@@ -262,8 +262,8 @@ const std::map<std::string, std::function<Work()>>& all() {
          }},
         {"node of 10,000: one second, its probe answered",
          [] { return Work([member = std::make_shared<Member>()] { member->pass(1s); }); }},
-        {"members reply, 10,000, msgpack", [] { return answering(api::Encoding::Serf); }},
-        {"members reply, 10,000, JSON", [] { return answering(api::Encoding::Json); }},
+        {"members reply, 10,000, msgpack", [] { return answering(format::Encoding::Serf); }},
+        {"members reply, 10,000, JSON", [] { return answering(format::Encoding::Json); }},
     };
     return operations;
 }

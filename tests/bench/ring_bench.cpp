@@ -32,11 +32,11 @@ std::vector<Member> members(std::size_t count) {
     return all;
 }
 
-SharedMembers set_of(std::vector<Member> all, Function function = {}) {
+SharedMembers set_of(std::vector<Member> all, Placement function = {}) {
     return std::make_shared<const MemberSet>(function, std::move(all));
 }
 
-SharedRing ring_of(std::size_t count, Function function = {}) {
+SharedRing ring_of(std::size_t count, Placement function = {}) {
     return *Ring::build(set_of(members(count), function));
 }
 
@@ -233,7 +233,7 @@ void compare(const std::map<std::string, double>& took, std::ostream& json) {
 // Balance and memory are no times: one line each.
 void describe(std::size_t count) {
     const SharedRing ring = ring_of(count);
-    const double mean = static_cast<double>(circle) / static_cast<double>(count);
+    const double mean = static_cast<double>(circle_size) / static_cast<double>(count);
     double squares = 0;
     double most = 0;
     for (const std::uint64_t share : ring->shares()) {

@@ -28,7 +28,7 @@ ring::SharedMembers set_of(std::size_t count, std::size_t without) {
             members.push_back({"host-" + std::to_string(i) + ".example", 1, {}, false});
         }
     }
-    return std::make_shared<const ring::MemberSet>(ring::Function{}, std::move(members));
+    return std::make_shared<const ring::MemberSet>(ring::Placement{}, std::move(members));
 }
 
 double microseconds(Clock::duration time) {
@@ -66,7 +66,7 @@ int main(int argc, char** argv) {
     const std::size_t members = argc > 1 ? std::strtoul(argv[1], nullptr, 10) : 10000;
     constexpr std::size_t rebuilds = 30;
     asio::io_context loop;
-    RingDesk desk([&loop](std::function<void()> call) { asio::post(loop, std::move(call)); });
+    RingCache desk([&loop](std::function<void()> call) { asio::post(loop, std::move(call)); });
     std::vector<ring::SharedMembers> sets;
     for (std::size_t i = 0; i <= rebuilds; ++i) {
         sets.push_back(set_of(members, i));
@@ -78,7 +78,7 @@ int main(int argc, char** argv) {
         job.sets = {set};
         job.work = [](const std::vector<ring::SharedRing>&) {};
         job.done = [&built](const std::string&) { ++built; };
-        desk.take(std::move(job), TimePoint());
+        desk.submit(std::move(job), TimePoint());
     };
     build(sets.front());
     lateness(loop, [&] { return built == 1; });

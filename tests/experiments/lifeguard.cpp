@@ -70,7 +70,7 @@ public:
                     seconds(std::max_element(reports.begin(), reports.end(), later)->second));
             }
         }
-        const sim::Traffics now = world_.total_traffic();
+        const sim::TrafficCounters now = world_.total_traffic();
         all["fp"].push_back(static_cast<double>(false_));
         all["fp-"].push_back(static_cast<double>(false_at_healthy_));
         all["believed"].push_back(static_cast<double>(believed_));
@@ -107,7 +107,7 @@ private:
     std::vector<bool> sick_;
     std::map<Bytes, HostId, std::less<>> ids_;
     TimePoint begin_;
-    sim::Traffics before_;
+    sim::TrafficCounters before_;
     std::vector<std::map<HostId, Duration>> failed_;  // of whom, by whom, when first
     std::uint64_t false_ = 0, false_at_healthy_ = 0, believed_ = 0;
 };

@@ -182,7 +182,7 @@ private:
     }
 
     void hear(sim::HostId host, const Effects& effects) {
-        for (const cluster::HeardEvent& event : effects.user_events)
+        for (const cluster::IncomingEvent& event : effects.user_events)
             heard_[std::stoul(event.name)].push_back(world_.now());
         for (const MemberEvent& event : effects.events) {
             const sim::HostId subject = ids_.find(event.name)->second;

@@ -11,7 +11,7 @@ using namespace muster;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     const std::string text(reinterpret_cast<const char*>(bytes), size);
-    Surroundings around;
+    Environment around;
     around.variable = [](const char*) { return nullptr; };
     around.read_file = [&](const std::string&) { return Result<std::string>(text); };
     around.host_name = "host";
@@ -19,10 +19,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
         return Result<swim::Keyring>(Error{path + ": there are no keyrings here"});
     };
     const std::vector<std::string> arguments{"--config", "musterd.toml", "--validate"};
-    const Loaded loaded = load(arguments, around);
+    const LoadedConfig loaded = load(arguments, around);
     for (const std::string& error : loaded.errors)
         MUSTER_ASSERT(!error.empty() && error.find('\n') == std::string::npos);
-    MUSTER_ASSERT(!loaded.errors.empty() || loaded.wish == Loaded::Wish::Validate);
+    MUSTER_ASSERT(!loaded.errors.empty() || loaded.action == LoadedConfig::Action::Validate);
     MUSTER_ASSERT(load(arguments, around).errors == loaded.errors);
     return 0;
 }

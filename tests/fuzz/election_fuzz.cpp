@@ -62,7 +62,8 @@ private:
 
     void start() {
         now_ += std::chrono::seconds(1);
-        election_.emplace(config(), choose(slots_[0], slots_[1], "n0"), now_, Random(++lives_));
+        election_.emplace(config(), choose_slot(slots_[0], slots_[1], "n0"), now_,
+                          Random(++lives_));
         floor_ = election_->state();
         // What was stored once is there, or something later.
         if (stored_.id == floor_.id) {
@@ -93,7 +94,7 @@ private:
             MUSTER_ASSERT(!write_);
             write_ = std::move(out.write);
         }
-        const State& state = election_->state();
+        const HardState& state = election_->state();
         // A reset makes another voter of it.
         if (state.id == floor_.id) {
             MUSTER_ASSERT(state.term >= floor_.term && state.key() >= floor_.key());
@@ -136,21 +137,23 @@ private:
     void gossip(Script& script) {
         const Bytes name = script.name();
         if (script.byte() % 4 == 0) {
-            return give(
-                [&](Output& out) { election_->gone(now_, name, script.byte() % 2 == 0, out); });
+            return give([&](Output& out) {
+                election_->remove_member(now_, name, script.byte() % 2 == 0, out);
+            });
         }
         const std::uint8_t how = script.byte();
-        Seen seen;
+        MemberHint seen;
         seen.name = name;
-        seen.mark = name == "n0" ? election_->mark()
-                                 : Mark{true, id_of(name), cluster(script), 3, script.byte()};
+        seen.tag = name == "n0"
+                       ? election_->candidate_tag()
+                       : CandidateTag{true, id_of(name), cluster(script), 3, script.byte()};
         seen.alive = how % 2 != 0;
         seen.leaving = how % 8 == 2;
         seen.forced_out = how % 8 == 4;
         seen.drained = how % 8 == 5;
         give([&](Output& out) {
-            election_->saw(now_, seen, out);
-            election_->joined(now_, out);
+            election_->update_member(now_, seen, out);
+            election_->set_joined(now_, out);
         });
     }
 
@@ -164,7 +167,7 @@ private:
                 case 1:
                     return election_->released(now_, HolderId{script.byte()}, out);
                 case 2:
-                    return (void)election_->give_up(now_, {++request_, id_of(name), {}}, out);
+                    return (void)election_->resign(now_, {++request_, id_of(name), {}}, out);
                 case 3:
                     return (void)election_->change(
                         now_, ++request_, Change{Voter{name, id_of(name), script.byte()}, {}}, out);
@@ -178,7 +181,7 @@ private:
                 case 7:
                     return (void)election_->reset(now_, script.byte() % 2 == 0, out);
                 case 8:
-                    return (void)election_->ask_leader(now_, Asked::All, out);
+                    return (void)election_->query_leader(now_, QueryScope::All, out);
                 default:
                     election_->set_drained(script.byte() % 2 == 0);
                     return election_->set_departing(script.byte() % 2 == 0);
@@ -197,7 +200,7 @@ private:
     }
 
     Record record(Script& script) const {
-        const State& state = election_->state();
+        const HardState& state = election_->state();
         Record record = state.record.value_or(Record{});
         record.key = {state.term + script.byte() % 4, 1U + script.byte() % 8U};
         record.cluster = state.record ? record.cluster : ClusterId{77};
@@ -214,7 +217,7 @@ private:
     }
 
     Body body(Script& script) const {
-        const State& state = election_->state();
+        const HardState& state = election_->state();
         const ClusterId attempt = state.lock ? state.lock->attempt : ClusterId{script.byte()};
         const Term term = state.term + script.byte() % 3;
         const bool yes = script.byte() % 4 != 0;
@@ -257,7 +260,7 @@ private:
 
     Message message(Script& script) const {
         const Bytes from = script.name();
-        const State& state = election_->state();
+        const HardState& state = election_->state();
         return {{cluster(script), id_of(from), from, state.id, state.term + script.byte() % 3},
                 body(script)};
     }
@@ -266,8 +269,8 @@ private:
     std::optional<Election> election_;
     Bytes slots_[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
     std::optional<Write> write_;
-    State floor_;   // before the last input
-    State stored_;  // by the last write that worked
+    HardState floor_;   // before the last input
+    HardState stored_;  // by the last write that worked
     std::uint64_t lives_ = 0;
     RequestId request_ = 0;
 };

@@ -106,8 +106,8 @@ private:
                 return perform(node_.seeds_resolved(now_, seeds));
             }
             case 3:
-                return perform(node_.stream_refused(now_, {++inbound_, true},
-                                                    {swim::Fault::Decrypt, "no key", true}));
+                return perform(node_.stream_rejected(
+                    now_, {++inbound_, true}, {swim::RejectReason::Decrypt, "no key", true}));
             case 4:
                 return perform(node_.user_event(now_, ++request_, script.text(), script.text(),
                                                 script.byte() % 2 == 0));
@@ -120,7 +120,7 @@ private:
                                           static_cast<cluster::KeyAction>(script.byte() % 4),
                                           script.text()));
             case 8:
-                return perform(node_.key_answer(
+                return perform(node_.respond_to_key_query(
                     now_, script.byte(),
                     {script.byte() % 2 == 0, Bytes(script.text()), {Bytes(script.text())}}));
             case 9:
@@ -140,7 +140,7 @@ private:
                 return end_write(script.byte() % 8 != 0);
             case 14:
                 unanswered_.insert(++request_);
-                return perform(node_.lead(now_, request_, wish(script)));
+                return perform(node_.leader_request(now_, request_, wish(script)));
             default:
                 return restart(script);
         }
@@ -172,7 +172,7 @@ private:
                 return election::Released{script.byte(), script.byte() % 2 == 0,
                                           std::chrono::seconds(script.byte())};
             case 3:
-                return election::GiveUp{script.name(), std::chrono::seconds(script.byte())};
+                return election::Resign{script.name(), std::chrono::seconds(script.byte())};
             case 4:
                 return election::ChangeVoters{
                     static_cast<election::ChangeVoters::Action>(script.byte() % 4), script.name(),
@@ -184,7 +184,7 @@ private:
             case 7:
                 return election::Reset{script.byte() % 2 == 0};
             default:
-                return election::AskLeader{};
+                return election::QueryLeader{};
         }
     }
 
@@ -244,12 +244,12 @@ private:
     // Another life, that remembers this one, perhaps elsewhere or under another name.
     void restart(Script& script) {
         NodeConfig next = config();
-        next.memory = memory_;
-        apply(node_.remember(now_, /*whole=*/true), next.memory);
-        memory_ = next.memory;
+        next.snapshot = memory_;
+        apply(node_.take_snapshot(now_, /*whole=*/true), next.snapshot);
+        memory_ = next.snapshot;
         // The clock that is remembered stands before an event that was held back: of later ones
         // only the journal knows.
-        next.memory.told = journal_;
+        next.snapshot.delivered_events = journal_;
         next.swim.advertise = script.endpoint();
         if (script.byte() % 8 == 0) {
             next.swim.name = "n9";
@@ -260,7 +260,7 @@ private:
         open_.clear();
         write_.reset();
         unanswered_.clear();
-        next.election->found = election::choose(slots_[0], slots_[1], next.swim.name);
+        next.election->loaded = election::choose_slot(slots_[0], slots_[1], next.swim.name);
         node_ = Node(std::move(next));
         node_.set_wall(now_, wall_ + now_.time_since_epoch());
         perform(node_.start(now_));
@@ -274,7 +274,7 @@ private:
     }
 
     void exchange(Script& script) {
-        swim::PushPull remote;
+        swim::PushPullMessage remote;
         remote.join = script.byte() % 2 == 0;
         for (int i = script.byte() % 5; i > 0; --i) {
             remote.nodes.push_back({keep(script.name()), keep(script.endpoint()).ip(), 7946,
@@ -308,8 +308,8 @@ private:
 
     void perform(Effects effects) {
         for (const swim::Datagram& datagram : effects.wire.datagrams) {
-            reader_.open(effects.wire.view(datagram));
-            MUSTER_ASSERT(reader_.faults().empty());
+            reader_.decode(effects.wire.view(datagram));
+            MUSTER_ASSERT(reader_.errors().empty());
             for (const swim::Message& message : reader_.messages()) {
                 if (const auto* user = std::get_if<swim::User>(&message)) {
                     note_asked(user->payload);
@@ -326,11 +326,11 @@ private:
             }
         }
         // A user event is told once, in whichever life.
-        for (const cluster::HeardEvent& event : effects.user_events) {
+        for (const cluster::IncomingEvent& event : effects.user_events) {
             MUSTER_ASSERT(told_.emplace(event.ltime, event.name, event.payload).second);
             journal_.push_back(event);
         }
-        for (const election::Answer& answer : effects.leadership_answers) {
+        for (const election::Reply& answer : effects.leader_replies) {
             MUSTER_ASSERT(unanswered_.erase(answer.request) == 1);
         }
         if (effects.election_write) {
@@ -354,13 +354,13 @@ private:
 
     TimePoint now_{std::chrono::seconds(1000)};
     Duration wall_ = std::chrono::seconds(1'700'000'000);  // when the node's clock was 0
-    Memory memory_;
+    Snapshot memory_;
     Node node_;
     const Endpoint from_ = *Endpoint::from_bytes({"\x0a\0\0\x01", 4}, 7946);
     std::uint32_t incarnation_ = 0;
     std::uint32_t asked_ = 0;
     std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
-    std::vector<cluster::HeardEvent> journal_;  // the same, in their order
+    std::vector<cluster::IncomingEvent> journal_;  // the same, in their order
     RequestId request_ = 0;
     std::set<RequestId> unanswered_;  // of those about the leader
     std::uint64_t inbound_ = 0;

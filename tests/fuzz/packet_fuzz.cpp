@@ -25,12 +25,12 @@ std::vector<Bytes> messages_of(const PacketReader& reader) {
 
 void check(BytesView packet) {
     PacketReader reader;
-    reader.open(packet);
-    MUSTER_ASSERT(reader.messages().size() + reader.faults().size() <= max_packet_parts + 1);
+    reader.decode(packet);
+    MUSTER_ASSERT(reader.messages().size() + reader.errors().size() <= max_packet_parts + 1);
     const std::vector<Bytes> messages = messages_of(reader);
-    const std::size_t faults = reader.faults().size();
-    reader.open(packet);
-    MUSTER_ASSERT(messages_of(reader) == messages && reader.faults().size() == faults);
+    const std::size_t faults = reader.errors().size();
+    reader.decode(packet);
+    MUSTER_ASSERT(messages_of(reader) == messages && reader.errors().size() == faults);
 
     std::vector<BytesView> parts(messages.begin(), messages.end());
     if (parts.empty() || parts.size() > max_compound_parts) {
@@ -44,8 +44,8 @@ void check(BytesView packet) {
     for (const Framing framing : {Framing{}, Framing{.compress = true, .crc = true}}) {
         Bytes framed;
         frame_packet(parts, framing, framed);
-        reader.open(framed);
-        MUSTER_ASSERT(messages_of(reader) == messages && reader.faults().empty());
+        reader.decode(framed);
+        MUSTER_ASSERT(messages_of(reader) == messages && reader.errors().empty());
     }
 }
 
@@ -55,7 +55,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     const BytesView datagram(reinterpret_cast<const char*>(bytes), size);
     check(datagram);
     const Opened opened = open_label(datagram, "prod");
-    if (!opened.fault) {
+    if (!opened.reject_reason) {
         check(opened.content);
     }
     return 0;

@@ -45,13 +45,13 @@ private:
 void keyring(BytesView content) {
     const Directory directory;
     const std::string path = directory.holding("keyring", content);
-    const Result<swim::Keyring> read = load_keyring(path);
+    const Result<swim::Keyring> read = store::load_keyring(path);
     if (!read) {
         MUSTER_ASSERT(!read.error().text.empty());
         return;
     }
-    MUSTER_ASSERT(!save_keyring(path, *read));
-    const Result<swim::Keyring> again = load_keyring(path);
+    MUSTER_ASSERT(!store::save_keyring(path, *read));
+    const Result<swim::Keyring> again = store::load_keyring(path);
     MUSTER_ASSERT(again && again->keys().size() == read->keys().size());
 }
 
@@ -64,12 +64,12 @@ void state(BytesView content) {
             MUSTER_ASSERT(!opened.error().text.empty());
             return;
         }
-        MemoryChange change;
-        change.whole = true;
-        change.now.name = "n1";
-        change.now.incarnation = 7;
-        change.now.advertise = *Endpoint::from_bytes({"\x0a\x00\x00\x01", 4}, 7946);
-        cluster::Remembered& other = change.now.members.emplace_back();
+        SnapshotDelta change;
+        change.full = true;
+        change.state.name = "n1";
+        change.state.incarnation = 7;
+        change.state.advertise = *Endpoint::from_bytes({"\x0a\x00\x00\x01", 4}, 7946);
+        cluster::SavedMember& other = change.state.members.emplace_back();
         other.name = "n2";
         other.endpoint = *Endpoint::from_bytes({"\x0a\x00\x00\x02", 4}, 7946);
         other.status = cluster::Status::Failed;
@@ -80,9 +80,9 @@ void state(BytesView content) {
         }
     }
     const Result<store::StateDb::Opened> again = store::StateDb::open(path, 0);
-    MUSTER_ASSERT(again && again->notes.empty() && !again->failure);
-    MUSTER_ASSERT(again->memory.name == "n1" && again->memory.incarnation == 7);
-    MUSTER_ASSERT(again->memory.members.size() == 1 && again->memory.members[0].name == "n2");
+    MUSTER_ASSERT(again && again->warnings.empty() && !again->failure);
+    MUSTER_ASSERT(again->snapshot.name == "n1" && again->snapshot.incarnation == 7);
+    MUSTER_ASSERT(again->snapshot.members.size() == 1 && again->snapshot.members[0].name == "n2");
 }
 
 void journal_db(BytesView content) {
@@ -100,7 +100,7 @@ void journal_db(BytesView content) {
             return;
         }
         // What SQLite finds only now sets the file aside, with a reason; the next one is new.
-        Result<journal::Put> put = opened->db->append(batch);
+        Result<history::AppendResult> put = opened->db->append(batch);
         if (!put) {
             MUSTER_ASSERT(!put.error().text.empty());
             put = opened->db->append(batch);
@@ -114,9 +114,9 @@ void journal_db(BytesView content) {
     }
     const Result<journal::JournalDb::Opened> again = journal::JournalDb::open(path, {});
     MUSTER_ASSERT(again && !again->failure);
-    journal::Question question;
+    history::Query question;
     question.from = seq;
-    const Result<journal::Page> page = again->db->read(question);
+    const Result<history::Page> page = again->db->read(question);
     MUSTER_ASSERT(page && !page->changes.empty() && page->changes.front().subject == "n2");
 }
 

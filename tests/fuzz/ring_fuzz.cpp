@@ -28,11 +28,11 @@ void status(BytesView bytes) {
 void holds(BytesView bytes) {
     swim::Scratch scratch;
     swim::MsgpackReader reader(bytes, scratch);
-    cluster::ReadFault fault;
+    cluster::RecordError fault;
     std::vector<cluster::HeldTime> held;
     if (cluster::read_held(reader, fault, held)) {
         for (const cluster::HeldTime& each : held) {
-            MUSTER_ASSERT(each.left <= cluster::longest_hold);
+            MUSTER_ASSERT(each.remaining <= cluster::max_hold_time);
         }
     }
 }
@@ -57,12 +57,12 @@ SharedRing whole(Result<SharedRing> built) {
     (*built)->points().check();
     const std::vector<std::uint64_t> shares = (*built)->shares();
     const std::uint64_t sum = std::accumulate(shares.begin(), shares.end(), std::uint64_t{0});
-    MUSTER_ASSERT(sum == ((*built)->points().size() > 0 ? circle : 0));
+    MUSTER_ASSERT(sum == ((*built)->points().size() > 0 ? circle_size : 0));
     return *std::move(built);
 }
 
 void rings(BytesView bytes) {
-    const Function function{Algorithm::Vnodes, 5};
+    const Placement function{Algorithm::Vnodes, 5};
     const auto half =
         std::make_shared<const MemberSet>(function, members_of(bytes.substr(0, bytes.size() / 2)));
     const auto all = std::make_shared<const MemberSet>(function, members_of(bytes));
@@ -74,7 +74,7 @@ void rings(BytesView bytes) {
     MUSTER_ASSERT(moved_share(*before, *after) == difference(*before, *after).moved);
     std::vector<std::uint32_t> owners;
     changed->owners(bytes, {4, true}, owners);
-    MUSTER_ASSERT(owners.empty() == (changed->owner(bytes) == nobody));
+    MUSTER_ASSERT(owners.empty() == (changed->owner(bytes) == no_rank));
 }
 
 }  // namespace

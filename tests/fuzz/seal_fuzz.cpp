@@ -53,15 +53,15 @@ void check_stream(Seal& seal, StreamReader::From side, BytesView stream, std::si
     if (at_once == StreamReader::Progress::Done) {
         MUSTER_ASSERT(whole.message().index() == cut.message().index());
     } else if (at_once == StreamReader::Progress::Failed) {
-        MUSTER_ASSERT(whole.fault().fault == cut.fault().fault &&
-                      whole.fault().outer == cut.fault().outer &&
-                      whole.fault().detail == cut.fault().detail);
+        MUSTER_ASSERT(whole.error().reason == cut.error().reason &&
+                      whole.error().outer == cut.error().outer &&
+                      whole.error().detail == cut.error().detail);
     }
 }
 
 void check_packet(Seal& seal, BytesView bytes) {
     const Opened opened = seal.open_packet(bytes);
-    MUSTER_ASSERT(!opened.fault || opened.content.empty());
+    MUSTER_ASSERT(!opened.reject_reason || opened.content.empty());
     MUSTER_ASSERT(opened.content.size() <= bytes.size());
 }
 
@@ -73,13 +73,13 @@ void check_there_and_back(Seal& seal, BytesView content, std::size_t changed) {
         return;
     }
     const Opened opened = seal.open_packet(out);
-    MUSTER_ASSERT(!opened.fault && opened.content == content);
+    MUSTER_ASSERT(!opened.reject_reason && opened.content == content);
     // All but the label, which has its own fault, and the version, which nobody vouches for.
     const std::size_t from = out.size() - content.size() - seal_overhead + 1;
     const std::size_t at = from + changed % (out.size() - from);
     out[at] = static_cast<char>(~out[at]);
     const Opened forged = seal.open_packet(out);
-    MUSTER_ASSERT(forged.fault || forged.content != content);
+    MUSTER_ASSERT(forged.reject_reason || forged.content != content);
 
     Bytes frame;
     seal.seal_stream(content, nonce, frame);

@@ -30,7 +30,7 @@ Outcome decode(BytesView stream, std::size_t piece) {
     if (outcome.progress == StreamDecoder::Progress::Done) {
         outcome.said = rewritten(decoder.message());
     } else if (outcome.progress == StreamDecoder::Progress::Failed) {
-        outcome.said = to_string(decoder.fault().fault) + decoder.fault().detail;
+        outcome.said = to_string(decoder.error().reason) + decoder.error().detail;
     }
     return outcome;
 }
@@ -44,7 +44,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     const std::size_t piece = bytes[0] + std::size_t{1};
     BytesView stream(reinterpret_cast<const char*>(bytes) + 1, size - 1);
     const StreamLabel label = read_stream_label(stream, "prod");
-    if (!label.fault && !label.more) {
+    if (!label.reject_reason && !label.need_more) {
         stream.remove_prefix(label.size);
     }
     if (stream.empty()) {

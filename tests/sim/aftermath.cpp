@@ -160,8 +160,9 @@ void Aftermath::leave() {
     const HostId leaver = pick();
     expected_ = leaver;
     world_.leave(leaver);
-    expect(world_.run_until([&] { return world_.process(leaver) == Process::Left; }, leave_bound),
-           world_.name(leaver) + " did not leave within " + seconds(leave_bound));
+    expect(
+        world_.run_until([&] { return world_.process(leaver) == ProcessState::Left; }, leave_bound),
+        world_.name(leaver) + " did not leave within " + seconds(leave_bound));
     expect(world_.run_until([&] { return world_.all_see(leaver, Status::Left); }, repair),
            world_.name(leaver) + " left, and is not reported so by all");
     settle("a leave", repair);

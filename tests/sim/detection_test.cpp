@@ -15,7 +15,7 @@ constexpr Duration off = 0s;
 // Every statement about members is lost on its way; probes are answered all the same, over streams
 // if need be.
 void lose_gossip(Sim& sim) {
-    sim.filter([](const Passage& passage) { return gossips(passage.packet); });
+    sim.filter([](const SentDatagram& passage) { return gossips(passage.packet); });
 }
 
 void accuse(Sim& sim, HostId at, HostId accused, HostId by) {
@@ -119,8 +119,9 @@ TEST_CASE("a refutation that an accuser missed is told to it when it accuses aga
     Sim sim{seed, options};
     sim.start(5);
     // n0 hears nothing about members while n4 refutes.
-    sim.filter(
-        [](const Passage& passage) { return passage.to == HostId{0} && gossips(passage.packet); });
+    sim.filter([](const SentDatagram& passage) {
+        return passage.to == HostId{0} && gossips(passage.packet);
+    });
     accuse(sim, 0, 4, 1);
     REQUIRE(sim.run_until([&] { return sim.node(4).incarnation() == 2; }, 10s));
     sim.run_for(5s);
@@ -141,8 +142,9 @@ TEST_CASE("whoever missed a refutation asks the accused itself, in time") {
     options.node.swim.push_pull_interval = off;
     Sim sim{seed, options};
     sim.start(5);
-    sim.filter(
-        [](const Passage& passage) { return passage.to == HostId{0} && gossips(passage.packet); });
+    sim.filter([](const SentDatagram& passage) {
+        return passage.to == HostId{0} && gossips(passage.packet);
+    });
     accuse(sim, 0, 4, 1);
     // All that the others say of it is said by then.
     sim.run_for(3s);
@@ -165,8 +167,9 @@ TEST_CASE("on one member's word a suspicion takes twice as long, while others ar
     Sim sim{seed, options};
     sim.start(5);
     // n0 never hears that n4 has refuted.
-    sim.filter(
-        [](const Passage& passage) { return passage.to == HostId{0} && gossips(passage.packet); });
+    sim.filter([](const SentDatagram& passage) {
+        return passage.to == HostId{0} && gossips(passage.packet);
+    });
     accuse(sim, 0, 4, 1);
     sim.run_for(24s + 1ms);
     CHECK(sim.sees(0, 4).suspect == waits);
@@ -191,7 +194,7 @@ TEST_CASE("who learns of a suspicion by an exchange of state does not confirm it
     Sim sim{seed, options};
     sim.start(5);
     // Nobody hears n0, and n0 does not hear that n4 refutes.
-    sim.filter([](const Passage& passage) {
+    sim.filter([](const SentDatagram& passage) {
         return gossips(passage.packet) &&
                (passage.from == 0 ||
                 (passage.to == HostId{0} && carries<swim::Alive>(passage.packet)));
@@ -246,7 +249,7 @@ TEST_CASE("a member that is half broken is removed once, and stays out until it 
         CAPTURE(observer);
         CHECK(sim.sees(observer, bad, Status::Failed));
         std::size_t removals = 0;
-        for (const Observed& seen : sim.events(observer)) {
+        for (const ObservedEvent& seen : sim.events(observer)) {
             if (seen.event.kind == MemberEvent::Kind::Failed) {
                 CHECK(seen.event.name == sim.name(bad));
                 ++removals;
@@ -271,7 +274,7 @@ TEST_CASE("where many members are half broken it is the network, and few are hel
     std::size_t most = 0;
     for (HostId observer = 0; observer < well; ++observer) {
         std::set<Bytes> held;
-        for (const Observed& seen : sim.events(observer)) {
+        for (const ObservedEvent& seen : sim.events(observer)) {
             if (seen.event.cause.kind == swim::CauseKind::Relapsing) {
                 held.insert(seen.event.name);
             } else if (seen.event.kind == MemberEvent::Kind::Join) {
@@ -296,7 +299,7 @@ TEST_CASE("where all must refute again and again nobody is held out for it") {
     }
     std::size_t held = 0;
     for (HostId observer = 0; observer < sim.size(); ++observer) {
-        for (const Observed& seen : sim.events(observer)) {
+        for (const ObservedEvent& seen : sim.events(observer)) {
             held += one_if(seen.event.cause.kind == swim::CauseKind::Relapsing);
         }
     }
@@ -397,7 +400,7 @@ TEST_CASE("nacks keep the awareness of a prober low that only found a dead membe
     Sim sim{seed, options};
     sim.start(5);
     if (!nacks) {
-        sim.filter([](const Passage& passage) { return carries<swim::Nack>(passage.packet); });
+        sim.filter([](const SentDatagram& passage) { return carries<swim::Nack>(passage.packet); });
     }
     sim.kill(4);
     unsigned worst = 0;
@@ -446,9 +449,9 @@ TEST_CASE("a host that hears little notices that it is sick, and its cluster doe
 }
 
 // The packet of the buddy system: a ping, and the news that its receiver is suspected.
-bool is_buddy(const Sim& sim, const Passage& passage, HostId accused) {
+bool is_buddy(const Sim& sim, const SentDatagram& passage, HostId accused) {
     swim::PacketReader reader;
-    reader.open(passage.packet);
+    reader.decode(passage.packet);
     if (reader.messages().size() != 2) {
         return false;
     }
@@ -465,11 +468,11 @@ TEST_CASE("a suspected member learns of it with the very probe") {
     Sim sim{3, options};
     sim.start(5);
     // Only such packets bring the news; n4 does not get to refute.
-    sim.filter([&](const Passage& passage) {
+    sim.filter([&](const SentDatagram& passage) {
         return gossips(passage.packet) && !is_buddy(sim, passage, 4);
     });
     std::size_t told = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         told += one_if(passage.from == 0 && passage.to == HostId{4} && is_buddy(sim, passage, 4));
     });
     accuse(sim, 0, 4, 1);
@@ -485,7 +488,7 @@ TEST_CASE("an accusation is sent to the accused first") {
     sim.start(6);
     sim.cut_off(5);
     std::vector<std::vector<HostId>> told(6);  // by accuser: to whom its own accusation went
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         const bool own = carries<swim::Suspect>(passage.packet, [&](const swim::Suspect& suspect) {
             return suspect.node == sim.name(5) && suspect.from == sim.name(passage.from);
         });
@@ -496,7 +499,7 @@ TEST_CASE("an accusation is sent to the accused first") {
     sim.run_until([&] { return sim.count(5, MemberEvent::Kind::Suspect) >= 5; }, 20s);
     std::size_t accusers = 0;
     for (HostId host = 0; host < 5; ++host) {
-        for (const Observed& seen : sim.events(host)) {
+        for (const ObservedEvent& seen : sim.events(host)) {
             if (seen.event.kind == MemberEvent::Kind::Suspect && seen.event.name == sim.name(5) &&
                 seen.event.cause.kind == swim::CauseKind::ProbeFailed) {
                 ++accusers;
@@ -521,7 +524,7 @@ TEST_CASE("an accusation is repeated to the accused, until it has refuted") {
     REQUIRE(sim.run_until(suspected, 5s));
     // What was said of it at first is lost, and from now on only its accuser speaks of it.
     sim.run_for(1s);
-    sim.filter([&](const Passage& passage) {
+    sim.filter([&](const SentDatagram& passage) {
         return passage.to == HostId{4} && gossips(passage.packet) && !is_buddy(sim, passage, 4);
     });
     sim.heal();

@@ -95,7 +95,7 @@ TEST_CASE("a stuck disk answers nothing until it is free again, then everything,
     bench.write(2, "b", "2");
     bench.run();
     CHECK(bench.stored.empty());
-    CHECK(bench.disk.under_way() == 2);
+    CHECK(bench.disk.pending_writes() == 2);
     bench.set({});
     bench.run();
     CHECK(bench.stored == Tickets{1, 2});
@@ -110,7 +110,7 @@ TEST_CASE("a crash never takes what was answered, and leaves any beginning of wh
         bench.write(2, "b", "2");
         bench.write(3, "c", "3");
         bench.disk.crash(bench.random);
-        CHECK(bench.disk.under_way() == 0);
+        CHECK(bench.disk.pending_writes() == 0);
         left.insert(bench.disk.records());
     }
     CHECK(left == std::set<Disk::Records>{{{"a", "1"}},

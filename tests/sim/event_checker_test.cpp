@@ -19,7 +19,7 @@ Endpoint address(unsigned last) {
 // What a node says about itself, "me", and one other, "n1".
 struct Speaker {
     Speaker() {
-        ledger.set_names(2);
+        ledger.set_name_count(2);
         said("me", Kind::Join, Status::None, Status::Alive);
         said("n1", Kind::Join, Status::None, Status::Alive);
         member("me").self = true;
@@ -36,7 +36,7 @@ struct Speaker {
         event.from = from;
         event.to = to;
         event.incarnation = incarnation;
-        ledger.hear(now, std::span(&event, 1), index);
+        ledger.observe(now, std::span(&event, 1), index);
         MemberView& listed = member(name);
         listed.status = to;
         listed.incarnation = incarnation;
@@ -66,12 +66,12 @@ struct Speaker {
         return stats;
     }
 
-    void look() { ledger.look(now, list, counted(), /*stays=*/true); }
+    void look() { ledger.check(now, list, counted(), /*stays=*/true); }
 
     std::vector<std::string> complaints() {
         std::vector<std::string> all;
-        for (const Ledger::Complaint& complaint : ledger.take()) {
-            all.push_back(complaint.about + ": " + complaint.what);
+        for (const EventChecker::Violation& complaint : ledger.take_violations()) {
+            all.push_back(complaint.member + ": " + complaint.message);
         }
         return all;
     }
@@ -79,7 +79,7 @@ struct Speaker {
     TimePoint now = at_start + 1s;
     std::uint64_t index = 0;
     std::vector<MemberView> list;
-    Ledger ledger{{.reaped_after = 30s, .queue_max = 10}};
+    EventChecker ledger{{.reaped_after = 30s, .queue_max = 10}};
 };
 
 using Said = std::vector<std::string>;
@@ -143,7 +143,7 @@ TEST_CASE("an incarnation that goes back is noticed, unless the member was reape
 TEST_CASE("a member that a join's partner holds out departs when it is first seen") {
     Speaker node;
     const auto begins_again = [&](Duration after) {
-        node.ledger.set_names(3);
+        node.ledger.set_name_count(3);
         MemberView& held = node.member("n2");
         held.status = Status::Failed;
         held.incarnation = 4;
@@ -177,7 +177,7 @@ TEST_CASE("an index that stands still or goes back is noticed") {
     --node.index;
     node.said("n1", Kind::Update, Status::Alive, Status::Alive);
     CHECK(node.complaints() == Said{"n1: an event's index does not rise"});
-    node.ledger.hear(node.now, {}, 1);
+    node.ledger.observe(node.now, {}, 1);
     CHECK(node.complaints() == Said{": its index went back"});
 }
 
@@ -208,18 +208,18 @@ TEST_CASE("counts that are not those of the list are noticed") {
     NodeStats stats = node.counted();
     --stats.alive;
     ++stats.failed;
-    node.ledger.look(node.now, node.list, stats, true);
+    node.ledger.check(node.now, node.list, stats, true);
     CHECK(node.complaints() == Said{": it counts other members than it lists"});
 }
 
 TEST_CASE("a user event that is told twice is noticed") {
     Speaker node;
-    std::vector<cluster::HeardEvent> events{
+    std::vector<cluster::IncomingEvent> events{
         {7, "deploy", "v1", false}, {7, "deploy", "v2", false}, {8, "deploy", "v1", false}};
-    node.ledger.hear(events);
+    node.ledger.observe(events);
     CHECK(node.complaints().empty());
     events.resize(1);
-    node.ledger.hear(events);
+    node.ledger.observe(events);
     CHECK(node.complaints() == Said{": it is told twice of the user event deploy"});
 }
 
@@ -229,7 +229,7 @@ TEST_CASE("queues and tables that outgrow their limits are noticed") {
     stats.event_queue = 11;
     stats.member_queue = 3;
     stats.members = 3;
-    node.ledger.look(stats);
+    node.ledger.check(stats);
     CHECK(node.complaints() == Said{": a queue has outgrown its limit",
                                     ": it queues more statements than there are members",
                                     ": it reports more members than there are names"});

@@ -10,7 +10,7 @@ namespace {
 // How often `host` was told of an event of this name since the world began, over all its lives.
 std::size_t told(const Sim& sim, HostId host, BytesView name) {
     std::size_t times = 0;
-    for (const cluster::HeardEvent& event : sim.host(host).user_events) {
+    for (const cluster::IncomingEvent& event : sim.host(host).user_events) {
         times += one_if(event.name == name);
     }
     return times;
@@ -60,7 +60,7 @@ TEST_CASE("events that one member fires together are told in their order") {
     }
     sim.run_for(5s);
     std::vector<Bytes> heard;
-    for (const cluster::HeardEvent& event : sim.host(1).user_events) {
+    for (const cluster::IncomingEvent& event : sim.host(1).user_events) {
         heard.push_back(event.name);
     }
     CHECK(heard == fired);
@@ -81,7 +81,7 @@ TEST_CASE("events of any length that are fired together are told in their order"
         for (HostId host = 0; host < 5; ++host) {
             CAPTURE(seed, host);
             std::vector<Bytes> heard;
-            for (const cluster::HeardEvent& event : sim.host(host).user_events) {
+            for (const cluster::IncomingEvent& event : sim.host(host).user_events) {
                 heard.push_back(event.payload);
             }
             CHECK(heard == payloads);
@@ -268,7 +268,7 @@ TEST_CASE("who misses all gossip of an event is told of it by an exchange") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
-    sim.filter([](const Passage& passage) { return carries<swim::User>(passage.packet); });
+    sim.filter([](const SentDatagram& passage) { return carries<swim::User>(passage.packet); });
     for (HostId host = 0; host < 4; ++host) {
         sim.block(host, 4, Traffic::Streams);  // an exchange may be due at once
     }
@@ -433,7 +433,7 @@ TEST_CASE("no member sends an event more often than its limit, and an idle clust
     Sim sim{seed, options};
     sim.start(9);
     std::map<HostId, unsigned> sent;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         sent[passage.from] += carries<swim::User>(passage.packet, [&](const swim::User& user) {
             return user.payload.find("deploy") != BytesView::npos;
         });

@@ -59,7 +59,7 @@ TEST_CASE("no member sends a piece of news more often than its limit") {
     Sim sim{seed, options};
     sim.start(n);
     std::map<HostId, unsigned> sent;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         sent[passage.from] += carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
             return alive.node == sim.name(0) && alive.incarnation == 2;
         });
@@ -118,7 +118,7 @@ TEST_CASE("S7 a refutation never waits for a disk ticket") {
     Sim sim{1};
     sim.start(5);
     std::optional<TimePoint> refuted;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         if (!refuted && passage.from == 4 &&
             carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
                 return alive.node == sim.name(4) && alive.incarnation == 2;
@@ -157,7 +157,7 @@ TEST_CASE("push/pull alone makes all members agree when all gossip is lost") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(8);
-    sim.filter([](const Passage& passage) {
+    sim.filter([](const SentDatagram& passage) {
         return gossips(passage.packet) || carries<swim::User>(passage.packet);
     });
     sim.set_tags(0, {{"turn", "a"}});
@@ -194,7 +194,7 @@ TEST_CASE("streams that break in the middle only delay agreement") {
     Sim sim{seed};
     sim.start(6);
     sim.network().link().breakage = 0.4;
-    sim.filter([](const Passage& passage) { return gossips(passage.packet); });
+    sim.filter([](const SentDatagram& passage) { return gossips(passage.packet); });
     sim.set_tags(0, {{"turn", "a"}});
     sim.settle(15min);
 }

@@ -18,13 +18,13 @@ bool mentions(const Sentences& sentences, const std::string& words) {
 TEST_CASE("an ordinary cluster keeps its promises through a death and a partition") {
     for (const std::uint64_t seed : seeds(4)) {
         Sim sim{seed};
-        Promises promises(sim, lan().node.swim);
+        Guarantees promises(sim, lan().node.swim);
         sim.start(6);
         promises.expect_accuracy();
         sim.set_loss(0.05);
         sim.kill(5);
         sim.run_for(2min);
-        promises.relax();
+        promises.stop_expecting_accuracy();
         sim.set_loss(0);
         sim.partition({0, 1}, {2, 3, 4});
         sim.run_for(1min);
@@ -38,7 +38,7 @@ TEST_CASE("an ordinary cluster keeps its promises through a death and a partitio
 
 TEST_CASE("members that do not probe break completeness, and that is noticed, for each pair once") {
     Sim sim{1};
-    Promises promises(sim, lan().node.swim);
+    Guarantees promises(sim, lan().node.swim);
     for (int i = 0; i < 3; ++i) {
         sim.config(sim.add()).swim.probe_interval = 0s;
     }
@@ -61,15 +61,15 @@ TEST_CASE("members that do not probe break completeness, and that is noticed, fo
 TEST_CASE("a member that is cut off in secret breaks accuracy, unless it is excused") {
     const bool excused = GENERATE(false, true);
     Sim sim{1};
-    Promises promises(sim, lan().node.swim);
+    Guarantees promises(sim, lan().node.swim);
     sim.start(4);
     promises.expect_accuracy();
     if (excused) {
         for (HostId host = 0; host < sim.size(); ++host) {
-            promises.excuse(host);  // it cannot be heard, so it hears no answers, and accuses all
+            promises.exempt(host);  // it cannot be heard, so it hears no answers, and accuses all
         }
     }
-    sim.filter([](const Passage& passage) { return passage.from == 1; });
+    sim.filter([](const SentDatagram& passage) { return passage.from == 1; });
     sim.block(1, 0, Traffic::Streams);
     sim.block(1, 2, Traffic::Streams);
     sim.block(1, 3, Traffic::Streams);
@@ -83,7 +83,7 @@ TEST_CASE("a member that is cut off in secret breaks accuracy, unless it is excu
 
 TEST_CASE("a partition that never heals breaks convergence, and only after the bound") {
     Sim sim{1};
-    Promises promises(sim, lan().node.swim);
+    Guarantees promises(sim, lan().node.swim);
     sim.start(4);
     sim.partition({0, 1}, {2, 3});
     sim.run_for(60s);

@@ -91,7 +91,7 @@ TEST_CASE("S2 a kept dead entry does not accuse the next life of its member") {
     CHECK(sim.converged());
     for (HostId host = 0; host < 4; ++host) {
         CHECK(sim.first(host, 4, Status::Failed, restarted) == never);
-        for (const Observed& seen : sim.events(host)) {
+        for (const ObservedEvent& seen : sim.events(host)) {
             const bool accused = seen.at >= restarted && seen.event.name == sim.name(4) &&
                                  seen.event.kind == MemberEvent::Kind::Suspect;
             CHECK_FALSE(accused);
@@ -113,7 +113,7 @@ TEST_CASE("S6 a host that was stopped reads its sockets before its timers, and a
     sim.resume(0);
     const TimePoint resumed = sim.now();
     std::size_t accusations = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         accusations +=
             one_if(passage.from == 0 &&
                    carries<swim::Suspect>(passage.packet, [&](const swim::Suspect& suspect) {

@@ -11,7 +11,7 @@ namespace {
 cluster::QueryRequest tracing() {
     cluster::QueryRequest query;
     query.name = cluster::trace_query;
-    query.filter_tags = {cluster::for_who_knows_it()};
+    query.filter_tags = {cluster::known_query_filter()};
     query.relay_factor = 2;
     return query;
 }
@@ -41,9 +41,9 @@ TEST_CASE("a trace says the truth: from who had it before, and never earlier tha
     std::size_t programs = 0;
     sim.watch([&](HostId host, const Effects& effects) {
         programs += effects.queries.size();
-        for (const cluster::QueryAnswer& answer : effects.answers) {
-            if (host == 0 && answer.kind == cluster::QueryAnswer::Kind::Response) {
-                trace.take(sim.now(), answer.from, answer.payload);
+        for (const cluster::QueryReply& answer : effects.query_replies) {
+            if (host == 0 && answer.kind == cluster::QueryReply::Kind::Response) {
+                trace.add_response(sim.now(), answer.from, answer.payload);
             }
         }
     });
@@ -53,10 +53,10 @@ TEST_CASE("a trace says the truth: from who had it before, and never earlier tha
     sim.run_for(10s);
     CHECK(programs == 0);
 
-    const std::vector<cluster::Traced> tree = trace.tree();
+    const std::vector<cluster::TraceNode> tree = trace.tree();
     CHECK(tree.size() == 20);
     std::size_t answered = 0;
-    for (const cluster::Traced& each : tree) {
+    for (const cluster::TraceNode& each : tree) {
         names.erase(each.member);
         if (!each.after || !each.from) {
             continue;

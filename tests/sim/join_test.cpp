@@ -110,8 +110,8 @@ TEST_CASE("two hosts of one name that meet are told what is wrong") {
     sim.boot(first);
     sim.boot(second);
     sim.run_for(10s);
-    REQUIRE(sim.node(second).silent_seeds().size() == 1);
-    CHECK_THAT(sim.node(second).silent_seeds()[0].error,
+    REQUIRE(sim.node(second).unreachable_seeds().size() == 1);
+    CHECK_THAT(sim.node(second).unreachable_seeds()[0].error,
                Catch::Contains("another host there has this agent's name"));
 }
 
@@ -154,7 +154,7 @@ TEST_CASE("S4 the recycled address of a failed member never merges a foreign clu
     sim.boot(foreign_peer);
     sim.join(foreign, {foreign_peer});
     std::size_t tries = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         tries += one_if(passage.from < lost && passage.to == foreign &&
                         carries<swim::Ping>(passage.packet, [&](const swim::Ping& ping) {
                             return ping.node == sim.name(lost);
@@ -180,9 +180,9 @@ TEST_CASE("seeds that do not answer yet are resolved and tried again until a mem
     sim.set_seeds(first, {first, late});
     sim.boot(first);
     sim.run_for(40s);
-    CHECK(sim.host(first).resolved >= 2);
+    CHECK(sim.host(first).resolve_count >= 2);
     CHECK(sim.node(first).member_count() == 1);
-    CHECK_FALSE(sim.node(first).silent_seeds().empty());
+    CHECK_FALSE(sim.node(first).unreachable_seeds().empty());
     sim.boot(late);
     sim.settle(repair);
 }
@@ -218,9 +218,9 @@ TEST_CASE("seeds are resolved again while fewer are alive than remembered, and t
     }
     sim.settle(repair);
     sim.run_for(2min);
-    std::uint64_t resolved = sim.host(0).resolved;
+    std::uint64_t resolved = sim.host(0).resolve_count;
     sim.run_for(25min);
-    CHECK(sim.host(0).resolved == resolved);
+    CHECK(sim.host(0).resolve_count == resolved);
 
     // All but one move to new addresses, which only the resolver knows.
     for (const HostId host : {1U, 2U}) {
@@ -231,16 +231,16 @@ TEST_CASE("seeds are resolved again while fewer are alive than remembered, and t
     for (HostId host = 0; host < 3; ++host) {
         sim.set_seeds(host, {0, 1, 2});
     }
-    CHECK(sim.host(0).resolved > resolved);
+    CHECK(sim.host(0).resolve_count > resolved);
     for (const HostId host : {1U, 2U}) {
         sim.set_seeds(host, {});
         sim.boot(host);
     }
     sim.settle(30min);
     sim.run_for(25min);
-    resolved = sim.host(0).resolved;
+    resolved = sim.host(0).resolve_count;
     sim.run_for(25min);
-    CHECK(sim.host(0).resolved == resolved);
+    CHECK(sim.host(0).resolve_count == resolved);
 }
 
 TEST_CASE("a label keeps clusters apart") {

@@ -51,7 +51,7 @@ TEST_CASE("F20: a member that is cut off from all voters does not lead, however 
         REQUIRE(sim.run_until([&] { return sim.node(3).member_count() == 1; }, 20min));
     }
     sim.run_for(1min);
-    const election::LeaderView view = election.view(3);
+    const election::LeaderStatus view = election.view(3);
     CHECK(view.mode == election::Mode::Quorum);
     CHECK_FALSE(view.leader);
 }

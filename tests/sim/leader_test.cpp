@@ -4,10 +4,10 @@
 namespace muster::sim {
 namespace {
 
-using election::Answer;
 using election::Event;
-using election::LeaderView;
+using election::LeaderStatus;
 using election::Mode;
+using election::Reply;
 using election::Term;
 using election::TokenVerdict;
 
@@ -26,7 +26,7 @@ TEST_CASE("three voters found a cluster and elect one leader, and all know it") 
         Sim sim{seed, musterds()};
         Election election(sim, 5, 3);
         const HostId leader = election.elect();
-        const LeaderView own = election.view(leader);
+        const LeaderStatus own = election.view(leader);
         CHECK(own.fenced);
         CHECK(own.term >= 1U);
         CHECK(own.lease_ms > 0);
@@ -34,8 +34,8 @@ TEST_CASE("three voters found a cluster and elect one leader, and all know it") 
         // The other voters follow; who does not vote has heard the event, and asked.
         sim.run_for(10s);
         for (HostId host = 0; host < 5; ++host) {
-            election.ask(host, election::AskLeader{});
-            const LeaderView view = election.view(host);
+            election.ask(host, election::QueryLeader{});
+            const LeaderStatus view = election.view(host);
             INFO("host " << host << ": " << view.reason);
             REQUIRE(view.leader);
             CHECK(*view.leader == sim.name(leader));
@@ -114,14 +114,14 @@ TEST_CASE("all voters are killed and restarted: the cluster and its terms go on"
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
-        const LeaderView before = election.view(election.elect());
+        const LeaderStatus before = election.view(election.elect());
         for (const HostId host : election.voters()) {
             sim.crash(host);
         }
         for (const HostId host : election.voters()) {
             sim.boot(host);
         }
-        const LeaderView after = election.view(election.elect());
+        const LeaderStatus after = election.view(election.elect());
         CHECK(after.cluster == before.cluster);
         CHECK(*after.term > *before.term);
         election.check();
@@ -135,7 +135,7 @@ TEST_CASE("a leader hands over at once, when asked to and when it leaves") {
         const HostId first = election.elect();
         sim.run_for(2s);
         const HostId target = but(election.voters(), first).front();
-        const Answer given = election.ask(first, election::GiveUp{sim.name(target), {}});
+        const Reply given = election.ask(first, election::Resign{sim.name(target), {}});
         CHECK(given.error.empty());
         REQUIRE(sim.run_until([&] { return election.leader().has_value(); }, 1s));
         CHECK(election.leader() == target);
@@ -154,12 +154,12 @@ TEST_CASE("a holder is waited for: no other host leads while it may act") {
         Election election(sim, 3, 3);
         const HostId first = election.elect();
         sim.run_for(2s);
-        const Answer held = election.ask(first, election::Hold{1, "job", false, false});
+        const Reply held = election.ask(first, election::Hold{1, "job", false, false});
         REQUIRE(held.error.empty());
         REQUIRE(held.lease_ms > 0);
         const TimePoint end = sim.now() + std::chrono::milliseconds(held.lease_ms);
-        sim.lead(first, election::GiveUp{});
-        const Answer refused = election.ask(first, election::Hold{1, "job", false, false});
+        sim.leader_request(first, election::Resign{});
+        const Reply refused = election.ask(first, election::Hold{1, "job", false, false});
         CHECK(refused.gives_up);
         CHECK_FALSE(refused.error.empty());
         REQUIRE(sim.run_until([&] { return election.leader().has_value(); }, 10s));
@@ -173,7 +173,7 @@ TEST_CASE("a name whose holder vanished is refused with what frees it, while ano
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
     sim.run_for(2s);
-    const Answer held = election.ask(leader, election::Hold{1, "job", false, false});
+    const Reply held = election.ask(leader, election::Hold{1, "job", false, false});
     REQUIRE(held.error.empty());
     CHECK(election.ask(leader, election::Hold{3, "job", false, false}).error ==
           "\"job\" is held by another command");
@@ -182,13 +182,13 @@ TEST_CASE("a name whose holder vanished is refused with what frees it, while ano
         REQUIRE(election.ask(leader, election::Hold{2, "other", false, false}).error.empty());
         sim.run_for(100ms);
     }
-    const Answer refused = election.ask(leader, election::Hold{3, "job", false, false});
+    const Reply refused = election.ask(leader, election::Hold{3, "job", false, false});
     CHECK(refused.held);
     CHECK(
         refused.error ==
         "the last holder of \"job\" vanished, and what it sent last may still arrive: it is free "
         "in the next term (to begin one: `muster leader resign`, which ends what else runs here)");
-    sim.lead(leader, election::GiveUp{});
+    sim.leader_request(leader, election::Resign{});
     REQUIRE(sim.run_until([&] { return !election.view(leader).self; }, 10s));
     const HostId next = election.elect();
     CHECK(election.ask(next, election::Hold{3, "job", false, false}).error.empty());
@@ -200,7 +200,7 @@ TEST_CASE("a leader that is told twice to leave hands over all the same") {
         Election election(sim, 3, 3);
         const HostId leader = election.elect();
         sim.run_for(2s);
-        const Answer held = election.ask(leader, election::Hold{1, "job", false, false});
+        const Reply held = election.ask(leader, election::Hold{1, "job", false, false});
         REQUIRE(held.error.empty());
         const TimePoint end = sim.now() + std::chrono::milliseconds(held.lease_ms);
         const RequestId first = sim.leave(leader);
@@ -279,10 +279,10 @@ TEST_CASE("voters are added, and one that is gone for good is replaced by a spar
     sim.run_for(15s);
     // While there are as many as wanted, a spare stays one.
     CHECK(election.view(leader).voters.size() == 3);
-    const Answer refused = election.ask(other, election::ChangeVoters{});
+    const Reply refused = election.ask(other, election::ChangeVoters{});
     CHECK(refused.not_leader);
     using Action = election::ChangeVoters::Action;
-    const Answer replaced = election.ask(
+    const Reply replaced = election.ask(
         leader, election::ChangeVoters{Action::Replace, sim.name(spare), sim.name(other), 0});
     CHECK(replaced.error.empty());
     sim.run_for(5s);
@@ -293,7 +293,7 @@ TEST_CASE("voters are added, and one that is gone for good is replaced by a spar
     CHECK(names.count(sim.name(spare)) == 1);
     CHECK(names.count(sim.name(other)) == 0);
     CHECK(names.size() == 3);
-    CHECK_FALSE(sim.node(other).election()->voter());
+    CHECK_FALSE(sim.node(other).election()->is_voter());
 }
 
 TEST_CASE("a spare that was pruned, and never heard of it, still takes a lost voter's place") {
@@ -302,7 +302,7 @@ TEST_CASE("a spare that was pruned, and never heard of it, still takes a lost vo
     const HostId leader = election.elect();
     const HostId spare = add_spare(sim, leader);
     // Neither the prune nor an objection to it passes; its probes do.
-    sim.filter([&](const Passage& passage) {
+    sim.filter([&](const SentDatagram& passage) {
         return (passage.from == spare || passage.to == spare) &&
                carries<swim::User>(passage.packet);
     });
@@ -320,7 +320,7 @@ TEST_CASE("a spare that was pruned, and never heard of it, still takes a lost vo
     sim.kill(lost);
     REQUIRE(sim.run_until([&] { return sim.sees(leader, lost, Status::Failed); }, 40s));
     sim.force_leave(leader, sim.name(lost), /*prune=*/false);
-    CHECK(sim.run_until([&] { return sim.node(spare).election()->voter(); }, 1min));
+    CHECK(sim.run_until([&] { return sim.node(spare).election()->is_voter(); }, 1min));
 }
 
 TEST_CASE("a dead voter that is made to leave gives its place to a spare, pruned or not") {
@@ -337,7 +337,7 @@ TEST_CASE("a dead voter that is made to leave gives its place to a spare, pruned
         sim.kill(lost);
         REQUIRE(sim.run_until([&] { return sim.all_see(lost, Status::Failed); }, 40s));
         sim.force_leave(at_leader ? leader : spare, sim.name(lost), prune);
-        CHECK(sim.run_until([&] { return sim.node(spare).election()->voter(); }, 1min));
+        CHECK(sim.run_until([&] { return sim.node(spare).election()->is_voter(); }, 1min));
         election.check();
     }
 }
@@ -361,7 +361,7 @@ TEST_CASE(
         sim.kill(lost);
         REQUIRE(sim.run_until([&] { return sim.all_see(lost, Status::Failed); }, 40s));
         sim.force_leave(leader, sim.name(lost), /*prune=*/false);
-        CHECK(sim.run_until([&] { return sim.node(spare).election()->voter(); }, 1min));
+        CHECK(sim.run_until([&] { return sim.node(spare).election()->is_voter(); }, 1min));
     }
 }
 
@@ -406,7 +406,7 @@ TEST_CASE("a voter that was stopped while the next leader was down keeps its vot
         sim.run_for(15s);
         sim.boot(next);
         sim.run_for(40s);
-        REQUIRE(election.ask(leader, election::GiveUp{sim.name(next), {}}).error.empty());
+        REQUIRE(election.ask(leader, election::Resign{sim.name(next), {}}).error.empty());
         sim.run_for(1min);
         REQUIRE(election.leader() == next);
         REQUIRE(sim.sees(next, stopped, Status::Left));
@@ -437,14 +437,14 @@ TEST_CASE("a majority that is lost for good is recovered, and the answer comes w
     sim.run_for(5s);
     CHECK(election.ask(left[0], wanted).error.empty());
     REQUIRE(sim.run_until([&] { return election.leader().has_value(); }, 20s));
-    const LeaderView view = election.view(*election.leader());
+    const LeaderStatus view = election.view(*election.leader());
     CHECK(view.voters.size() == 2);
     CHECK(*view.term > term + (1U << 20U));
     // Who returns counts for nobody there, and learns of the new set.
     sim.boot(leader);
     sim.join(leader, {left[0]});
-    REQUIRE(sim.run_until([&] { return !sim.node(leader).election()->voter(); }, 60s));
-    election.ask(leader, election::AskLeader{});
+    REQUIRE(sim.run_until([&] { return !sim.node(leader).election()->is_voter(); }, 60s));
+    election.ask(leader, election::QueryLeader{});
     CHECK(election.view(leader).leader == view.leader);
     election.check();
 }
@@ -458,10 +458,10 @@ TEST_CASE("a disk that fails silences its voter, and no other") {
     broken.failure = 1;
     sim.set_disk(leader, broken);
     const HostId other = but(election.voters(), leader).front();
-    sim.lead(leader, election::GiveUp{sim.name(other), {}});
+    sim.leader_request(leader, election::Resign{sim.name(other), {}});
     REQUIRE(sim.run_until([&] { return election.leader() == other; }, 10s));
     sim.run_for(20s);
-    CHECK(sim.node(leader).election()->mute());
+    CHECK(sim.node(leader).election()->write_failed());
     CHECK(election.leader() == other);
     CHECK(sim.sees(other, leader, Status::Alive));  // membership goes on without its vote
     election.check();
@@ -473,7 +473,7 @@ TEST_CASE(
     Election election(sim, 3, 0);
     sim.run_for(20s);
     for (HostId host = 0; host < 3; ++host) {
-        const LeaderView view = election.view(host);
+        const LeaderStatus view = election.view(host);
         CHECK(view.mode == Mode::View);
         CHECK_FALSE(view.fenced);
         CHECK_FALSE(view.term);
@@ -486,8 +486,8 @@ TEST_CASE(
     CHECK(election.ask(1, election::Hold{1, "job", false, true}).not_leader);
     // Nor is there anything to give away, or anybody else to ask.
     for (const election::Request& wanted :
-         {election::Request(election::GiveUp{}), election::Request(election::ChangeVoters{})}) {
-        const election::Answer refused = election.ask(0, wanted);
+         {election::Request(election::Resign{}), election::Request(election::ChangeVoters{})}) {
+        const election::Reply refused = election.ask(0, wanted);
         CHECK_FALSE(refused.not_leader);
         CHECK(refused.error.find("no voters are configured") == 0);
     }
@@ -506,8 +506,8 @@ TEST_CASE(
     }
     sim.run_for(60s);
     REQUIRE(sim.sees(3, leader, Status::Failed));
-    election.ask(3, election::AskLeader{});
-    const LeaderView view = election.view(3);
+    election.ask(3, election::QueryLeader{});
+    const LeaderStatus view = election.view(3);
     CHECK(view.mode == Mode::Quorum);
     CHECK_FALSE(view.leader);
     CHECK(view.reason.find("last known " + sim.name(leader)) != std::string::npos);

@@ -21,13 +21,13 @@ TEST_CASE("a member that leaves is left everywhere and failed nowhere, and its p
     sim.start(count);
     const HostId leaver = count - 1;
     std::map<HostId, TimePoint> heard;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         if (passage.to && carries<swim::User>(passage.packet)) {
             heard.emplace(*passage.to, passage.at);
         }
     });
     const RequestId request = sim.leave(leaver);
-    CHECK(sim.run_until([&] { return sim.process(leaver) == Process::Left; }, leave_bound));
+    CHECK(sim.run_until([&] { return sim.process(leaver) == ProcessState::Left; }, leave_bound));
     REQUIRE(done(sim, request));
     CHECK(sim.outcome(request)->error.empty());
     CHECK(sim.sees(leaver, leaver, Status::Left));
@@ -77,7 +77,7 @@ TEST_CASE("all members can leave at once") {
     }
     sim.run_for(leave_bound);
     for (HostId host = 0; host < 5; ++host) {
-        CHECK(sim.process(host) == Process::Left);
+        CHECK(sim.process(host) == ProcessState::Left);
     }
 }
 
@@ -87,7 +87,7 @@ TEST_CASE("a leave whose packets are all lost still ends in time, and the member
     sim.start(5);
     sim.cut_off(4);
     const RequestId request = sim.leave(4);
-    CHECK(sim.run_until([&] { return sim.process(4) == Process::Left; }, leave_bound + 1s));
+    CHECK(sim.run_until([&] { return sim.process(4) == ProcessState::Left; }, leave_bound + 1s));
     CHECK(done(sim, request));
     CHECK(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 40s));
 }
@@ -103,7 +103,7 @@ TEST_CASE("a leave that is never sent at all still ends in time") {
     sim.join(1, {0});
     sim.settle(repair);
     const RequestId request = sim.leave(1);
-    CHECK(sim.run_until([&] { return sim.process(1) == Process::Left; }, leave_bound + 1s));
+    CHECK(sim.run_until([&] { return sim.process(1) == ProcessState::Left; }, leave_bound + 1s));
     CHECK(done(sim, request));
 }
 
@@ -113,7 +113,7 @@ TEST_CASE("a leave that only one member heard reaches the others by push/pull") 
     sim.start(5);
     // The leaver's intent reaches one member, and that one's gossip nobody.
     std::optional<HostId> heard;
-    sim.filter([&](const Passage& passage) {
+    sim.filter([&](const SentDatagram& passage) {
         const bool intent = carries<swim::User>(passage.packet);
         if (passage.from == 4 && intent && !heard) {
             heard = passage.to;
@@ -122,7 +122,7 @@ TEST_CASE("a leave that only one member heard reaches the others by push/pull") 
         return intent || gossips(passage.packet);
     });
     sim.leave(4);
-    CHECK(sim.run_until([&] { return sim.process(4) == Process::Left; }, leave_bound + 1s));
+    CHECK(sim.run_until([&] { return sim.process(4) == ProcessState::Left; }, leave_bound + 1s));
     REQUIRE(heard.has_value());
     REQUIRE(sim.sees(*heard, 4, Status::Leaving));
     CHECK(sim.run_until([&] { return sim.all_see(4, Status::Left); }, 5min));
@@ -136,13 +136,13 @@ TEST_CASE("whom all gossip of a leave missed has it from the leaver, before that
     sim.start(5);
     // What the leaver has to gossip is out after a few intervals; it ends a second after that.
     const TimePoint begin = sim.now();
-    sim.filter([&](const Passage& passage) {
+    sim.filter([&](const SentDatagram& passage) {
         const bool last_word = passage.from == 4 && sim.now() - begin > 1s;
         return passage.to == 0 && !last_word &&
                (gossips(passage.packet) || carries<swim::User>(passage.packet));
     });
     sim.leave(4);
-    REQUIRE(sim.run_until([&] { return sim.process(4) == Process::Left; }, leave_bound));
+    REQUIRE(sim.run_until([&] { return sim.process(4) == ProcessState::Left; }, leave_bound));
     sim.run_for(100ms);
     CHECK(sim.sees(0, 4, Status::Left));
     CHECK(sim.count(4, Status::Failed) == 0);
@@ -199,7 +199,7 @@ TEST_CASE("nobody that left is tried again, nobody that failed is given up") {
     sim.kill(3);
     sim.run_for(5min);
     std::vector<std::size_t> tries(4, 0);
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         for (HostId host = 2; host < 4; ++host) {
             tries[host] += carries<swim::Ping>(passage.packet, [&](const swim::Ping& ping) {
                 return ping.node == sim.name(host);

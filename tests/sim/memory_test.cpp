@@ -51,12 +51,12 @@ TEST_CASE("what a full disk did not take is on it once there is room") {
     sim.run_for(10s);
     REQUIRE(sim.sees(3, newcomer, Status::Alive));
     sim.restart(3);
-    CHECK(sim.host(3).memory.members.size() == 3);
+    CHECK(sim.host(3).snapshot.members.size() == 3);
     sim.settle(repair);
     sim.set_disk(3, {});
     sim.run_for(5s);
     sim.restart(3);
-    CHECK(sim.host(3).memory.members.size() == 4);
+    CHECK(sim.host(3).snapshot.members.size() == 4);
     sim.settle(repair);
 }
 
@@ -66,15 +66,15 @@ TEST_CASE("a member that left starts alone, and joins when it is told") {
     sim.start(4);
     sim.leave(3);
     sim.run_for(12s);
-    REQUIRE(sim.process(3) == Process::Left);
+    REQUIRE(sim.process(3) == ProcessState::Left);
     sim.boot(3);
     sim.run_for(1min);
     CHECK(sim.node(3).member_count() == 1);
-    CHECK(sim.node(3).looks_for_nobody());
+    CHECK(sim.node(3).rejoin_skipped());
     sim.restart(3);  // the leave still holds
     sim.run_for(1min);
     CHECK(sim.node(3).member_count() == 1);
-    CHECK(sim.node(3).looks_for_nobody());
+    CHECK(sim.node(3).rejoin_skipped());
     sim.join(3, {0});
     sim.settle(repair);
     sim.restart(3);  // and now it does not any more
@@ -179,7 +179,7 @@ TEST_CASE("the one seed of all, replaced by a new host after its leave, is found
     sim.settle(repair);
     sim.leave(0);
     sim.run_for(12s);
-    REQUIRE(sim.process(0) == Process::Left);
+    REQUIRE(sim.process(0) == ProcessState::Left);
     sim.boot(0);
     sim.settle(2min);
 }

@@ -8,7 +8,7 @@
 namespace muster::sim {
 namespace {
 
-using Kind = cluster::QueryAnswer::Kind;
+using Kind = cluster::QueryReply::Kind;
 
 cluster::QueryRequest load(unsigned relays = 0) {
     cluster::QueryRequest wanted;
@@ -21,7 +21,7 @@ cluster::QueryRequest load(unsigned relays = 0) {
 // Who answered the queries of `host`, each as often as it did.
 std::multiset<Bytes> who(const Sim& sim, HostId host, Kind kind) {
     std::multiset<Bytes> names;
-    for (const cluster::QueryAnswer& answer : sim.host(host).query_answers) {
+    for (const cluster::QueryReply& answer : sim.host(host).query_answers) {
         if (answer.kind == kind) {
             names.insert(answer.from);
         }
@@ -37,7 +37,7 @@ Bytes answer_of(HostId host) {
 // and no exchange tells of a query later.
 struct Programs {
     explicit Programs(Sim& sim) {
-        sim.respond_with([this, &sim](HostId host, const cluster::HeardQuery&) {
+        sim.respond_with([this, &sim](HostId host, const cluster::IncomingQuery&) {
             told.insert(sim.name(host));
             return answer_of(host);
         });
@@ -49,7 +49,7 @@ TEST_CASE("queries that one member asks together are heard in their order") {
     Sim sim{1};
     sim.start(2);
     std::vector<Bytes> heard;
-    sim.respond_with([&](HostId host, const cluster::HeardQuery& query) {
+    sim.respond_with([&](HostId host, const cluster::IncomingQuery& query) {
         if (host == 1) {
             heard.push_back(query.name);
         }
@@ -80,7 +80,7 @@ TEST_CASE("who is told of a query acks and answers it, once, and it ends once") 
         CHECK(who(sim, 2, Kind::Ack) == programs.told);
         CHECK(who(sim, 2, Kind::Response) == programs.told);
         const auto& answers = sim.host(2).query_answers;
-        for (const cluster::QueryAnswer& answer : answers) {
+        for (const cluster::QueryReply& answer : answers) {
             CHECK(answer.request == *request);
             if (answer.kind == Kind::Response) {
                 CHECK(answer.payload == answer_of(static_cast<HostId>(answer.from[1] - '0')));
@@ -143,7 +143,7 @@ TEST_CASE("who asks and dies is no burden: its query ends for the others too") {
     Sim sim{seed};
     sim.start(5);
     std::size_t told = 0;
-    sim.respond_with([&](HostId, const cluster::HeardQuery&) {
+    sim.respond_with([&](HostId, const cluster::IncomingQuery&) {
         ++told;
         return Bytes("to nobody");
     });
@@ -235,7 +235,7 @@ TEST_CASE("of two hosts with one name, the one that the cluster knows stays") {
     sim.boot(twin);
     sim.join(twin, {0});
     CHECK(sim.run_until([&] { return !sim.running(twin); }, 1min));
-    CHECK(sim.process(twin) == Process::Killed);
+    CHECK(sim.process(twin) == ProcessState::Killed);
     bool said = false;
     for (const Notice& notice : sim.host(twin).notices) {
         said = said || (notice.level == Notice::Level::Error &&

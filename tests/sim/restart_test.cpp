@@ -27,7 +27,7 @@ TEST_CASE("a member that restarts under its name is alive again everywhere") {
     } else {
         sim.leave(4);
         sim.run_for(12s);
-        REQUIRE(sim.process(4) == Process::Left);
+        REQUIRE(sim.process(4) == ProcessState::Left);
     }
     sim.boot(4);
     sim.join(4, {0});
@@ -107,7 +107,7 @@ TEST_CASE("who returns is not held out by one that joins right after it") {
         [&] { return sim.all_see(3, Status::Failed) && sim.all_see(4, Status::Failed); }, 1min));
     // n0 has n4 back, but not heard of its new life yet, when there is other news, and then n5.
     Bytes back;
-    sim.filter([&](const Passage& passage) {
+    sim.filter([&](const SentDatagram& passage) {
         carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
             if (back.empty() && alive.node == sim.name(4) && alive.incarnation > 1) {
                 encode(alive, back);

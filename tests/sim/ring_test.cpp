@@ -24,12 +24,12 @@ const MemberSet& used(const Sim& sim, HostId host) {
 }
 
 bool in_ring(const Sim& sim, HostId observer, HostId subject) {
-    return used(sim, observer).find(sim.name(subject)) != ring::nobody;
+    return used(sim, observer).find(sim.name(subject)) != ring::no_rank;
 }
 
 std::uint32_t weight(const Sim& sim, HostId observer, HostId subject) {
     const std::uint32_t rank = used(sim, observer).find(sim.name(subject));
-    return rank == ring::nobody ? 0 : used(sim, observer).members()[rank].weight;
+    return rank == ring::no_rank ? 0 : used(sim, observer).members()[rank].weight;
 }
 
 // The fingerprints of all that run.
@@ -63,7 +63,7 @@ std::vector<Bytes> answers(const ring::SharedMembers& set) {
 struct Answers {
     explicit Answers(World& world) {
         world.watch([this](HostId host, const Effects& effects) {
-            for (const ring::Adoption& adoption : effects.adoptions) {
+            for (const ring::Change& adoption : effects.ring_changes) {
                 ++adoptions[host];
                 const auto known = told.find(adoption.after->fingerprint());
                 const std::vector<Bytes> now = answers(adoption.after);
@@ -86,7 +86,7 @@ struct Answers {
 Options small_rings() {
     Options options = lan();
     ring::RingSettings settings;
-    settings.function.vnodes = 16;
+    settings.placement.vnodes = 16;
     options.node.rings = {settings};
     return options;
 }
@@ -177,7 +177,7 @@ TEST_CASE("under churn two agents with one fingerprint never differ in an answer
     Answers answers(sim);
     sim.start(8);
     // One of them is configured otherwise: E1 of the rules.
-    sim.config(7).rings.front().function.vnodes = 15;
+    sim.config(7).rings.front().placement.vnodes = 15;
     Random chance(seed);
     for (int step = 0; step < 40; ++step) {
         const auto host = static_cast<HostId>(chance.below(std::uint64_t{8}));
@@ -206,7 +206,7 @@ TEST_CASE("under churn two agents with one fingerprint never differ in an answer
     CHECK(answers.told.size() > 20);
     CHECK(answers.compared > 50);
     sim.set_loss(0);
-    sim.settle(cluster::longest_hold + repair);
+    sim.settle(cluster::max_hold_time + repair);
     sim.run_for(quiet);
     const HostId other = 7;  // it never agrees, and says so
     std::set<std::uint64_t> agreed;
@@ -214,7 +214,7 @@ TEST_CASE("under churn two agents with one fingerprint never differ in an answer
         agreed.insert(used(sim, host).fingerprint());
     }
     CHECK(agreed.size() == 1);
-    if (used(sim, other).function().vnodes == 15) {
+    if (used(sim, other).placement().vnodes == 15) {
         CHECK(used(sim, other).fingerprint() != *agreed.begin());
     }
 }
@@ -262,7 +262,7 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
     }
     CHECK(sim.count(5, MemberEvent::Kind::Failed) == 5);  // once for each of the others
     // Quiet: it comes back to all of them, and they agree.
-    sim.settle(cluster::longest_hold + repair);
+    sim.settle(cluster::max_hold_time + repair);
     sim.run_for(quiet);
     CHECK(in_ring(sim, 0, 5));
     CHECK(fingerprints(sim).size() == 1);
@@ -314,7 +314,7 @@ TEST_CASE("a split that heals leaves no ring empty, and all equal") {
     sim.start(8);
     sim.run_for(quiet);
     sim.watch([&](HostId, const Effects& effects) {
-        for (const ring::Adoption& adoption : effects.adoptions) {
+        for (const ring::Change& adoption : effects.ring_changes) {
             smallest = std::min(smallest, adoption.after->members().size());
         }
     });
@@ -363,10 +363,10 @@ TEST_CASE("every agent answers which ring it uses, and no program is asked") {
     query.payload = "default";
     REQUIRE(sim.query(0, query));
     sim.run_for(10s);
-    ring::Tally tally("default", {"n0", "n1", "n2", "n3", "n4", "n5"});
-    for (const cluster::QueryAnswer& answer : sim.host(0).query_answers) {
-        if (answer.kind == cluster::QueryAnswer::Kind::Response) {
-            tally.take(answer.from, answer.payload);
+    ring::AgreementCount tally("default", {"n0", "n1", "n2", "n3", "n4", "n5"});
+    for (const cluster::QueryReply& answer : sim.host(0).query_answers) {
+        if (answer.kind == cluster::QueryReply::Kind::Response) {
+            tally.add_response(answer.from, answer.payload);
         }
     }
     const ring::Agreement agreement = tally.finish(used(sim, 0).fingerprint());
@@ -382,11 +382,11 @@ TEST_CASE("other settings take the place of the old ones when they have settled"
     sim.run_for(quiet);
     const std::uint64_t before = used(sim, 0).fingerprint();
     ring::RingSettings settings;
-    settings.function.vnodes = 7;
+    settings.placement.vnodes = 7;
     sim.set_rings(0, {settings});
     CHECK(used(sim, 0).fingerprint() == before);
     sim.run_for(settle + 1s);
-    CHECK(used(sim, 0).function().vnodes == 7);
+    CHECK(used(sim, 0).placement().vnodes == 7);
     CHECK(used(sim, 0).members().size() == 3);
 }
 

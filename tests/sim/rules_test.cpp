@@ -36,7 +36,8 @@ TEST_CASE("no packet is larger than its budget, however much there is to tell") 
     Sim sim{seed, options};
     sim.start(40);
     std::size_t largest = 0;
-    sim.tap([&](const Passage& passage) { largest = std::max(largest, passage.datagram.size()); });
+    sim.tap(
+        [&](const SentDatagram& passage) { largest = std::max(largest, passage.datagram.size()); });
     for (HostId host = 0; host < 40; ++host) {
         sim.set_tags(host, {{"turn", Bytes(host % 7, 'x')}});
     }
@@ -62,7 +63,7 @@ TEST_CASE("fresh news leaves before what was told already, though the queue is f
     sim.run_for(800ms);
     REQUIRE(sim.node(0).stats().member_queue > 6);
     std::vector<bool> fresh;  // of each packet with news
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         if (passage.from == 0 && carries<swim::Alive>(passage.packet)) {
             fresh.push_back(carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
                 return alive.node == sim.name(0) && alive.incarnation == 3;
@@ -83,7 +84,7 @@ TEST_CASE("an intent is told as often as any other news") {
     Sim sim{seed, options};
     sim.start(6);
     std::size_t told = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         told += one_if(passage.from == 5 && carries<swim::User>(passage.packet));
     });
     sim.leave(5);
@@ -99,7 +100,8 @@ TEST_CASE("an intent that all know is passed on no more") {
     sim.start(6);
     sim.run_for(30s);
     std::size_t told = 0;
-    sim.tap([&](const Passage& passage) { told += one_if(carries<swim::User>(passage.packet)); });
+    sim.tap(
+        [&](const SentDatagram& passage) { told += one_if(carries<swim::User>(passage.packet)); });
     sim.run_for(1min);
     CHECK(told == 0);
 }
@@ -111,7 +113,7 @@ TEST_CASE("who is dead for longer than the time for it hears no gossip") {
     const Duration hears = sim.config(0).swim.gossip_to_the_dead_time;
     std::size_t told = 0;
     std::size_t too_late = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         const bool probe = carries<swim::Ping>(passage.packet);
         if (passage.to != HostId{19} || probe || !gossips(passage.packet)) {
             return;
@@ -148,7 +150,7 @@ TEST_CASE("every member probes every other within two rounds, of its list or of 
             last[{from, to}] = sim.now();
         }
     }
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         if (passage.to && carries<swim::Ping>(passage.packet)) {
             TimePoint& before = last[{passage.from, *passage.to}];
             longest = std::max(longest, passage.at - before);
@@ -223,7 +225,7 @@ TEST_CASE("a relay's nack is no verdict: an ack that comes after it still counts
         }
     }
     std::size_t nacks = 0;
-    sim.tap([&](const Passage& passage) { nacks += carries<swim::Nack>(passage.packet); });
+    sim.tap([&](const SentDatagram& passage) { nacks += carries<swim::Nack>(passage.packet); });
     sim.run_for(2min);
     CHECK(nacks > 0);
     CHECK(sim.count(1, MemberEvent::Kind::Suspect) == 0);
@@ -257,9 +259,9 @@ TEST_CASE("a relay passes an answer on once, however often it comes") {
     sim.block(0, 1, Traffic::Datagrams);
     sim.network().link(1, 2).duplication = 1;
     std::map<std::uint32_t, std::size_t> answers;  // by the number that n0 asked with
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         swim::PacketReader reader;
-        reader.open(passage.packet);
+        reader.decode(passage.packet);
         for (const swim::Message& message : reader.messages()) {
             const auto* request = std::get_if<swim::IndirectPing>(&message);
             const auto* ack = std::get_if<swim::Ack>(&message);
@@ -290,7 +292,7 @@ TEST_CASE("who declares a member dead first has had its accusation confirmed by 
     sim.kill(11);
     REQUIRE(sim.run_until([&] { return sim.count(11, Status::Failed) > 0; }, 60s));
     for (HostId host = 0; host < 11; ++host) {
-        for (const Observed& seen : sim.events(host)) {
+        for (const ObservedEvent& seen : sim.events(host)) {
             if (seen.event.to == Status::Failed) {
                 CHECK(seen.event.cause.kind == swim::CauseKind::TimedOut);
                 CHECK(seen.event.cause.others.size() == 2);
@@ -305,7 +307,7 @@ TEST_CASE("a suspicion reaches others by push/pull, when gossip fails") {
     CAPTURE(dead);
     Sim sim{seed};
     sim.start(5);
-    sim.filter([](const Passage& passage) { return gossips(passage.packet); });
+    sim.filter([](const SentDatagram& passage) { return gossips(passage.packet); });
     for (HostId host = 0; host < 4; ++host) {
         sim.block(4, host, Traffic::Streams);
         sim.block(host, 4, Traffic::Streams);
@@ -319,7 +321,7 @@ TEST_CASE("a suspicion reaches others by push/pull, when gossip fails") {
     sim.inject(0, sim.endpoint(1), packet);
     REQUIRE(sim.sees(0, 4).suspect != dead);
     const auto reported = [&](HostId host, MemberEvent::Kind kind) {
-        for (const Observed& seen : sim.events(host)) {
+        for (const ObservedEvent& seen : sim.events(host)) {
             if (seen.event.name == sim.name(4) && seen.event.kind == kind &&
                 seen.event.cause.kind == swim::CauseKind::PushPull) {
                 return true;
@@ -347,7 +349,7 @@ TEST_CASE("a leave on the wire reaches by push/pull who missed it, without any p
     Sim sim{seed, options};
     sim.start(5);
     // All gossip is lost, but what the leaver tells n0.
-    sim.filter([](const Passage& passage) {
+    sim.filter([](const SentDatagram& passage) {
         const bool told = passage.from == 4 && passage.to == HostId{0};
         return !told && (gossips(passage.packet) || carries<swim::User>(passage.packet));
     });
@@ -403,7 +405,7 @@ TEST_CASE("who is said to leave, and whose answer to that is never heard, is her
     options.node.swim.push_pull_interval = 0s;
     Sim sim{seed, options};
     sim.start(3);
-    sim.filter([](const Passage& passage) { return carries<swim::User>(passage.packet); });
+    sim.filter([](const SentDatagram& passage) { return carries<swim::User>(passage.packet); });
     sim.inject(0, sim.endpoint(1), intent(cluster::Leave{50, sim.name(2), /*prune=*/false}));
     REQUIRE(sim.sees(0, 2, Status::Leaving));
     sim.run_for(50s);
@@ -418,7 +420,7 @@ TEST_CASE("who first hears by an exchange that it is said to leave says that it 
     options.node.swim.push_pull_interval = 0s;
     Sim sim{seed, options};
     sim.start(5);
-    sim.filter([](const Passage& passage) {
+    sim.filter([](const SentDatagram& passage) {
         return passage.from == 0 && carries<swim::User>(passage.packet);
     });
     sim.force_leave(0, sim.name(4), /*prune=*/false);
@@ -441,12 +443,12 @@ TEST_CASE("who returned is here, though one who heard of its new join missed its
     REQUIRE(sim.all_see(4, Status::Left));
     // n1 hears only that the member joins, which counts for nothing while the wire says that it
     // left.
-    sim.filter([](const Passage& passage) {
+    sim.filter([](const SentDatagram& passage) {
         return passage.to == HostId{1} &&
                (gossips(passage.packet) || carries<swim::User>(passage.packet));
     });
     cluster::LamportTime joined = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         carries<swim::User>(passage.packet, [&](const swim::User& user) {
             const auto join = cluster::decode_join(user.payload);
             if (passage.from == 4 && join) {

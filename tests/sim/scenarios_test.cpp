@@ -58,14 +58,14 @@ TEST_CASE("a rehearsal with voters tells how long nobody led") {
     const LeaderTimes restarts = led("rolling-restart");
     CHECK(restarts.voters == 3);
     CHECK(restarts.changes >= 1);
-    CHECK(restarts.in_all < 1s);
+    CHECK(restarts.total < 1s);
     // One is killed, and now and then it is who leads.
     std::size_t changes = 0;
     for (wanted.seed = 1; wanted.seed <= 9; ++wanted.seed) {
         const LeaderTimes crash = led("mass-crash");
         changes += crash.changes;
-        CHECK(crash.longest == crash.in_all);
-        CHECK((crash.in_all > 100ms) == (crash.changes == 1));
+        CHECK(crash.longest == crash.total);
+        CHECK((crash.total > 100ms) == (crash.changes == 1));
     }
     CHECK(changes > 0);
     CHECK(changes < 9);
@@ -132,14 +132,14 @@ TEST_CASE("there is no scenario but those that are listed") {
 TEST_CASE("a report is a detection, late, of an impaired member, or false") {
     Sim sim{1};
     sim.start(4);
-    Tally tally(sim, 30s);
+    RunStats tally(sim, 30s);
     SECTION("of one who is gone") {
-        tally.gone(3);
+        tally.record_absence(3);
         sim.kill(3);
         sim.run_for(60s);
         CHECK(tally.detections().count == 3);
         CHECK(tally.unreported() == 0);
-        CHECK(tally.false_positives() + tally.late() + tally.of_impaired() == 0);
+        CHECK(tally.false_positives() + tally.late() + tally.impaired_reports() == 0);
     }
     SECTION("of one who nobody said is gone") {
         sim.kill(3);
@@ -148,20 +148,20 @@ TEST_CASE("a report is a detection, late, of an impaired member, or false") {
         CHECK(tally.detections().count == 0);
     }
     SECTION("of one who is impaired") {
-        tally.impaired(3, true);
+        tally.set_impaired(3, true);
         sim.kill(3);
         sim.run_for(60s);
-        CHECK(tally.of_impaired() == 3);
+        CHECK(tally.impaired_reports() == 3);
     }
     SECTION("of one who is back") {
-        tally.gone(3);
+        tally.record_absence(3);
         sim.kill(3);
-        tally.back(3);
+        tally.record_return(3);
         sim.run_for(29s);
         CHECK(tally.late() == 3);
     }
     SECTION("not reported, before anybody can know") {
-        tally.gone(3);
+        tally.record_absence(3);
         sim.kill(3);
         sim.run_for(1s);
         CHECK(tally.unreported() == 3);
@@ -171,12 +171,12 @@ TEST_CASE("a report is a detection, late, of an impaired member, or false") {
 TEST_CASE("the traffic of a member is that of one that is there") {
     Sim sim{1};
     sim.start(4);
-    Tally tally(sim, 30s);
+    RunStats tally(sim, 30s);
     sim.run_for(100s);
     const double all = tally.traffic().packets.mean;
     tally.begin();
     for (const HostId host : {2U, 3U}) {
-        tally.gone(host);
+        tally.record_absence(host);
         sim.kill(host);
     }
     sim.run_for(1000s);
@@ -202,13 +202,13 @@ TEST_CASE("of many durations the first, the median, the 99th of a hundred and th
     for (int i = 100; i >= 1; --i) {
         durations.emplace_back(std::chrono::milliseconds(i));
     }
-    const Spread spread = spread_of(durations);
+    const Distribution spread = distribution_of(durations);
     CHECK(spread.count == 100);
     CHECK(spread.first == 1ms);
     CHECK(spread.median == 50ms);
     CHECK(spread.p99 == 99ms);
     CHECK(spread.last == 100ms);
-    CHECK(spread_of({}).count == 0);
+    CHECK(distribution_of({}).count == 0);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace muster::sim {
 namespace {
 
 using muster::test::ring_of;
-using swim::Fault;
+using swim::RejectReason;
 
 Options keyed(std::string_view fills) {
     Options options = lan();
@@ -18,14 +18,14 @@ Options keyed(std::string_view fills) {
     return options;
 }
 
-std::uint64_t faults(const Sim& sim, HostId host, Fault fault) {
-    return sim.node(host).stats().faults[static_cast<std::size_t>(fault)];
+std::uint64_t faults(const Sim& sim, HostId host, RejectReason fault) {
+    return sim.node(host).stats().rejected[static_cast<std::size_t>(fault)];
 }
 
 std::uint64_t undeciphered(const Sim& sim) {
     std::uint64_t all = 0;
     for (HostId host = 0; host < sim.size(); ++host) {
-        all += sim.host(host).undeciphered;
+        all += sim.host(host).decrypt_failures;
     }
     return all;
 }
@@ -53,7 +53,7 @@ TEST_CASE("a cluster with a key is a cluster, and nothing of it travels in clear
     Sim sim{seed, keyed("a")};
     std::size_t in_clear = 0;
     std::size_t datagrams = 0;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         ++datagrams;
         in_clear += one_if(passage.datagram.find(passage.packet) != BytesView::npos ||
                            passage.datagram.find("n0") != BytesView::npos ||
@@ -92,8 +92,8 @@ TEST_CASE("without the key, or with another, an agent sees nothing and is seen b
         CHECK(sim.node(host).member_count() == 4);
         CHECK(sim.sees(host, stranger, Status::None));
     }
-    CHECK(faults(sim, 0, Fault::Decrypt) == 1);
-    CHECK(faults(sim, stranger, Fault::Decrypt) == 1);
+    CHECK(faults(sim, 0, RejectReason::Decrypt) == 1);
+    CHECK(faults(sim, stranger, RejectReason::Decrypt) == 1);
     CHECK(sim.count(Status::Failed) == 0);
 }
 
@@ -117,7 +117,7 @@ TEST_CASE("keys are rotated host by host, and nobody misses a word") {
 struct Ears {
     explicit Ears(Sim& sim) {
         sim.watch([this](HostId host, const Effects& effects) {
-            for (const cluster::HeardEvent& event : effects.user_events) {
+            for (const cluster::IncomingEvent& event : effects.user_events) {
                 ++heard[{host, event.payload}];
             }
             reports.insert(reports.end(), effects.key_reports.begin(), effects.key_reports.end());
@@ -180,11 +180,11 @@ TEST_CASE("a member that missed the rotation is silent, failed, and counted wher
     }
     CHECK(sim.run_until([&] { return sim.all_see(3, Status::Failed); }, 2min));
     for (HostId host = 0; host < 3; ++host) {
-        CHECK(sim.host(host).undeciphered > 0);
-        CHECK(faults(sim, host, Fault::Decrypt) >= sim.host(host).undeciphered);
+        CHECK(sim.host(host).decrypt_failures > 0);
+        CHECK(faults(sim, host, RejectReason::Decrypt) >= sim.host(host).decrypt_failures);
     }
     // It hears the others all the while, since it has their key.
-    CHECK(sim.host(3).undeciphered == 0);
+    CHECK(sim.host(3).decrypt_failures == 0);
 
     // Given the key as its primary, it comes back by itself.
     sim.set_keys(3, ring_of("b"));
@@ -196,7 +196,7 @@ TEST_CASE("a plain cluster becomes an encrypted one without a gap, step by step"
     Sim sim{seed};
     sim.start(5);
     bool encrypted = true;
-    sim.tap([&](const Passage& passage) {
+    sim.tap([&](const SentDatagram& passage) {
         encrypted =
             encrypted && passage.datagram.size() == passage.packet.size() + swim::seal_overhead;
     });
@@ -230,7 +230,7 @@ TEST_CASE("a plain cluster that becomes an encrypted one at one stroke has a gap
 class Recording {
 public:
     explicit Recording(Sim& sim) : sim_(sim) {
-        sim.tap([this](const Passage& passage) {
+        sim.tap([this](const SentDatagram& passage) {
             if (recording_ && passage.to) {
                 all_.push_back({*passage.to, sim_.endpoint(passage.from), Bytes(passage.datagram)});
             }

@@ -112,7 +112,7 @@ void Sim::cut_off(HostId host) {
 }
 
 TimePoint Sim::first(HostId observer, HostId subject, Status status, TimePoint from) const {
-    for (const Observed& seen : events(observer)) {
+    for (const ObservedEvent& seen : events(observer)) {
         if (seen.at >= from && seen.event.name == name(subject) && seen.event.to == status &&
             seen.event.from != status) {
             return seen.at;
@@ -132,7 +132,7 @@ std::size_t Sim::count(Status status) const {
 std::size_t Sim::count(HostId subject, Status status) const {
     std::size_t total = 0;
     for (HostId observer = 0; observer < size(); ++observer) {
-        for (const Observed& seen : events(observer)) {
+        for (const ObservedEvent& seen : events(observer)) {
             total += one_if(seen.event.name == name(subject) && seen.event.to == status &&
                             seen.event.from != status);
         }
@@ -143,7 +143,7 @@ std::size_t Sim::count(HostId subject, Status status) const {
 std::size_t Sim::count(HostId subject, MemberEvent::Kind kind) const {
     std::size_t total = 0;
     for (HostId observer = 0; observer < size(); ++observer) {
-        for (const Observed& seen : events(observer)) {
+        for (const ObservedEvent& seen : events(observer)) {
             total += one_if(seen.event.name == name(subject) && seen.event.kind == kind);
         }
     }

@@ -69,7 +69,7 @@ private:
 template <class M, class Match>
 bool carries(BytesView packet, Match match) {
     swim::PacketReader reader;
-    reader.open(packet);
+    reader.decode(packet);
     for (const swim::Message& message : reader.messages()) {
         const M* m = std::get_if<M>(&message);
         if (m != nullptr && match(*m)) {

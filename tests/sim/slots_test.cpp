@@ -18,7 +18,7 @@ struct Probe {
 
 std::vector<Probe> probes(Sim& sim, Duration time) {
     auto seen = std::make_shared<std::vector<Probe>>();
-    sim.tap([seen](const Passage& passage) {
+    sim.tap([seen](const SentDatagram& passage) {
         if (passage.to && carries<swim::Ping>(passage.packet)) {
             seen->push_back({passage.at, passage.from, *passage.to});
         }

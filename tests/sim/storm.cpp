@@ -27,7 +27,7 @@ Storm::Storm(World& world, Weather weather)
     choose(3, &Storm::trouble_disk);
     if (weather_.talk) {
         choose(12, &Storm::talk, /*always=*/true);
-        world_.respond_with([](HostId, const cluster::HeardQuery&) { return Bytes("yes"); });
+        world_.respond_with([](HostId, const cluster::IncomingQuery&) { return Bytes("yes"); });
     }
     if (weather_.leaves) {
         choose(3, &Storm::leave, /*always=*/true);
@@ -98,7 +98,7 @@ void Storm::calm() {
         world_.unclog(host);
         if (world_.host(host).asleep) {
             world_.wake_up(host);
-        } else if (world_.process(host) == Process::Paused) {
+        } else if (world_.process(host) == ProcessState::Paused) {
             world_.resume(host);
         }
     }
@@ -181,8 +181,8 @@ void Storm::kill() {
 
 void Storm::boot() {
     const auto host = pick([&](HostId candidate) {
-        const Process process = world_.process(candidate);
-        return process == Process::Killed || process == Process::Left;
+        const ProcessState process = world_.process(candidate);
+        return process == ProcessState::Killed || process == ProcessState::Left;
     });
     if (!host) {
         return;
@@ -217,7 +217,7 @@ void Storm::force_leave() {
 
 void Storm::stop_or_go() {
     const auto stopped = pick([&](HostId host) {
-        return world_.process(host) == Process::Paused && !world_.host(host).asleep;
+        return world_.process(host) == ProcessState::Paused && !world_.host(host).asleep;
     });
     if (stopped) {
         world_.resume(*stopped);

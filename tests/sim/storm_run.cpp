@@ -29,7 +29,7 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
     }
     World world(options);
     Invariants invariants(world);
-    Promises promises(world, options.node.swim);
+    Guarantees promises(world, options.node.swim);
     Aftermath aftermath(world);
     Leaders leaders(world, voters);
     Storm storm(world, {.hosts = hosts,

@@ -44,12 +44,12 @@ struct Wire {
                               .bytes = std::move(bytes),
                               .deadline = deadline,
                               .expects_reply = expects_reply};
-        std::optional<Party> target;
+        std::optional<StreamEnd> target;
         if (!to_nobody) {
-            target = Party{.host = 1, .life = 0, .endpoint = endpoint(1)};
+            target = StreamEnd{.host = 1, .run_id = 0, .endpoint = endpoint(1)};
         }
-        streams.open(now, {.host = 0, .life = 1, .endpoint = endpoint(0)}, std::move(open), target,
-                     deadline);
+        streams.open(now, {.host = 0, .run_id = 1, .endpoint = endpoint(0)}, std::move(open),
+                     target, deadline);
     }
 
     // Runs until `end`, the listener answering each request by `answer` bytes.
@@ -67,7 +67,7 @@ struct Wire {
                 ++answers;
                 sequence = std::get<swim::Ack>(*input.message).sequence;
             } else if (input.kind == StreamInput::Kind::Refused) {
-                fault = input.fault->fault;
+                fault = input.fault->reason;
             } else if (input.kind == StreamInput::Kind::Failed) {
                 failures.push_back(input.error);
                 failed_at = now;
@@ -81,12 +81,12 @@ struct Wire {
     EventQueue queue;
     Network network;
     Streams streams;
-    std::vector<Life> lives{1, 1};
+    std::vector<RunId> lives{1, 1};
     int requests = 0;
     int answers = 0;
     std::uint32_t sequence = 0;
     Endpoint peer;
-    std::optional<swim::Fault> fault;
+    std::optional<swim::RejectReason> fault;
     std::vector<std::string> failures;
     TimePoint failed_at{};
 };

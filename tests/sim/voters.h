@@ -52,15 +52,15 @@ public:
         }
         return std::nullopt;
     }
-    election::LeaderView view(HostId host) const { return sim_->leader(host); }
+    election::LeaderStatus view(HostId host) const { return sim_->leader(host); }
     HostId elect() {
         REQUIRE(sim_->run_until([&] { return leader().has_value(); }, 60s));
         return *leader();
     }
-    election::Answer ask(HostId host, const election::Request& wanted, Duration bound = 40s) {
-        const RequestId request = sim_->lead(host, wanted);
-        REQUIRE(sim_->run_until([&] { return sim_->answer(request) != nullptr; }, bound));
-        return *sim_->answer(request);
+    election::Reply ask(HostId host, const election::Request& wanted, Duration bound = 40s) {
+        const RequestId request = sim_->leader_request(host, wanted);
+        REQUIRE(sim_->run_until([&] { return sim_->leader_reply(request) != nullptr; }, bound));
+        return *sim_->leader_reply(request);
     }
     // Nobody shares a term with another (I1).
     void check() const {

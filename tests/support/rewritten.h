@@ -17,7 +17,7 @@ inline Bytes rewritten(const Message& message) {
 // The bytes of a stream that says the same.
 inline Bytes rewritten(const StreamMessage& message) {
     Bytes out;
-    if (const auto* exchange = std::get_if<PushPull>(&message)) {
+    if (const auto* exchange = std::get_if<PushPullMessage>(&message)) {
         encode_push_pull_header(exchange->join, exchange->nodes.size(), exchange->user_state.size(),
                                 out);
         for (NodeState node : exchange->nodes) {

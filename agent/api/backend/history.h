@@ -15,13 +15,13 @@ public:
     virtual ~HistoryBackend() = default;
 
     // Reads one page of changes from the journal.
-    virtual void changes(const journal::Question& query,
-                         std::function<void(const Result<journal::Page>&)> done) = 0;
+    virtual void changes(const history::Query& query,
+                         std::function<void(const Result<history::Page>&)> done) = 0;
     // Reconstructs the member list at a point in the past.
-    virtual void members_at(const journal::Moment& when,
-                            std::function<void(const Result<journal::PastView>&)> done) = 0;
+    virtual void members_at(const history::PointInTime& when,
+                            std::function<void(const Result<history::PastSnapshot>&)> done) = 0;
     // Returns the agent's current knowledge of a member.
-    virtual history::Live live(const Bytes& member) const = 0;
+    virtual history::LiveStatus live(const Bytes& member) const = 0;
 };
 
 }  // namespace muster::api

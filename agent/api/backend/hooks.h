@@ -23,7 +23,7 @@ public:
     // Reads the dead letters of one hook, or of all hooks if `hook` is empty.
     virtual void dead_letters(
         const std::string& hook,
-        std::function<void(const Result<std::vector<journal::DeadLetter>>&)> done) = 0;
+        std::function<void(const Result<std::vector<history::DeadLetter>>&)> done) = 0;
     // Returns why the outbox cannot be written, or an empty string if it can.
     virtual std::string outbox_error() const = 0;
 

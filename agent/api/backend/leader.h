@@ -13,9 +13,9 @@ public:
     virtual ~LeaderBackend() = default;
 
     // Returns what this agent knows about the leader right now.
-    virtual election::LeaderView leader() const = 0;
+    virtual election::LeaderStatus leader() const = 0;
     virtual void leader_request(const election::Request& request,
-                                std::function<void(const election::Answer&)> done) = 0;
+                                std::function<void(const election::Reply&)> done) = 0;
 };
 
 }  // namespace muster::api

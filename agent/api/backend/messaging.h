@@ -21,7 +21,7 @@ public:
     // and its last call has the kind Done.
     virtual Result<cluster::LamportTime> query(
         const cluster::QueryRequest& request,
-        std::function<void(const cluster::QueryAnswer&)> on_response) = 0;
+        std::function<void(const cluster::QueryReply&)> on_response) = 0;
     // Responds to an incoming query. An error has the text that Serf uses.
     virtual std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) = 0;
     // Lists or changes the keys of all members. `key` is raw bytes, not base64.

@@ -25,7 +25,7 @@ struct RingJob {
     Bytes ring = {};  // the ring's name
     // A ring is built for each of these member sets, each starting from the previous one.
     std::vector<ring::SharedMembers> sets = {};
-    std::size_t keeps = 0;  // the index of the built ring to cache for the next job
+    std::size_t cached_index = 0;  // the index of the built ring to cache for the next job
     bool is_quick = false;  // `work` takes only microseconds, so it may run on the event loop
     // The job is dropped if this client has gone before it starts. nullopt: the job always runs.
     std::optional<std::weak_ptr<const void>> client = {};

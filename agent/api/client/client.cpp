@@ -17,14 +17,15 @@ constexpr auto change_timeout = std::chrono::minutes(5);
 
 Result<Connection> open(const Target& target) {
     if (!target.rpc_addr.empty())
-        return Connection::open_tcp(target.rpc_addr,
-                                    std::min(Clock::now() + connect_timeout,
-                                             target.until.value_or(Clock::time_point::max())),
-                                    target.given_up_by);
+        return Connection::open_tcp(
+            target.rpc_addr,
+            std::min(Clock::now() + connect_timeout,
+                     target.overall_deadline.value_or(Clock::time_point::max())),
+            target.cancel_fd);
     const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
     const auto found = std::find_if(target.sockets.begin(), target.sockets.end(), exists);
     return Connection::open_unix(found != target.sockets.end() ? *found : target.sockets.at(0),
-                                 target.given_up_by);
+                                 target.cancel_fd);
 }
 
 // Wraps a regex in a group. Serf anchors a filter without grouping it, so an alternation would
@@ -36,10 +37,10 @@ Bytes grouped(const Bytes& expression) {
 }  // namespace
 
 Result<Client> Client::connect(const Target& target) {
-    Result<Client> client = greet(target);
+    Result<Client> client = start_handshake(target);
     if (!client)
         return client;
-    if (auto error = client->greeted())
+    if (auto error = client->finish_handshake())
         return *error;
     // Clients of the Unix socket need no token.
     if (auto error = client->authenticate(target.rpc_addr.empty() ? "" : target.rpc_auth))
@@ -47,25 +48,25 @@ Result<Client> Client::connect(const Target& target) {
     return client;
 }
 
-Result<Client> Client::greet(const Target& target) {
+Result<Client> Client::start_handshake(const Target& target) {
     Result<Connection> connection = open(target);
     if (!connection)
         return connection.error();
-    Client client(*std::move(connection), target.until);
+    Client client(*std::move(connection), target.overall_deadline);
     std::string body;
     encode_body(HandshakeRequest{.version = 1, .extended = true}, body);
-    if (auto error = client.send(Command::Handshake, body, client.within(read_timeout)))
+    if (auto error = client.send(Command::Handshake, body, client.deadline_after(read_timeout)))
         return *error;
     return client;
 }
 
-Deadline Client::within(Clock::duration time) const {
+Deadline Client::deadline_after(Clock::duration time) const {
     const Clock::time_point end = Clock::now() + time;
-    return until_ ? std::min(end, *until_) : end;
+    return overall_deadline_ ? std::min(end, *overall_deadline_) : end;
 }
 
-std::optional<Error> Client::greeted() {
-    const Result<Reply> reply = reply_to(Command::Handshake, within(read_timeout));
+std::optional<Error> Client::finish_handshake() {
+    const Result<Reply> reply = await_reply(Command::Handshake, deadline_after(read_timeout));
     if (!reply)
         return reply.error();
     if (!reply->error.empty())
@@ -89,23 +90,25 @@ std::optional<Error> Client::authenticate(const std::string& token) {
 Result<Client::Reply> Client::call(Command command, const std::string& body,
                                    std::uint64_t min_index, bool for_good) {
     std::string request;
-    const CommandTraits& asked = traits(command);
-    encode_header(
-        {.command = Bytes(asked.name), .seq = ++seq_, .min_index = min_index, .for_good = for_good},
-        request);
+    const CommandTraits& command_traits = traits(command);
+    encode_header({.command = Bytes(command_traits.name),
+                   .seq = ++seq_,
+                   .min_index = min_index,
+                   .for_good = for_good},
+                  request);
     request += body;
-    const bool takes_long = asked.changes || asked.name.starts_with("ring");
-    const Deadline deadline = within(takes_long ? change_timeout : read_timeout);
+    const bool is_slow = command_traits.changes || command_traits.name.starts_with("ring");
+    const Deadline deadline = deadline_after(is_slow ? change_timeout : read_timeout);
     if (auto error = connection_.send(request, deadline))
         return *error;
-    return reply_to(command, deadline);
+    return await_reply(command, deadline);
 }
 
 Result<Client::Reply> Client::call_within(Command command, const std::string& body,
                                           Deadline deadline) {
     if (auto error = send(command, body, deadline))
         return *error;
-    return reply_to(command, deadline);
+    return await_reply(command, deadline);
 }
 
 std::optional<Error> Client::send(Command command, const std::string& body, Deadline deadline) {
@@ -114,7 +117,7 @@ std::optional<Error> Client::send(Command command, const std::string& body, Dead
     return connection_.send(request + body, deadline);
 }
 
-Result<Client::Reply> Client::reply_to(Command command, Deadline deadline) {
+Result<Client::Reply> Client::await_reply(Command command, Deadline deadline) {
     for (;;) {
         const Result<Value> record = receive(deadline);
         if (!record)
@@ -204,9 +207,9 @@ Result<Client::KeysReply> Client::keys(Command command, const Bytes& key) {
     return KeysReply{.error = reply->error, .keys = *std::move(keys)};
 }
 
-Result<ReadLtime> Client::query(const cluster::QueryRequest& wanted) {
+Result<ReadLtime> Client::query(const cluster::QueryRequest& request) {
     std::string body;
-    encode_body(wanted, body);
+    encode_body(request, body);
     const Result<Reply> reply = call(Command::Query, body);
     if (!reply)
         return reply.error();
@@ -240,29 +243,29 @@ std::optional<Error> Client::monitor(const std::string& level) {
 }
 
 Result<ReadWatch> Client::watch(const WatchRequest& request) {
-    if (auto error = ask_watch(request)) {
-        refused_watch_ = false;
+    if (auto error = start_watch(request)) {
+        watch_rejected_ = false;
         return *error;
     }
-    return watch_asked();
+    return finish_watch();
 }
 
-std::optional<Error> Client::ask_watch(const WatchRequest& request) {
+std::optional<Error> Client::start_watch(const WatchRequest& request) {
     std::string body;
     encode_body(request, body);
     return send(Command::Watch, body, Clock::now() + read_timeout);
 }
 
-Result<ReadWatch> Client::watch_asked() {
-    const Result<Reply> reply = reply_to(Command::Watch, Clock::now() + read_timeout);
-    refused_watch_ = reply && !reply->error.empty();
+Result<ReadWatch> Client::finish_watch() {
+    const Result<Reply> reply = await_reply(Command::Watch, Clock::now() + read_timeout);
+    watch_rejected_ = reply && !reply->error.empty();
     if (!reply)
         return reply.error();
     if (!reply->error.empty())
         return Error{reply->error};
-    subscriptions_.erase(watch_);
-    watch_ = seq_;
-    subscriptions_.insert(watch_);
+    subscriptions_.erase(watch_seq_);
+    watch_seq_ = seq_;
+    subscriptions_.insert(watch_seq_);
     return read_watch(reply->body);
 }
 

@@ -28,8 +28,9 @@ struct Target {
     std::vector<std::string> sockets;
     std::string rpc_addr;
     std::string rpc_auth;
-    int given_up_by = -1;  // see Connection
-    Deadline until = {};   // shared by all requests; nullopt for per-request timeouts only
+    int cancel_fd = -1;  // see Connection
+    Deadline overall_deadline =
+        {};  // shared by all requests; nullopt for per-request timeouts only
 };
 
 class Client {
@@ -39,8 +40,8 @@ public:
     // Connects in two steps, for callers that must not block on the handshake reply. Does not
     // authenticate. descriptor() becomes readable when the reply arrives, and finish_handshake()
     // reads it. Make no request in between.
-    static Result<Client> greet(const Target& target);
-    std::optional<Error> greeted();
+    static Result<Client> start_handshake(const Target& target);
+    std::optional<Error> finish_handshake();
 
     bool extended() const { return extended_; }
 
@@ -59,14 +60,14 @@ public:
     // Sends a request and parses the reply with `read`. An error from the agent is returned as an
     // error.
     template <class Answer, class Request>
-    Result<Answer> ask(Command command, const Request& request,
-                       Result<Answer> (*read)(const Value& body)) {
+    Result<Answer> call_and_parse(Command command, const Request& request,
+                                  Result<Answer> (*read)(const Value& body)) {
         std::string body;
         encode_body(request, body);
         return read_reply(call(command, body), read);
     }
     template <class Answer>
-    Result<Answer> ask(Command command, Result<Answer> (*read)(const Value& body)) {
+    Result<Answer> call_and_parse(Command command, Result<Answer> (*read)(const Value& body)) {
         return read_reply(call(command), read);
     }
 
@@ -81,17 +82,17 @@ public:
     Result<KeysReply> keys(Command command, const Bytes& key = {});
     Result<std::optional<cluster::Coordinate>> coordinate(const Bytes& name);
     // Starts a query. next_record() returns its responses, and finally a record of type "done".
-    Result<ReadLtime> query(const cluster::QueryRequest& wanted);
+    Result<ReadLtime> query(const cluster::QueryRequest& request);
     // Starts a stream. next_record() returns its records.
     std::optional<Error> stream(const std::string& type);
     std::optional<Error> monitor(const std::string& level);
     // Starts a watch. It replaces the previous watch, which must have ended.
     Result<ReadWatch> watch(const WatchRequest& request);
     // watch() in two steps, like the handshake. Make no other request in between.
-    std::optional<Error> ask_watch(const WatchRequest& request);
-    Result<ReadWatch> watch_asked();
+    std::optional<Error> start_watch(const WatchRequest& request);
+    Result<ReadWatch> finish_watch();
     // Returns true if the agent itself rejected the last watch, so that retrying is pointless.
-    bool refused_watch() const { return refused_watch_; }
+    bool watch_rejected() const { return watch_rejected_; }
     // Returns the next record of a stream, query or watch, or nullopt if the deadline passes. An
     // error may come from the agent, in which case that subscription has ended.
     Result<std::optional<Value>> next_record(Deadline deadline);
@@ -113,22 +114,22 @@ private:
             return Error{reply->error};
         return read(reply->body);
     }
-    Client(Connection connection, Deadline until)
-        : connection_(std::move(connection)), until_(until) {}
-    Deadline within(Clock::duration time) const;
+    Client(Connection connection, Deadline overall_deadline)
+        : connection_(std::move(connection)), overall_deadline_(overall_deadline) {}
+    Deadline deadline_after(Clock::duration time) const;
     std::optional<Error> authenticate(const std::string& token);
     std::optional<Error> subscribe(Command command, const std::string& body);
     std::optional<Error> send(Command command, const std::string& body, Deadline deadline);
-    Result<Reply> reply_to(Command command, Deadline deadline);
+    Result<Reply> await_reply(Command command, Deadline deadline);
     Result<Value> receive(Deadline deadline);
 
     Connection connection_;
-    Deadline until_;
+    Deadline overall_deadline_;
     bool extended_ = false;
     std::uint64_t seq_ = 0;
     std::set<std::uint64_t> subscriptions_;  // Seqs of streams, queries and watches
-    std::uint64_t watch_ = 0;                // Seq of the last watch; 0 if none
-    bool refused_watch_ = false;
+    std::uint64_t watch_seq_ = 0;            // Seq of the last watch; 0 if none
+    bool watch_rejected_ = false;
     std::deque<Reply> records_;  // received while waiting for a reply
 };
 

@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t max_reply_bytes = std::size_t{1} << 30;
 constexpr ValueLimits reply_limits{.values = std::size_t{1} << 26, .depth = 16};
 
-Error no_answer(const std::string& peer) {
+Error no_agent_error(const std::string& peer) {
     return Error{std::string(no_agent) + peer + " (is musterd running?)"};
 }
 
@@ -39,13 +39,13 @@ int remaining_ms(Deadline deadline) {
 }
 
 // Waits for `events`. Returns false if the deadline passes or the wait is cancelled.
-bool wait_for(int descriptor, decltype(pollfd::events) events, Deadline deadline, int given_up_by) {
-    pollfd waited[] = {{.fd = descriptor, .events = events, .revents = 0},
-                       {.fd = given_up_by, .events = POLLIN, .revents = 0}};
+bool wait_for(int descriptor, decltype(pollfd::events) events, Deadline deadline, int cancel_fd) {
+    pollfd fds[] = {{.fd = descriptor, .events = events, .revents = 0},
+                    {.fd = cancel_fd, .events = POLLIN, .revents = 0}};
     for (;;) {
-        const int ready = ::poll(waited, 2, remaining_ms(deadline));
+        const int ready = ::poll(fds, 2, remaining_ms(deadline));
         if (ready > 0)
-            return waited[1].revents == 0;
+            return fds[1].revents == 0;
         if (ready == 0 && deadline && Clock::now() >= *deadline)
             return false;
         if (ready < 0 && errno != EINTR)
@@ -54,7 +54,7 @@ bool wait_for(int descriptor, decltype(pollfd::events) events, Deadline deadline
 }
 
 // Returns a connected socket, or -1 with errno set. Waits no longer than the deadline.
-int connect_one(const addrinfo& address, Deadline deadline, int given_up_by) {
+int connect_one(const addrinfo& address, Deadline deadline, int cancel_fd) {
     const int descriptor =
         ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (descriptor < 0)
@@ -64,7 +64,7 @@ int connect_one(const addrinfo& address, Deadline deadline, int given_up_by) {
         error = errno;
     if (error == EINPROGRESS) {
         socklen_t size = sizeof error;
-        if (!wait_for(descriptor, POLLOUT, deadline, given_up_by))
+        if (!wait_for(descriptor, POLLOUT, deadline, cancel_fd))
             error = ETIMEDOUT;
         else
             ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -100,17 +100,17 @@ std::optional<HostAndPort> split_address(const std::string& address) {
 
 }  // namespace
 
-Connection::Connection(int descriptor, std::string peer, int given_up_by)
+Connection::Connection(int descriptor, std::string peer, int cancel_fd)
     : descriptor_(descriptor),
-      given_up_by_(given_up_by),
+      cancel_fd_(cancel_fd),
       peer_(std::move(peer)),
       splitter_(Framing::Msgpack, max_reply_bytes, reply_limits) {}
 
 Connection::Connection(Connection&& other) noexcept
     : descriptor_(std::exchange(other.descriptor_, -1)),
-      given_up_by_(other.given_up_by_),
+      cancel_fd_(other.cancel_fd_),
       peer_(std::move(other.peer_)),
-      heard_(other.heard_),
+      received_any_(other.received_any_),
       received_(std::move(other.received_)),
       splitter_(std::move(other.splitter_)) {}
 
@@ -119,7 +119,7 @@ Connection::~Connection() {
         ::close(descriptor_);
 }
 
-Result<Connection> Connection::open_unix(const std::string& path, int given_up_by) {
+Result<Connection> Connection::open_unix(const std::string& path, int cancel_fd) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path)
@@ -128,24 +128,24 @@ Result<Connection> Connection::open_unix(const std::string& path, int given_up_b
     const int descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (descriptor < 0)
         return Error{"cannot make a socket: " + errno_text(errno)};
-    Connection connection(descriptor, path, given_up_by);
+    Connection connection(descriptor, path, cancel_fd);
     // Without a timeout, connect() would block forever on a stopped agent whose backlog is full.
-    const timeval patience{.tv_sec = 10, .tv_usec = 0};
-    ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    const timeval send_timeout{.tv_sec = 10, .tv_usec = 0};
+    ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &send_timeout, sizeof send_timeout);
     if (::connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
         return connection;
     if (errno == EACCES || errno == EPERM)
         return Error{std::string(no_permission) + path +
                      " (use sudo, or join the group that owns it)"};
     if (errno == ENOENT || errno == ECONNREFUSED || errno == ENOTDIR)
-        return no_answer(path);
+        return no_agent_error(path);
     if (errno == EAGAIN)
         return Error{"the agent at " + path + " does not take our connection (is it stopped?)"};
     return Error{"cannot connect to " + path + ": " + errno_text(errno)};
 }
 
 Result<Connection> Connection::open_tcp(const std::string& address, Deadline deadline,
-                                        int given_up_by) {
+                                        int cancel_fd) {
     const std::optional<HostAndPort> target = split_address(address);
     if (!target)
         return Error{"'" + address + "' is not HOST:PORT (see --rpc-addr)"};
@@ -157,12 +157,12 @@ Result<Connection> Connection::open_tcp(const std::string& address, Deadline dea
         return Error{"cannot look up " + address + ": " + ::gai_strerror(error)};
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, ::freeaddrinfo);
     for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
-        const int descriptor = connect_one(*each, deadline, given_up_by);
+        const int descriptor = connect_one(*each, deadline, cancel_fd);
         if (descriptor >= 0)
-            return Connection(descriptor, address, given_up_by);
+            return Connection(descriptor, address, cancel_fd);
     }
     if (errno == ECONNREFUSED)
-        return no_answer(address);
+        return no_agent_error(address);
     return Error{"cannot connect to " + address + ": " + errno_text(errno)};
 }
 
@@ -172,30 +172,30 @@ std::optional<Error> Connection::send(BytesView bytes, Deadline deadline) {
             ::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
         if (size >= 0)
             bytes.remove_prefix(static_cast<std::size_t>(size));
-        else if (errno == EAGAIN && !wait_for(descriptor_, POLLOUT, deadline, given_up_by_))
+        else if (errno == EAGAIN && !wait_for(descriptor_, POLLOUT, deadline, cancel_fd_))
             return Error{"the agent at " + peer_ + " does not take our request (is it stopped?)"};
         else if (errno != EAGAIN && errno != EINTR)
-            return closed();
+            return closed_error();
     }
     return std::nullopt;
 }
 
 // An agent at its client limit closes the connection without sending anything.
-Error Connection::closed(const std::string& why) const {
+Error Connection::closed_error(const std::string& detail) const {
     return Error{"the agent at " + peer_ + " has closed the connection" +
-                 (heard_ ? why : " at once (has it too many clients? its log says so)")};
+                 (received_any_ ? detail : " at once (has it too many clients? its log says so)")};
 }
 
 // Reads more bytes into the buffer. Returns false if the deadline passes.
 Result<bool> Connection::fill(Deadline deadline) {
     char buffer[64 * 1024];
-    if (!wait_for(descriptor_, POLLIN, deadline, given_up_by_))
+    if (!wait_for(descriptor_, POLLIN, deadline, cancel_fd_))
         return false;
     const ssize_t size = ::recv(descriptor_, buffer, sizeof buffer, 0);
     if (size == 0 || (size < 0 && errno != EINTR))
-        return closed(size < 0 ? ": " + errno_text(errno) : "");
+        return closed_error(size < 0 ? ": " + errno_text(errno) : "");
     if (size > 0) {
-        heard_ = true;
+        received_any_ = true;
         received_.append(buffer, static_cast<std::size_t>(size));
     }
     return true;

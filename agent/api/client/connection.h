@@ -32,10 +32,10 @@ public:
     // disable cancellation.
 
     // Connects to a Unix socket. Errors name the path.
-    static Result<Connection> open_unix(const std::string& path, int given_up_by = -1);
+    static Result<Connection> open_unix(const std::string& path, int cancel_fd = -1);
     // Connects over TCP. `address` is HOST:PORT, and HOST may be a name.
     static Result<Connection> open_tcp(const std::string& address, Deadline deadline,
-                                       int given_up_by = -1);
+                                       int cancel_fd = -1);
 
     Connection(Connection&& other) noexcept;
     Connection& operator=(Connection&&) = delete;
@@ -50,14 +50,14 @@ public:
     const std::string& peer() const { return peer_; }
 
 private:
-    Connection(int descriptor, std::string peer, int given_up_by);
+    Connection(int descriptor, std::string peer, int cancel_fd);
     Result<bool> fill(Deadline deadline);
-    Error closed(const std::string& why = {}) const;
+    Error closed_error(const std::string& detail = {}) const;
 
     int descriptor_;
-    int given_up_by_;
-    std::string peer_;    // for error messages
-    bool heard_ = false;  // at least one byte has arrived
+    int cancel_fd_;
+    std::string peer_;           // for error messages
+    bool received_any_ = false;  // at least one byte has arrived
     Bytes received_;
     Splitter splitter_;
 };

@@ -8,48 +8,49 @@ namespace muster::api {
 
 namespace {
 
-constexpr Duration least_margin = std::chrono::milliseconds(20);
+constexpr Duration min_lease_margin = std::chrono::milliseconds(20);
 // The leader renews eight times per lease (agent/election/timing.h).
-constexpr int renewals_a_lease = 8;
+constexpr int renewals_per_lease = 8;
 
 }  // namespace
 
 Duration lease_margin(Duration lease) {
-    return std::max(least_margin, lease / 20);
+    return std::max(min_lease_margin, lease / 20);
 }
 
 Duration default_grace(Duration lease) {
     return lease * 15 / 100;
 }
 
-std::string lease_refusal(const LeaseTerms& terms) {
-    const Duration needed = terms.grace + terms.margin + 2 * terms.lease / renewals_a_lease;
+std::string validate_lease_terms(const LeaseTerms& terms) {
+    const Duration needed = terms.grace + terms.margin + 2 * terms.lease / renewals_per_lease;
     if (needed < terms.lease)
         return "";
-    return "a lease of " + to_string(terms.lease) + " has no room for --grace " +
-           to_string(terms.grace) + ": make that shorter, or raise [election] timing";
+    return "a lease of " + format::duration_to_string(terms.lease) + " has no room for --grace " +
+           format::duration_to_string(terms.grace) +
+           ": make that shorter, or raise [election] timing";
 }
 
-void Countdown::renewed(TimePoint asked, TimePoint now, Duration left) {
-    if (terminate_at_ != TimePoint::min() && ending(now))
+void LeaseCountdown::renewed(TimePoint requested_at, TimePoint now, Duration remaining) {
+    if (terminate_at_ != TimePoint::min() && is_terminating(now))
         return;
-    const TimePoint kill_at = asked + left - terms_.margin;
+    const TimePoint kill_at = requested_at + remaining - terms_.margin;
     if (kill_at > kill_at_) {
         kill_at_ = kill_at;
         terminate_at_ = kill_at - terms_.grace;
     }
 }
 
-void Countdown::end(TimePoint now) {
-    if (!ending(now)) {
+void LeaseCountdown::terminate_now(TimePoint now) {
+    if (!is_terminating(now)) {
         terminate_at_ = now;
         kill_at_ = std::min(kill_at_, now + terms_.grace);
     }
 }
 
-TimePoint Countdown::ask_at(TimePoint now) const {
-    const Duration left = std::max(Duration::zero(), kill_at_ + terms_.margin - now);
-    return now + std::min(terms_.lease / (2 * renewals_a_lease), left / 4);
+TimePoint LeaseCountdown::next_poll_at(TimePoint now) const {
+    const Duration remaining = std::max(Duration::zero(), kill_at_ + terms_.margin - now);
+    return now + std::min(terms_.lease / (2 * renewals_per_lease), remaining / 4);
 }
 
 }  // namespace muster::api

@@ -28,24 +28,24 @@ Duration default_grace(Duration lease);
 // Returns a human-readable error if a command cannot run under `terms`, or an empty string if it
 // can. The lease must fit two renewals in addition to the grace period and the margin, so that one
 // lost packet does not terminate the command.
-std::string lease_refusal(const LeaseTerms& terms);
+std::string validate_lease_terms(const LeaseTerms& terms);
 
-class Countdown {
+class LeaseCountdown {
 public:
-    explicit Countdown(const LeaseTerms& terms) : terms_(terms) {}
+    explicit LeaseCountdown(const LeaseTerms& terms) : terms_(terms) {}
 
     // Records a renewal. The agent reported `remaining` in reply to a request sent at
     // `requested_at`.
-    void renewed(TimePoint asked, TimePoint now, Duration left);
+    void renewed(TimePoint requested_at, TimePoint now, Duration remaining);
     // Makes SIGTERM due now. The command gets as much of its grace period as the lease allows.
-    void end(TimePoint now);
+    void terminate_now(TimePoint now);
 
     // Returns when to poll the agent next: after half of the leader's renewal interval or a quarter
     // of the remaining lease, whichever is shorter.
-    TimePoint ask_at(TimePoint now) const;
+    TimePoint next_poll_at(TimePoint now) const;
     TimePoint terminate_at() const { return terminate_at_; }
     TimePoint kill_at() const { return kill_at_; }
-    bool ending(TimePoint now) const { return now >= terminate_at_; }
+    bool is_terminating(TimePoint now) const { return now >= terminate_at_; }
 
 private:
     LeaseTerms terms_;

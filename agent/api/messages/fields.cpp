@@ -37,7 +37,7 @@ Bytes Fields::text(std::string_view field) {
     const std::string base64_field = base64_name(field);
     if (const Value* value = present(base64_field)) {
         if (const Bytes* encoded = value->text()) {
-            if (auto bytes = decode_base64(*encoded))
+            if (auto bytes = format::decode_base64(*encoded))
                 return *std::move(bytes);
         }
         expected(base64_field, "base64", *value);
@@ -116,8 +116,8 @@ std::vector<Bytes> Fields::texts(std::string_view field) {
     return texts;
 }
 
-TextMap Fields::text_map(std::string_view field) {
-    TextMap pairs;
+format::TextMap Fields::text_map(std::string_view field) {
+    format::TextMap pairs;
     const Value* value = present(field);
     if (value != nullptr && value->map() == nullptr) {
         expected(field, "a map of texts", *value);
@@ -150,7 +150,7 @@ std::map<Bytes, std::uint64_t, std::less<>> Fields::natural_map(std::string_view
 }
 
 // The pairs of the map in base64 stand also in the map itself, garbled: those are dropped.
-void Fields::add_true_pairs(std::string_view field, TextMap& pairs) {
+void Fields::add_true_pairs(std::string_view field, format::TextMap& pairs) {
     const std::string base64_field = base64_name(field);
     const Value* value = present(base64_field);
     if (value == nullptr)
@@ -158,13 +158,13 @@ void Fields::add_true_pairs(std::string_view field, TextMap& pairs) {
     if (value->map() == nullptr)
         return expected(base64_field, "a map of base64", *value);
     for (const Value::Field& entry : *value->map()) {
-        auto key = decode_base64(entry.key);
+        auto key = format::decode_base64(entry.key);
         const Bytes* encoded = entry.value.text();
-        auto bytes = encoded != nullptr ? decode_base64(*encoded) : std::nullopt;
+        auto bytes = encoded != nullptr ? format::decode_base64(*encoded) : std::nullopt;
         if (!key || !bytes)
             return expected(base64_field, "a map of base64", entry.value);
         Bytes garbled;
-        append_utf8(*key, garbled);
+        format::append_utf8(*key, garbled);
         pairs.erase(garbled);
         pairs[*std::move(key)] = *std::move(bytes);
     }

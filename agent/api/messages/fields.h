@@ -34,7 +34,7 @@ public:
     double real(std::string_view field);
     bool boolean(std::string_view field);
     std::vector<Bytes> texts(std::string_view field);
-    TextMap text_map(std::string_view field);  // of equal keys the last one counts
+    format::TextMap text_map(std::string_view field);  // of equal keys the last one counts
     std::map<Bytes, std::uint64_t, std::less<>> natural_map(std::string_view field);
     const Value::List& list(std::string_view field);
 
@@ -45,7 +45,7 @@ public:
 private:
     const Value* present(std::string_view field) const;
     void expected(std::string_view field, const char* what, const Value& found);
-    void add_true_pairs(std::string_view field, TextMap& pairs);
+    void add_true_pairs(std::string_view field, format::TextMap& pairs);
 
     const Value* record_;
     std::string_view record_name_;

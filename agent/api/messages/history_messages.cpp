@@ -43,26 +43,26 @@ Result<ExplainRequest> decode_explain(const Value& body) {
 }
 
 void encode_body(const HistoryRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(request.since_ns ? 4 : 3);
-    encoder.natural_field("From", request.from);
-    encoder.natural_field("Limit", request.limit);
+    encoder.uint_field("From", request.from);
+    encoder.uint_field("Limit", request.limit);
     encoder.text_field("Member", request.member);
     if (request.since_ns)
         encoder.integer_field("Since", *request.since_ns);
 }
 
 void encode_body(const MembersAtRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(1);
     if (request.seq)
-        encoder.natural_field("At", *request.seq);
+        encoder.uint_field("At", *request.seq);
     else
         encoder.integer_field("Time", request.time_ns.value_or(0));
 }
 
 void encode_body(const ExplainRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(1);
     encoder.text_field("Member", request.member);
 }

@@ -2,28 +2,28 @@
 
 namespace muster::api {
 
-Result<ReadChange> read_change(const Value& record, std::string_view record_name) {
+Result<history::ChangeRecord> read_change(const Value& record, std::string_view record_name) {
     Fields one(record, record_name);
-    ReadChange change{.seq = one.natural("Seq"),
-                      .wall_ns = one.integer("Time"),
-                      .event = one.text("Event"),
-                      .subject = one.text("Subject"),
-                      .from = one.text("From"),
-                      .to = one.text("To"),
-                      .incarnation = one.natural("Incarnation"),
-                      .addr = one.text("Addr"),
-                      .port = one.natural("Port"),
-                      .cause = one.text("Cause"),
-                      .by = one.text("By"),
-                      .others = one.texts("Others"),
-                      .health = one.natural("Health"),
-                      .tags = one.text_map("Tags"),
-                      .tags_before = {},
-                      .number = one.natural("Number"),
-                      .number_before = one.natural("NumberBefore"),
-                      .fingerprint = one.text("Fingerprint"),
-                      .fingerprint_before = one.text("FingerprintBefore"),
-                      .payload = one.text("Payload")};
+    history::ChangeRecord change{.seq = one.natural("Seq"),
+                                 .wall_ns = one.integer("Time"),
+                                 .event = one.text("Event"),
+                                 .subject = one.text("Subject"),
+                                 .from = one.text("From"),
+                                 .to = one.text("To"),
+                                 .incarnation = one.natural("Incarnation"),
+                                 .addr = one.text("Addr"),
+                                 .port = one.natural("Port"),
+                                 .cause = one.text("Cause"),
+                                 .by = one.text("By"),
+                                 .others = one.texts("Others"),
+                                 .health = one.natural("Health"),
+                                 .tags = one.text_map("Tags"),
+                                 .tags_before = {},
+                                 .number = one.natural("Number"),
+                                 .number_before = one.natural("NumberBefore"),
+                                 .fingerprint = one.text("Fingerprint"),
+                                 .fingerprint_before = one.text("FingerprintBefore"),
+                                 .payload = one.text("Payload")};
     if (one.has("TagsBefore"))
         change.tags_before = one.text_map("TagsBefore");
     if (one.failed())
@@ -33,11 +33,12 @@ Result<ReadChange> read_change(const Value& record, std::string_view record_name
 
 namespace {
 
-Result<std::vector<ReadChange>> read_changes(const Value::List& list, std::string_view record) {
-    std::vector<ReadChange> changes;
+Result<std::vector<history::ChangeRecord>> read_changes(const Value::List& list,
+                                                        std::string_view record) {
+    std::vector<history::ChangeRecord> changes;
     changes.reserve(list.size());
     for (const Value& element : list) {
-        Result<ReadChange> change = read_change(element, record);
+        Result<history::ChangeRecord> change = read_change(element, record);
         if (!change)
             return change.error();
         changes.push_back(*std::move(change));
@@ -54,7 +55,7 @@ Result<ReadHistory> read_history(const Value& body) {
                       .newest = fields.natural("Newest"),
                       .next = fields.natural("Next"),
                       .more = fields.boolean("More")};
-    Result<std::vector<ReadChange>> changes =
+    Result<std::vector<history::ChangeRecord>> changes =
         read_changes(fields.list("Changes"), "history reply, Changes");
     if (!changes)
         return changes.error();
@@ -69,7 +70,7 @@ Result<ReadStory> read_story(const Value& body) {
                     .since_ns = fields.integer("Since"),
                     .sentences = fields.texts("Sentences"),
                     .evidence = {}};
-    Result<std::vector<ReadChange>> evidence =
+    Result<std::vector<history::ChangeRecord>> evidence =
         read_changes(fields.list("Evidence"), "explain reply, Evidence");
     if (!evidence)
         return evidence.error();

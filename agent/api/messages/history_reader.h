@@ -15,7 +15,7 @@
 namespace muster::api {
 
 struct ReadHistory {
-    std::vector<ReadChange> changes;
+    std::vector<history::ChangeRecord> changes;
     std::uint64_t oldest = 1;
     std::uint64_t newest = 0;
     std::uint64_t next = 1;
@@ -28,11 +28,11 @@ struct ReadStory {
     Bytes status;
     std::int64_t since_ns = 0;
     std::vector<Bytes> sentences;
-    std::vector<ReadChange> evidence;
+    std::vector<history::ChangeRecord> evidence;
 };
 
 // Each: the error names the field that is not as it should be.
-Result<ReadChange> read_change(const Value& record, std::string_view record_name);
+Result<history::ChangeRecord> read_change(const Value& record, std::string_view record_name);
 Result<ReadHistory> read_history(const Value& body);
 Result<ReadStory> read_story(const Value& body);
 Result<std::vector<Finding>> read_findings(const Value& body);

@@ -62,26 +62,26 @@ Result<HookTestRequest> decode_hook_test(const Value& body) {
 }
 
 void encode_body(const DeadLettersRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(3);
-    encoder.natural_field("From", request.from);
+    encoder.uint_field("From", request.from);
     encoder.text_field("Hook", request.hook);
-    encoder.natural_field("Limit", request.limit);
+    encoder.uint_field("Limit", request.limit);
 }
 
 void encode_body(const ChangeLettersRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(3);
     encoder.boolean_field("All", request.all);
     encoder.text_field("Hook", request.hook);
     encoder.key("Seqs");
     encoder.begin_list(request.seqs.size());
     for (const std::uint64_t seq : request.seqs)
-        encoder.natural(seq);
+        encoder.uint(seq);
 }
 
 void encode_body(const HookTestRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(1);
     encoder.text_field("Hook", request.hook);
 }

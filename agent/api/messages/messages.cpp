@@ -66,8 +66,8 @@ constexpr std::array<CommandTraits, 52> commands{{
     {Command::Traces, "traces", false, false},
 }};
 
-void encode_texts(MsgpackEncoder& encoder, std::string_view name, const std::vector<Bytes>& texts,
-                  bool nil_if_empty) {
+void encode_texts(format::MsgpackEncoder& encoder, std::string_view name,
+                  const std::vector<Bytes>& texts, bool nil_if_empty) {
     encoder.key(name);
     if (texts.empty() && nil_if_empty)
         return encoder.nil();
@@ -76,7 +76,8 @@ void encode_texts(MsgpackEncoder& encoder, std::string_view name, const std::vec
         encoder.text(text);
 }
 
-void encode_pairs(MsgpackEncoder& encoder, std::string_view name, const TextMap& pairs) {
+void encode_pairs(format::MsgpackEncoder& encoder, std::string_view name,
+                  const format::TextMap& pairs) {
     encoder.key(name);
     encoder.begin_map(pairs.size());
     for (const auto& [key, value] : pairs) {
@@ -250,7 +251,7 @@ Result<cluster::QueryRequest> decode_query(const Value& body) {
     request.name = fields.text("Name");
     request.payload = fields.text("Payload");
     request.filter_nodes = fields.texts("FilterNodes");
-    const TextMap tags = fields.text_map("FilterTags");
+    const format::TextMap tags = fields.text_map("FilterTags");
     request.filter_tags.assign(tags.begin(), tags.end());
     const std::uint64_t relay_factor = fields.natural("RelayFactor");
     request.relay_factor = static_cast<std::uint8_t>(relay_factor);
@@ -279,7 +280,7 @@ Result<CoordinateRequest> decode_coordinate(const Value& body) {
 }
 
 void encode_header(const RequestHeader& header, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     const bool has_index = header.min_index != 0;
     const bool has_wait = header.max_wait != Duration::zero();
     encoder.begin_map(std::size_t{2} + (has_index ? 1 : 0) + (has_wait ? 1 : 0) +
@@ -292,12 +293,12 @@ void encode_header(const RequestHeader& header, std::string& out) {
         encoder.integer(header.max_wait.count());
     }
     if (has_index)
-        encoder.natural_field("MinIndex", header.min_index);
-    encoder.natural_field("Seq", header.seq);
+        encoder.uint_field("MinIndex", header.min_index);
+    encoder.uint_field("Seq", header.seq);
 }
 
 void encode_body(const HandshakeRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(request.extended ? 2 : 1);
     if (request.extended)
         encoder.boolean_field("Extended", true);
@@ -306,13 +307,13 @@ void encode_body(const HandshakeRequest& request, std::string& out) {
 }
 
 void encode_body(const AuthRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.text_field("AuthKey", request.key);
 }
 
 void encode_body(const FilterRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(3);
     encoder.text_field("Name", request.name);
     encoder.text_field("Status", request.status);
@@ -320,46 +321,46 @@ void encode_body(const FilterRequest& request, std::string& out) {
 }
 
 void encode_body(const JoinRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(2);
     encode_texts(encoder, "Existing", request.seeds, /*nil_if_empty=*/false);
     encoder.boolean_field("Replay", request.replay);
 }
 
 void encode_body(const ForceLeaveRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(2);
     encoder.text_field("Node", request.node);
     encoder.boolean_field("Prune", request.prune);
 }
 
 void encode_body(const TagsRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(2);
     encode_texts(encoder, "DeleteTags", request.remove, /*nil_if_empty=*/true);
     encode_pairs(encoder, "Tags", request.set);
 }
 
 void encode_body(const StreamRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.text_field("Type", request.type);
 }
 
 void encode_body(const MonitorRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.text_field("LogLevel", request.level);
 }
 
 void encode_body(const StopRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
-    encoder.natural_field("Stop", request.stop);
+    encoder.uint_field("Stop", request.stop);
 }
 
 void encode_body(const EventRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(3);
     encoder.boolean_field("Coalesce", request.coalesce);
     encoder.text_field("Name", request.name);
@@ -367,7 +368,7 @@ void encode_body(const EventRequest& request, std::string& out) {
 }
 
 void encode_body(const cluster::QueryRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(7);
     encode_texts(encoder, "FilterNodes", request.filter_nodes, /*nil_if_empty=*/true);
     if (request.filter_tags.empty()) {
@@ -379,26 +380,26 @@ void encode_body(const cluster::QueryRequest& request, std::string& out) {
     }
     encoder.text_field("Name", request.name);
     encoder.payload_field("Payload", request.payload);
-    encoder.natural_field("RelayFactor", request.relay_factor);
+    encoder.uint_field("RelayFactor", request.relay_factor);
     encoder.boolean_field("RequestAck", request.wants_acks);
     encoder.integer_field("Timeout", request.timeout.count());
 }
 
 void encode_body(const RespondRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(2);
-    encoder.natural_field("ID", request.id);
+    encoder.uint_field("ID", request.id);
     encoder.payload_field("Payload", request.payload);
 }
 
 void encode_body(const KeyRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.text_field("Key", request.key);
 }
 
 void encode_body(const CoordinateRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.text_field("Node", request.node);
 }

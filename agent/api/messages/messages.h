@@ -116,7 +116,7 @@ struct AuthRequest {
 struct FilterRequest {
     Bytes name = {};  // expressions; empty: all
     Bytes status = {};
-    TextMap tags = {};
+    format::TextMap tags = {};
 };
 struct JoinRequest {
     std::vector<Bytes> seeds = {};
@@ -127,7 +127,7 @@ struct ForceLeaveRequest {
     bool prune = false;
 };
 struct TagsRequest {
-    TextMap set = {};
+    format::TextMap set = {};
     std::vector<Bytes> remove = {};
 };
 struct StreamRequest {

@@ -83,7 +83,7 @@ Result<ResetRequest> decode_reset(const Value& body) {
 }
 
 void encode_body(const HoldRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(3);
     encoder.text_field("Name", request.name);
     encoder.boolean_field("Unfenced", request.unfenced);
@@ -91,7 +91,7 @@ void encode_body(const HoldRequest& request, std::string& out) {
 }
 
 void encode_body(const ReleaseRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(3);
     encoder.integer_field("HoldOff", request.hold_off.count());
     encoder.text_field("Name", request.name);
@@ -99,41 +99,41 @@ void encode_body(const ReleaseRequest& request, std::string& out) {
 }
 
 void encode_body(const ResignRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.integer_field("HoldOff", request.hold_off.count());
 }
 
 void encode_body(const TransferRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.text_field("Node", request.node);
 }
 
 void encode_body(const CheckTokenRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
-    encoder.natural_field("Term", request.term);
+    encoder.uint_field("Term", request.term);
 }
 
 void encode_body(const OnceRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(2);
-    encoder.natural_field("Expiry", request.expiry);
+    encoder.uint_field("Expiry", request.expiry);
     encoder.text_field("Key", request.key);
 }
 
 void encode_body(const ChangeVotersRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(4);
     encoder.text_field("Action", request.action);
     encoder.text_field("Node", request.node);
     encoder.text_field("Old", request.old);
-    encoder.natural_field("Target", request.target);
+    encoder.uint_field("Target", request.target);
 }
 
 void encode_body(const RecoverRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.key("Nodes");
     encoder.begin_list(request.nodes.size());
@@ -142,7 +142,7 @@ void encode_body(const RecoverRequest& request, std::string& out) {
 }
 
 void encode_body(const ResetRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     encoder.begin_map(1);
     encoder.boolean_field("Force", request.force);
 }

@@ -110,10 +110,10 @@ Result<PastMoment> parse_moment(std::string_view text, std::int64_t now_ns) {
         constexpr std::int64_t tolerance = 60 * second;
         if (*time > now_ns + tolerance)
             return Error{"'" + std::string(text) + "' is yet to come: it is now " +
-                         to_rfc3339(now_ns) + " (times are UTC unless they say otherwise)"};
+                         format::to_rfc3339(now_ns) + " (times are UTC unless they say otherwise)"};
         return PastMoment{.seq = std::nullopt, .wall_ns = *time};
     }
-    if (const Result<Duration> ago = parse_duration(text))
+    if (const Result<Duration> ago = format::parse_duration(text))
         return PastMoment{.seq = std::nullopt, .wall_ns = now_ns - ago->count()};
     return Error{"'" + std::string(text) +
                  "' is no moment (a change's number; so long ago, as 10m; or a time, as "

@@ -29,7 +29,7 @@ struct ReadMember {
     Bytes name;
     Endpoint endpoint;
     Bytes status;  // Serf's word, as sent
-    TextMap tags;
+    format::TextMap tags;
     swim::Versions versions;
     std::optional<std::uint32_t> incarnation;
     std::optional<std::int64_t> since_ns;
@@ -60,7 +60,7 @@ struct ReadJoined {
 struct ReadStats {
     std::optional<std::uint64_t> index;
     std::optional<std::vector<Bytes>> warnings;
-    std::map<Bytes, TextMap, std::less<>> sections;
+    std::map<Bytes, format::TextMap, std::less<>> sections;
 };
 
 struct ReadEvent {
@@ -78,7 +78,7 @@ struct ReadLog {
 
 struct ReadTags {
     std::optional<std::uint64_t> index;
-    std::optional<TextMap> tags;
+    std::optional<format::TextMap> tags;
 };
 
 // Of an event or a query.
@@ -96,7 +96,7 @@ struct ReadAnswer {
 
 struct ReadKeys {
     std::uint64_t members = 0, responses = 0, errors = 0;
-    TextMap messages;
+    format::TextMap messages;
     std::optional<std::map<Bytes, std::uint64_t, std::less<>>> keys;          // of a list
     std::optional<std::map<Bytes, std::uint64_t, std::less<>>> primary_keys;  // the same, ours
     // Member -> its keys, the primary first; only of those that answered.

@@ -16,9 +16,9 @@ Result<std::vector<Bytes>> decode_keys(Fields& fields) {
         return fields.texts("Keys");
     std::vector<Bytes> keys;
     for (const Bytes& encoded : fields.texts("KeysBase64")) {
-        std::optional<Bytes> key = decode_base64(encoded);
+        std::optional<Bytes> key = format::decode_base64(encoded);
         if (!key)
-            return Error{"ring-owners: field KeysBase64: '" + printable(encoded) +
+            return Error{"ring-owners: field KeysBase64: '" + format::printable(encoded) +
                          "' is not base64"};
         keys.push_back(*std::move(key));
     }
@@ -103,36 +103,36 @@ Result<DrainRequest> decode_drain(const Value& body) {
 }
 
 void encode_body(const RingRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(request.is_of_past() ? 2 : 1);
     encoder.text_field("Ring", request.ring);
     if (request.seq)
-        encoder.natural_field("At", *request.seq);
+        encoder.uint_field("At", *request.seq);
     else if (request.time_ns)
         encoder.integer_field("Time", *request.time_ns);
 }
 
 void encode_body(const RingOwnersRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(4);
     encoder.boolean_field("DistinctZones", request.distinct_zones);
     encoder.key("Keys");
     encoder.begin_list(request.keys.size());
     for (const Bytes& key : request.keys)
         encoder.bytes(key);
-    encoder.natural_field("N", request.owners);
+    encoder.uint_field("N", request.owners);
     encoder.text_field("Ring", request.ring);
 }
 
 void encode_body(const RingDiffRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(request.with ? 3 : 2);
     encoder.text_field("Ring", request.ring);
     if (request.with) {
-        encoder.natural_field("Weight", request.with->weight);
+        encoder.uint_field("Weight", request.with->weight);
         encoder.text_field("With", request.with->name);
     } else if (request.seq) {
-        encoder.natural_field("At", *request.seq);
+        encoder.uint_field("At", *request.seq);
     } else if (request.time_ns) {
         encoder.integer_field("Time", *request.time_ns);
     } else {
@@ -141,23 +141,23 @@ void encode_body(const RingDiffRequest& request, std::string& out) {
 }
 
 void encode_body(const RingStatusRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(2);
     encoder.text_field("Ring", request.ring);
     encoder.integer_field("Timeout", request.timeout.count());
 }
 
 void encode_body(const RingExportRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(4);
-    encoder.natural_field("Count", request.count);
-    encoder.natural_field("From", request.from);
+    encoder.uint_field("Count", request.count);
+    encoder.uint_field("From", request.from);
     encoder.boolean_field("MembersOnly", request.members_only);
     encoder.text_field("Ring", request.ring);
 }
 
 void encode_body(const DrainRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(2);
     encoder.integer_field("For", request.time.count());
     encoder.boolean_field("On", request.on);

@@ -25,7 +25,7 @@ inline constexpr std::string_view true_bytes = "_base64";
 template <class Write>
 std::string object(Write write) {
     std::string text;
-    JsonEncoder json(text, true_bytes);
+    format::JsonEncoder json(text, true_bytes);
     json.begin_map(0);
     write(json);
     json.end_map();
@@ -34,7 +34,7 @@ std::string object(Write write) {
 
 // null: the agent did not say.
 template <class Value, class Write>
-void write_known(JsonEncoder& json, std::string_view key, const std::optional<Value>& value,
+void write_known(format::JsonEncoder& json, std::string_view key, const std::optional<Value>& value,
                  Write write) {
     json.key(key);
     if (value)
@@ -43,8 +43,8 @@ void write_known(JsonEncoder& json, std::string_view key, const std::optional<Va
         json.nil();
 }
 
-void text_or_nil(JsonEncoder& json, std::string_view key, const std::optional<Bytes>& text);
-void write_pending(JsonEncoder& json, const std::optional<ReadPending>& pending);
+void text_or_nil(format::JsonEncoder& json, std::string_view key, const std::optional<Bytes>& text);
+void write_pending(format::JsonEncoder& json, const std::optional<ReadPending>& pending);
 
 std::vector<const ReadMember*> by_name(const std::vector<ReadMember>& members);
 
@@ -63,7 +63,7 @@ std::string stat(const ReadStats& reply, std::string_view section, std::string_v
 std::optional<std::uint64_t> stat_number(const ReadStats& reply, std::string_view section,
                                          std::string_view key);
 // Members by status; from what a serf agent says, as far as it says it.
-TextMap member_counts(const ReadStats& reply);
+format::TextMap member_counts(const ReadStats& reply);
 // Why a member stands as it does.
 std::string story_json(const ReadStory& story);
 std::string findings_json(const std::vector<Finding>& findings);

@@ -7,13 +7,13 @@ namespace muster::api {
 
 namespace {
 
-const TextMap& section_of(const ReadStats& reply, std::string_view name) {
-    static const TextMap none;
+const format::TextMap& section_of(const ReadStats& reply, std::string_view name) {
+    static const format::TextMap none;
     const auto found = reply.sections.find(name);
     return found != reply.sections.end() ? found->second : none;
 }
 
-std::string value_of(const TextMap& section, std::string_view key) {
+std::string value_of(const format::TextMap& section, std::string_view key) {
     const auto found = section.find(key);
     return found != section.end() ? found->second : "";
 }
@@ -32,19 +32,20 @@ bool holds_text(std::string_view name) {
            name == "ring_fingerprints";
 }
 
-void write_section(JsonEncoder& json, std::string_view name, const TextMap& section) {
+void write_section(format::JsonEncoder& json, std::string_view name,
+                   const format::TextMap& section) {
     json.begin_map(0);
     for (const auto& [key, value] : section) {
         const auto number = holds_text(name) ? std::nullopt : as_number(value);
         if (number)
-            json.natural_field(key, *number);
+            json.uint_field(key, *number);
         else
             json.text_field(key, value);
     }
     json.end_map();
 }
 
-void write_text(JsonEncoder& json, std::string_view key, const std::string& value) {
+void write_text(format::JsonEncoder& json, std::string_view key, const std::string& value) {
     json.key(key);
     if (value.empty())
         json.nil();
@@ -63,10 +64,10 @@ std::optional<std::uint64_t> stat_number(const ReadStats& reply, std::string_vie
     return as_number(stat(reply, section, key));
 }
 
-TextMap member_counts(const ReadStats& reply) {
-    if (const TextMap& ours = section_of(reply, "members"); !ours.empty())
+format::TextMap member_counts(const ReadStats& reply) {
+    if (const format::TextMap& ours = section_of(reply, "members"); !ours.empty())
         return ours;
-    const TextMap& serf = section_of(reply, "serf");
+    const format::TextMap& serf = section_of(reply, "serf");
     const auto all = as_number(value_of(serf, "members"));
     const auto failed = as_number(value_of(serf, "failed"));
     const auto left = as_number(value_of(serf, "left"));
@@ -79,13 +80,13 @@ TextMap member_counts(const ReadStats& reply) {
 
 std::string stats_json(const ReadStats& reply) {
     std::string text;
-    JsonEncoder json(text, true_bytes);
+    format::JsonEncoder json(text, true_bytes);
     json.begin_map(0);
     write_text(json, "node", value_of(section_of(reply, "agent"), "name"));
     write_text(json, "version", value_of(section_of(reply, "runtime"), "version"));
     json.key("index");
     if (reply.index)
-        json.natural(*reply.index);
+        json.uint(*reply.index);
     else
         json.nil();
     json.key("members");
@@ -97,7 +98,7 @@ std::string stats_json(const ReadStats& reply) {
         json.nil();
     json.key("health");
     if (const auto health = as_number(value_of(section_of(reply, "serf"), "health_score")))
-        json.natural(*health);
+        json.uint(*health);
     else
         json.nil();
     json.key("warnings");

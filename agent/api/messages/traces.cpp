@@ -28,15 +28,15 @@ std::optional<Error> read_into(Fields& fields, ReadTrace& trace) {
 }
 
 // The fields of one member, which `muster trace` prints as a line and HTTP as an element of a list.
-void write_member(JsonEncoder& json, const ReadTrace::Member& member) {
+void write_member(format::JsonEncoder& json, const ReadTrace::Member& member) {
     json.text_field("member", member.name);
     text_or_nil(json, "from", member.from);
     json.boolean_field("by_serf", member.by_serf);
     write_known(json, "after_ms", member.after, [&](Duration after) {
-        json.real(std::chrono::duration<double, std::milli>(after).count());
+        json.float64(std::chrono::duration<double, std::milli>(after).count());
     });
-    json.natural_field("depth", member.depth);
-    json.natural_field("sending", member.sending);
+    json.uint_field("depth", member.depth);
+    json.uint_field("sending", member.sending);
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ Result<TraceRequest> decode_trace(const Value& body) {
 }
 
 void encode_body(const TraceRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(1);
     encoder.integer_field("Timeout", request.timeout.count());
 }
@@ -76,17 +76,17 @@ Result<std::vector<ReadTrace>> read_traces(const Value& body) {
 std::string trace_json(const ReadTrace& trace) {
     std::string text;
     for (const ReadTrace::Member& member : trace.members)
-        text += object([&](JsonEncoder& json) { write_member(json, member); });
+        text += object([&](format::JsonEncoder& json) { write_member(json, member); });
     return text;
 }
 
 std::string traces_json(const std::vector<ReadTrace>& traces) {
-    return object([&](JsonEncoder& json) {
+    return object([&](format::JsonEncoder& json) {
         json.key("traces");
         json.begin_list(traces.size());
         for (const ReadTrace& trace : traces) {
             json.begin_map(0);
-            json.text_field("time", to_rfc3339(trace.wall_ns));
+            json.text_field("time", format::to_rfc3339(trace.wall_ns));
             json.key("members");
             json.begin_list(trace.members.size());
             for (const ReadTrace::Member& member : trace.members) {

@@ -14,26 +14,26 @@ Result<WatchRequest> decode_watch(const Value& body) {
 }
 
 void encode_body(const WatchRequest& request, std::string& out) {
-    MsgpackEncoder encoder(out, /*extended=*/true);
+    format::MsgpackEncoder encoder(out, /*extended=*/true);
     encoder.begin_map(request.from ? 3 : 2);
     if (request.from)
-        encoder.natural_field("From", *request.from);
-    encoder.natural_field("Limit", request.limit);
+        encoder.uint_field("From", *request.from);
+    encoder.uint_field("Limit", request.limit);
     encoder.text_field("On", request.on);
 }
 
-Result<hooks::Interest> watch_interest(std::string_view on) {
+Result<hooks::EventSet> watch_interest(std::string_view on) {
     if (on.size() > max_on_size)
         return Error{"it has " + std::to_string(on.size()) + " bytes, at most " +
                      std::to_string(max_on_size) + " are possible (write all for every event)"};
-    const std::vector<std::string> filters = hooks::Interest::split(on.empty() ? "all" : on);
+    const std::vector<std::string> filters = hooks::EventSet::split(on.empty() ? "all" : on);
     for (const std::string& filter : filters) {
         if (filter == "query" || filter.starts_with("query:"))
-            return Error{"'" + printable(filter) +
+            return Error{"'" + format::printable(filter) +
                          "' cannot be watched: queries are no part of the history (give the agent "
                          "a hook for them, which can also answer them: docs/hooks.md)"};
     }
-    return hooks::Interest::parse(filters);
+    return hooks::EventSet::parse(filters);
 }
 
 Result<ReadWatch> read_watch(const Value& body) {
@@ -60,7 +60,7 @@ Result<ReadWatched> read_watched(const Value& body) {
     const Value* const told = body.find("Change");
     if (told == nullptr)
         return Error{"watch record: it is neither a change, nor a gap, nor a number to go on with"};
-    Result<ReadChange> change = read_change(*told, "watch record, Change");
+    Result<history::ChangeRecord> change = read_change(*told, "watch record, Change");
     if (!change)
         return change.error();
     record.change = *std::move(change);

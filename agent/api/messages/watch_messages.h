@@ -28,7 +28,7 @@ void encode_body(const WatchRequest& request, std::string& out);
 inline constexpr std::size_t max_on_size = 4096;
 // Which changes `on` is for. Queries are none: naming one is an error, while `*` and `all`, which
 // include them, mean the rest.
-Result<hooks::Interest> watch_interest(std::string_view on);
+Result<hooks::EventSet> watch_interest(std::string_view on);
 
 // The reply: where the watch begins, and what is kept.
 struct ReadWatch {
@@ -41,7 +41,7 @@ Result<ReadWatch> read_watch(const Value& body);
 
 // A record: a change; a gap; or how far the watch has come.
 struct ReadWatched {
-    std::optional<ReadChange> change;
+    std::optional<history::ChangeRecord> change;
     struct Gap {
         std::uint64_t from = 0;
         std::uint64_t to = 0;

@@ -17,9 +17,10 @@ std::string upper_case(BytesView text) {
     return upper;
 }
 
-std::string reply_header(Encoding encoding, const ReplyHeader& header, bool body_follows) {
+std::string reply_header(format::Encoding encoding, const format::ReplyHeader& header,
+                         bool body_follows) {
     std::string bytes;
-    make_encoder(encoding, bytes)->header(header, body_follows);
+    format::make_encoder(encoding, bytes)->header(header, body_follows);
     return bytes;
 }
 
@@ -29,8 +30,8 @@ cluster::KeyReport refused_keys(std::string_view error) {
     return report;
 }
 
-election::Answer refused_leader(std::string_view error) {
-    election::Answer answer;
+election::Reply refused_leader(std::string_view error) {
+    election::Reply answer;
     answer.error = error;
     return answer;
 }
@@ -40,8 +41,8 @@ class LogReplay final : public events::Subscriber {
 public:
     explicit LogReplay(Conversation& to) : to_(&to) {}
     void on_member_event(const MemberEvent&) override {}
-    void on_user_event(const cluster::HeardEvent&) override {}
-    void on_query(const cluster::HeardQuery&) override {}
+    void on_user_event(const cluster::IncomingEvent&) override {}
+    void on_query(const cluster::IncomingQuery&) override {}
     void on_leadership(const election::Event&) override {}
     void on_view(std::uint64_t) override {}
     void on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) override {
@@ -179,12 +180,13 @@ void Conversation::shake_hands(const Request& request) {
     if (handshake->version != 1)
         return acknowledge(request, errors::unsupported_version);
     shook_hands_ = true;
-    if (encoding_ == Encoding::Json)
+    if (encoding_ == format::Encoding::Json)
         return acknowledge(request);
     if (handshake->extended)
-        encoding_ = Encoding::Extended;
+        encoding_ = format::Encoding::Extended;
     std::string reply;
-    write_handshake(*make_encoder(encoding_, reply), request.header.seq, handshake->extended);
+    write_handshake(*format::make_encoder(encoding_, reply), request.header.seq,
+                    handshake->extended);
     link_->send(reply);
 }
 
@@ -219,7 +221,7 @@ void Conversation::read_now(const Request& request) {
             turn_ends_at_ = requests_;  // all members are counted for it
             const Backend& backend = premises_.backend;
             std::string body;
-            write_stats(*make_encoder(encoding_, body), backend.status.stats(),
+            write_stats(*format::make_encoder(encoding_, body), backend.status.stats(),
                         backend.status.warnings(), backend.members.index());
             return reply_shared(request, std::make_shared<std::string>(std::move(body)));
         }
@@ -410,7 +412,7 @@ void Conversation::refuse(const Request& request, std::string_view error) {
         case Command::MembersFiltered:
         case Command::Statistics: {
             std::string reply;
-            const auto encoder = make_encoder(encoding_, reply);
+            const auto encoder = format::make_encoder(encoding_, reply);
             encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
             if (request.command == Command::Statistics)
                 write_stats(*encoder, {}, {}, index);
@@ -426,7 +428,7 @@ void Conversation::refuse(const Request& request, std::string_view error) {
 void Conversation::reply_joined(const Request& request, const JoinOutcome& outcome,
                                 std::string_view error) {
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
     write_joined(*encoder, outcome);
     link_->send(reply);
@@ -436,7 +438,7 @@ void Conversation::reply_tags(const Request& request, std::string_view error) {
     if (!extended())
         return acknowledge(request, error);
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
     write_tags(*encoder, premises_.backend.members.tags(), premises_.backend.members.index());
     link_->send(reply);

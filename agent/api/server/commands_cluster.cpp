@@ -21,7 +21,7 @@ std::optional<std::string> refusal(const cluster::QueryRequest& wanted, bool exp
         (wanted.name != ping || !wanted.payload.empty()))
         return std::string(errors::internal_query);
     if (wanted.timeout < Duration::zero() || wanted.timeout > max_query_timeout)
-        return "the timeout of a query is at most " + to_string(max_query_timeout);
+        return "the timeout of a query is at most " + format::duration_to_string(max_query_timeout);
     if (!explains)
         return std::nullopt;
     FilterRequest expressions;
@@ -67,7 +67,7 @@ void Conversation::query(const Request& request) {
         return refuse(request, "Too many queries on this connection");
     const std::uint64_t query = ++last_query_;
     queries_[query].seq = request.header.seq;
-    const auto answered = [weak = weak_from_this(), query](const cluster::QueryAnswer& answer) {
+    const auto answered = [weak = weak_from_this(), query](const cluster::QueryReply& answer) {
         if (const std::shared_ptr<Conversation> self = weak.lock())
             self->on_answer(query, answer);
     };
@@ -78,21 +78,21 @@ void Conversation::query(const Request& request) {
 }
 
 // Acks and responses may be lost to a client that does not read; the end of its query never is.
-void Conversation::on_answer(std::uint64_t query, const cluster::QueryAnswer& answer) {
+void Conversation::on_answer(std::uint64_t query, const cluster::QueryReply& answer) {
     const auto found = queries_.find(query);
     if (ended_ || found == queries_.end())
         return;
     auto& [seq, counts] = found->second;
-    const bool is_end = answer.kind == cluster::QueryAnswer::Kind::Done;
+    const bool is_end = answer.kind == cluster::QueryReply::Kind::Done;
     if (!is_end && link_->congested()) {
         ++counts.lost;
         ++premises_.stats.records_dropped;
         return;
     }
     if (!is_end)
-        ++(answer.kind == cluster::QueryAnswer::Kind::Ack ? counts.acks : counts.responses);
+        ++(answer.kind == cluster::QueryReply::Kind::Ack ? counts.acks : counts.responses);
     std::string record;
-    const auto encoder = make_encoder(encoding_, record);
+    const auto encoder = format::make_encoder(encoding_, record);
     encoder->header({.seq = seq}, /*body_follows=*/true);
     write_answer(*encoder, answer, counts);
     if (is_end)
@@ -147,7 +147,7 @@ void Conversation::coordinates(const Request& request) {
     if (!wanted)
         return malformed(request, wanted.error());
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq}, /*body_follows=*/true);
     if (of_one)
         write_coordinate(*encoder, premises_.backend.members.coordinate(wanted->node));
@@ -162,7 +162,7 @@ void Conversation::reply_ltime(const Request& request, const Result<cluster::Lam
     if (!extended())
         return acknowledge(request, error);
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
     write_ltime(*encoder, ltime ? *ltime : 0);
     link_->send(reply);
@@ -170,7 +170,7 @@ void Conversation::reply_ltime(const Request& request, const Result<cluster::Lam
 
 void Conversation::reply_keys(const Request& request, const cluster::KeyReport& report) {
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = report.error}, /*body_follows=*/true);
     write_key_report(*encoder, report, request.command == Command::ListKeys);
     link_->send(reply);

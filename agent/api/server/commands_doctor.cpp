@@ -6,7 +6,7 @@ namespace muster::api {
 void Conversation::doctor(const Request& request) {
     turn_ends_at_ = requests_;  // all members are walked, more than once
     auto body = std::make_shared<std::string>();
-    const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+    const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
     const std::vector<Finding> findings = premises_.backend.status.findings();
     encoder->begin_body(1);
     encoder->key("Findings");

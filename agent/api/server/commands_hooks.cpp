@@ -17,43 +17,44 @@ std::uint64_t milliseconds(Duration duration) {
         std::max<std::int64_t>(0, duration / std::chrono::milliseconds(1)));
 }
 
-void write_hook(Encoder& encoder, const hooks::Spec& spec, const hooks::HookStatus& status) {
-    const bool is_open = status.breaker == hooks::Breaker::State::Open;
+void write_hook(format::Encoder& encoder, const hooks::Spec& spec,
+                const hooks::HookStatus& status) {
+    const bool is_open = status.breaker == hooks::CircuitBreaker::State::Open;
     encoder.begin_map(22);
     encoder.text_field("Breaker", to_string(status.breaker));
-    encoder.natural_field("Concurrency", spec.concurrency);
-    encoder.natural_field("Dead", status.dead);
-    encoder.natural_field("Done", status.done);
-    encoder.natural_field("Failed", status.failed);
-    encoder.natural_field("GivenUp", status.given_up);
+    encoder.uint_field("Concurrency", spec.concurrency);
+    encoder.uint_field("Dead", status.dead);
+    encoder.uint_field("Done", status.done);
+    encoder.uint_field("Failed", status.failed);
+    encoder.uint_field("GivenUp", status.given_up);
     encoder.integer_field("LastStatus", status.last_status);
     encoder.text_field("LastWhy", status.last_why);
-    encoder.natural_field("Lost", status.lost);
+    encoder.uint_field("Lost", status.lost);
     encoder.text_field("Name", spec.name);
-    encoder.natural_field("OldestMs", milliseconds(status.oldest));
+    encoder.uint_field("OldestMs", milliseconds(status.oldest));
     encoder.text_field("On", spec.on_text);
-    encoder.natural_field("OpensInMs", is_open ? milliseconds(status.opens_in) : 0);
-    encoder.natural_field("Queue", spec.queue);
-    encoder.natural_field("Retries", spec.retries);
-    encoder.texts_field("Run", spec.arguments);
-    encoder.natural_field("Running", status.running);
+    encoder.uint_field("OpensInMs", is_open ? milliseconds(status.opens_in) : 0);
+    encoder.uint_field("Queue", spec.queue);
+    encoder.uint_field("Retries", spec.retries);
+    encoder.text_list_field("Run", spec.arguments);
+    encoder.uint_field("Running", status.running);
     encoder.boolean_field("Serf", spec.serf);
     encoder.boolean_field("Shell", spec.shell);
-    encoder.natural_field("Skipped", status.skipped);
-    encoder.natural_field("TimeoutMs", milliseconds(spec.timeout));
-    encoder.natural_field("Waiting", status.waiting);
+    encoder.uint_field("Skipped", status.skipped);
+    encoder.uint_field("TimeoutMs", milliseconds(spec.timeout));
+    encoder.uint_field("Waiting", status.waiting);
     encoder.end_map();
 }
 
-void write_letter(Encoder& encoder, const journal::DeadLetter& letter) {
-    const journal::Delivery& delivery = letter.delivery;
+void write_letter(format::Encoder& encoder, const history::DeadLetter& letter) {
+    const history::Delivery& delivery = letter.delivery;
     encoder.begin_map(10);
     encoder.integer_field("At", letter.at_ns);
-    encoder.natural_field("Attempts", delivery.attempts);
+    encoder.uint_field("Attempts", delivery.attempts);
     encoder.text_field("Event", to_string(delivery.kind));
     encoder.text_field("Hook", delivery.hook);
     encoder.payload_field("Output", letter.output);
-    encoder.natural_field("Seq", delivery.seq);
+    encoder.uint_field("Seq", delivery.seq);
     encoder.integer_field("Status", letter.status);
     encoder.text_field("Subject", delivery.subject);
     encoder.integer_field("Time", delivery.event_ns);
@@ -63,9 +64,9 @@ void write_letter(Encoder& encoder, const journal::DeadLetter& letter) {
 
 // Those of one page; they come in the order of their numbers. Of one number, which several hooks
 // may have, all are on one page: the next begins with another.
-void write_letters(Encoder& encoder, const std::vector<journal::DeadLetter>& letters,
+void write_letters(format::Encoder& encoder, const std::vector<history::DeadLetter>& letters,
                    const DeadLettersRequest& wanted) {
-    const auto before = [](const journal::DeadLetter& letter, std::uint64_t seq) {
+    const auto before = [](const history::DeadLetter& letter, std::uint64_t seq) {
         return letter.delivery.seq < seq;
     };
     const auto from = std::lower_bound(letters.begin(), letters.end(), wanted.from, before);
@@ -81,7 +82,7 @@ void write_letters(Encoder& encoder, const std::vector<journal::DeadLetter>& let
         write_letter(encoder, *letter);
     encoder.end_list();
     encoder.boolean_field("More", to != letters.end());
-    encoder.natural_field("Next", to == from ? wanted.from : std::prev(to)->delivery.seq + 1);
+    encoder.uint_field("Next", to == from ? wanted.from : std::prev(to)->delivery.seq + 1);
     encoder.end_body();
 }
 
@@ -93,7 +94,7 @@ void Conversation::hooks(const Request& request) {
     const std::vector<hooks::HookStatus> statuses = hooks.hook_status();
     const std::size_t count = std::min(specs.size(), statuses.size());
     auto body = std::make_shared<std::string>();
-    const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+    const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
     encoder->begin_body(1);
     encoder->key("Hooks");
     encoder->begin_list(count);
@@ -110,7 +111,8 @@ bool Conversation::has_hook(const Request& request, const Bytes& name) {
     const bool has = std::any_of(specs.begin(), specs.end(),
                                  [&](const hooks::Spec& spec) { return spec.name == name; });
     if (!has)
-        refuse(request, "there is no hook '" + printable(name) + "' (see `muster hooks list`)");
+        refuse(request,
+               "there is no hook '" + format::printable(name) + "' (see `muster hooks list`)");
     return has;
 }
 
@@ -121,15 +123,15 @@ void Conversation::dead_letters(const Request& request) {
     if (!wanted->hook.empty() && !has_hook(request, wanted->hook))
         return;
     const auto done = [this, request,
-                       wanted = *wanted](const Result<std::vector<journal::DeadLetter>>& letters) {
+                       wanted = *wanted](const Result<std::vector<history::DeadLetter>>& letters) {
         if (!letters)
             return refuse(request, letters.error().text);
         auto body = std::make_shared<std::string>();
-        write_letters(*make_encoder(encoding_, *body), *letters, wanted);
+        write_letters(*format::make_encoder(encoding_, *body), *letters, wanted);
         reply_shared(request, body);
     };
     premises_.backend.hooks.dead_letters(
-        wanted->hook, completion<const Result<std::vector<journal::DeadLetter>>&>(done));
+        wanted->hook, completion<const Result<std::vector<history::DeadLetter>>&>(done));
 }
 
 // What is dead is looked up first: whoever asks is told how many of the numbers it was.
@@ -141,13 +143,13 @@ void Conversation::change_letters(const Request& request) {
     if (!has_hook(request, wanted->hook))
         return;
     const auto done = [this, request,
-                       wanted = *wanted](const Result<std::vector<journal::DeadLetter>>& letters) {
+                       wanted = *wanted](const Result<std::vector<history::DeadLetter>>& letters) {
         const std::string trouble =
             letters ? premises_.backend.hooks.outbox_error() : letters.error().text;
         if (!trouble.empty())
             return refuse(request, trouble);
         std::set<std::uint64_t> dead;
-        for (const journal::DeadLetter& letter : *letters)
+        for (const history::DeadLetter& letter : *letters)
             dead.insert(letter.delivery.seq);
         const std::vector<std::uint64_t> seqs =
             wanted.all ? std::vector(dead.begin(), dead.end()) : wanted.seqs;
@@ -162,19 +164,19 @@ void Conversation::change_letters(const Request& request) {
                 hooks.replay_delivery(wanted.hook, seq);
         }
         auto body = std::make_shared<std::string>();
-        const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+        const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
         encoder->begin_body(2);
-        encoder->natural_field("Count", seqs.size() - not_dead.size());
+        encoder->uint_field("Count", seqs.size() - not_dead.size());
         encoder->key("NotDead");
         encoder->begin_list(not_dead.size());
         for (const std::uint64_t seq : not_dead)
-            encoder->natural(seq);
+            encoder->uint(seq);
         encoder->end_list();
         encoder->end_body();
         reply_shared(request, body);
     };
     premises_.backend.hooks.dead_letters(
-        wanted->hook, completion<const Result<std::vector<journal::DeadLetter>>&>(done));
+        wanted->hook, completion<const Result<std::vector<history::DeadLetter>>&>(done));
 }
 
 void Conversation::test_hook(const Request& request) {
@@ -187,7 +189,7 @@ void Conversation::test_hook(const Request& request) {
         if (!test)
             return refuse(request, test.error().text);
         auto body = std::make_shared<std::string>();
-        const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+        const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
         encoder->begin_body(3);
         encoder->payload_field("Output", test->output);
         encoder->integer_field("Status", test->status);
@@ -204,10 +206,10 @@ void Conversation::reload(const Request& request) {
     if (!reloaded)
         return refuse(request, reloaded.error().text);
     auto body = std::make_shared<std::string>();
-    const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+    const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
     encoder->begin_body(2);
-    encoder->texts_field("Changed", reloaded->changed);
-    encoder->texts_field("NeedsRestart", reloaded->needs_restart);
+    encoder->text_list_field("Changed", reloaded->changed);
+    encoder->text_list_field("NeedsRestart", reloaded->needs_restart);
     encoder->end_body();
     reply_shared(request, body);
 }
@@ -215,7 +217,7 @@ void Conversation::reload(const Request& request) {
 void Conversation::configuration(const Request& request) {
     const std::vector<ConfigEntry>& entries = premises_.backend.config.configuration();
     auto body = std::make_shared<std::string>();
-    const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+    const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
     encoder->begin_body(1);
     encoder->key("Entries");
     encoder->begin_list(entries.size());

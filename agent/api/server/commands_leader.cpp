@@ -27,37 +27,37 @@ std::optional<election::ChangeVoters> change_of(const ChangeVotersRequest& wante
 }  // namespace
 
 void Conversation::leader(const Request& request) {
-    const auto done = [this, request](const election::Answer& /*answer*/) {
+    const auto done = [this, request](const election::Reply& /*answer*/) {
         reply_leader(request, {});
     };
-    premises_.backend.leader.leader_request(election::AskLeader{},
-                                            completion<election::Answer>(done));
+    premises_.backend.leader.leader_request(election::QueryLeader{},
+                                            completion<election::Reply>(done));
 }
 
 void Conversation::reply_leader(const Request& request, std::string_view error) {
     const Backend& backend = premises_.backend;
-    const election::LeaderView view =
-        error.empty() ? backend.leader.leader() : election::LeaderView{};
+    const election::LeaderStatus view =
+        error.empty() ? backend.leader.leader() : election::LeaderStatus{};
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
     write_leader(*encoder, view);
     link_->send(reply);
 }
 
-void Conversation::reply_led(const Request& request, const election::Answer& answer) {
+void Conversation::reply_led(const Request& request, const election::Reply& answer) {
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = answer.error}, /*body_follows=*/true);
     write_leader_answer(*encoder, answer);
     link_->send(reply);
 }
 
 void Conversation::lead(const Request& request, const election::Request& wanted) {
-    const auto done = [this, request](const election::Answer& answer) {
+    const auto done = [this, request](const election::Reply& answer) {
         reply_led(request, answer);
     };
-    premises_.backend.leader.leader_request(wanted, completion<election::Answer>(done));
+    premises_.backend.leader.leader_request(wanted, completion<election::Reply>(done));
 }
 
 // A holder is a connection and a name: who connects again is another one, since nobody knows what
@@ -96,14 +96,14 @@ void Conversation::release(const Request& request) {
 void Conversation::change_leader(const Request& request) {
     if (request.command == Command::LeaderResign) {
         const Result<ResignRequest> wanted = decode_resign(request.body);
-        return wanted ? lead(request, election::GiveUp{{}, wanted->hold_off})
+        return wanted ? lead(request, election::Resign{{}, wanted->hold_off})
                       : malformed(request, wanted.error());
     }
     if (request.command == Command::LeaderTransfer) {
         const Result<TransferRequest> wanted = decode_transfer(request.body);
         if (wanted && wanted->node.empty())
             return refuse(request, "say to whom: field Node is empty");
-        return wanted ? lead(request, election::GiveUp{wanted->node, {}})
+        return wanted ? lead(request, election::Resign{wanted->node, {}})
                       : malformed(request, wanted.error());
     }
     const Result<ResetRequest> wanted = decode_reset(request.body);

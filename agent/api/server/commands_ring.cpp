@@ -22,7 +22,7 @@ constexpr std::uint64_t quick_steps = 4096;
 
 std::string names_of(const ring::Rings& rings) {
     std::string text;
-    for (const ring::View& view : rings.all())
+    for (const ring::Tracker& view : rings.all())
         text += (text.empty() ? "" : ", ") + view.settings().name;
     return text;
 }
@@ -39,7 +39,7 @@ std::vector<Bytes> held_out(const Backend& backend) {
     return names;
 }
 
-RingFacts facts_of(const ring::View& view, const Backend& backend) {
+RingFacts facts_of(const ring::Tracker& view, const Backend& backend) {
     RingFacts facts;
     facts.ring = view.settings().name;
     facts.in_use = view.in_use();
@@ -50,7 +50,7 @@ RingFacts facts_of(const ring::View& view, const Backend& backend) {
 }
 
 // Walks all members: for those who want to see it.
-void add_pending(const ring::View& view, const Backend& backend, RingFacts& facts) {
+void add_pending(const ring::Tracker& view, const Backend& backend, RingFacts& facts) {
     if (const ring::SharedMembers pending = view.pending()) {
         facts.pending = pending->fingerprint();
         facts.pending_in = std::max(view.next_deadline() - backend.status.now(), Duration::zero());
@@ -58,27 +58,28 @@ void add_pending(const ring::View& view, const Backend& backend, RingFacts& fact
 }
 
 // Who would be in this ring, had the members of then come to rest: eligible by its settings of now.
-ring::SharedMembers set_of(const ring::RingSettings& settings, const history::View& past) {
+ring::SharedMembers set_of(const ring::RingSettings& settings,
+                           const history::MemberSnapshot& past) {
     std::vector<ring::Member> members;
     for (const auto& [name, entry] : past) {
-        const bool is_here = entry.standing == history::Standing::Alive ||
-                             entry.standing == history::Standing::Suspect;
+        const bool is_here = entry.state == history::MemberState::Alive ||
+                             entry.state == history::MemberState::Suspect;
         const cluster::Tags tags = is_here ? cluster::decode_tags(entry.tags) : cluster::Tags();
-        if (is_here && settings.passes(tags))
+        if (is_here && settings.matches_filter(tags))
             members.push_back(
                 ring::member_of(name, tags, settings.tags, cluster::is_drained(tags)));
     }
-    return std::make_shared<const ring::MemberSet>(settings.function, std::move(members));
+    return std::make_shared<const ring::MemberSet>(settings.placement, std::move(members));
 }
 
 template <class Request>
-journal::Moment moment_of(const Request& wanted) {
+history::PointInTime moment_of(const Request& wanted) {
     return {.seq = wanted.seq, .wall_ns = wanted.time_ns.value_or(0)};
 }
 
 bool is_quick(const RingOwnersRequest& request, const RingFacts& facts) {
     const std::uint64_t wanted = request.owners == 0 ? facts.replicas : request.owners;
-    const bool walks = facts.in_use->function().algorithm == ring::Algorithm::Vnodes;
+    const bool walks = facts.in_use->placement().algorithm == ring::Algorithm::Vnodes;
     // More owners than one cost a little for each member.
     const std::uint64_t members = facts.in_use->members().size();
     const std::uint64_t steps = walks ? (wanted == 1 ? 1 : 16 * wanted + members / 64)
@@ -88,13 +89,13 @@ bool is_quick(const RingOwnersRequest& request, const RingFacts& facts) {
 
 }  // namespace
 
-const ring::View* Conversation::find_ring(const Request& request, const Bytes& name) {
+const ring::Tracker* Conversation::find_ring(const Request& request, const Bytes& name) {
     const ring::Rings& rings = premises_.backend.ring.rings();
-    const ring::View* view = rings.find(name.empty() ? Bytes("default") : name);
+    const ring::Tracker* view = rings.find(name.empty() ? Bytes("default") : name);
     if (view == nullptr && name.empty())
         view = &rings.all().front();
     if (view == nullptr)
-        refuse(request, "there is no ring '" + printable(name) +
+        refuse(request, "there is no ring '" + format::printable(name) +
                             "' in this agent's configuration (there is: " + names_of(rings) + ")");
     return view;
 }
@@ -103,7 +104,7 @@ void Conversation::ask_ring(const Request& request, RingJob job, RingWrite write
     auto body = std::make_shared<std::string>();
     job.work = [body, encoding = encoding_,
                 write = std::move(write)](const std::vector<SharedRing>& rings) {
-        write(*make_encoder(encoding, *body), rings);
+        write(*format::make_encoder(encoding, *body), rings);
     };
     job.done = completion<std::string>([this, request, body](const std::string& error) {
         if (error.empty())
@@ -115,7 +116,8 @@ void Conversation::ask_ring(const Request& request, RingJob job, RingWrite write
 }
 
 template <class Wanted>
-const ring::View* Conversation::asked_ring(const Request& request, const Result<Wanted>& wanted) {
+const ring::Tracker* Conversation::asked_ring(const Request& request,
+                                              const Result<Wanted>& wanted) {
     if (wanted)
         return find_ring(request, wanted->ring);
     malformed(request, wanted.error());
@@ -124,16 +126,17 @@ const ring::View* Conversation::asked_ring(const Request& request, const Result<
 
 void Conversation::ring(const Request& request) {
     const Result<RingRequest> wanted = decode_ring(request.body);
-    const ring::View* view = asked_ring(request, wanted);
+    const ring::Tracker* view = asked_ring(request, wanted);
     if (view == nullptr)
         return;
     RingFacts facts = facts_of(*view, premises_.backend);
     if (wanted->is_of_past()) {
         facts.since_ns = 0;
-        return ask_past_ring(request, moment_of(*wanted), facts.ring,
-                             [facts](Encoder& encoder, const std::vector<SharedRing>& rings) {
-                                 write_ring(encoder, facts, *rings[0], nullptr);
-                             });
+        return ask_past_ring(
+            request, moment_of(*wanted), facts.ring,
+            [facts](format::Encoder& encoder, const std::vector<SharedRing>& rings) {
+                write_ring(encoder, facts, *rings[0], nullptr);
+            });
     }
     add_pending(*view, premises_.backend, facts);
     facts.held = held_out(premises_.backend);
@@ -141,14 +144,14 @@ void Conversation::ring(const Request& request) {
     if (ring::SharedMembers pending = view->pending())
         job.sets.push_back(std::move(pending));
     ask_ring(request, std::move(job),
-             [facts](Encoder& encoder, const std::vector<SharedRing>& rings) {
+             [facts](format::Encoder& encoder, const std::vector<SharedRing>& rings) {
                  write_ring(encoder, facts, *rings[0], rings.size() > 1 ? &*rings[1] : nullptr);
              });
 }
 
 void Conversation::ring_owners(const Request& request) {
     Result<RingOwnersRequest> wanted = decode_ring_owners(request.body);
-    const ring::View* view = asked_ring(request, wanted);
+    const ring::Tracker* view = asked_ring(request, wanted);
     if (view == nullptr)
         return;
     if (premises_.backend.ring.rings().waits_for_join())
@@ -165,74 +168,77 @@ void Conversation::ring_owners(const Request& request) {
                           " keys are too many for one answer: ask for fewer keys at a time");
     RingJob job{.ring = facts.ring, .sets = {facts.in_use}};
     job.is_quick = is_quick(*wanted, facts);
-    ask_ring(
-        request, std::move(job),
-        [facts, keys = *std::move(wanted)](Encoder& encoder, const std::vector<SharedRing>& rings) {
-            write_ring_owners(encoder, keys, facts, *rings[0]);
-        });
+    ask_ring(request, std::move(job),
+             [facts, keys = *std::move(wanted)](format::Encoder& encoder,
+                                                const std::vector<SharedRing>& rings) {
+                 write_ring_owners(encoder, keys, facts, *rings[0]);
+             });
 }
 
 void Conversation::ring_diff(const Request& request) {
     const Result<RingDiffRequest> wanted = decode_ring_diff(request.body);
-    const ring::View* view = asked_ring(request, wanted);
+    const ring::Tracker* view = asked_ring(request, wanted);
     if (view == nullptr)
         return;
     const Bytes name = view->settings().name;
     if (wanted->is_of_past())
-        return ask_past_ring(request, moment_of(*wanted), name,
-                             [name](Encoder& encoder, const std::vector<SharedRing>& rings) {
-                                 write_ring_diff(encoder, name, *rings[0], *rings[1]);
-                             });
+        return ask_past_ring(
+            request, moment_of(*wanted), name,
+            [name](format::Encoder& encoder, const std::vector<SharedRing>& rings) {
+                write_ring_diff(encoder, name, *rings[0], *rings[1]);
+            });
     Result<ring::SharedMembers> changed = changed_set(*view->in_use(), *wanted);
     if (!changed)
         return refuse(request, changed.error().text);
     ask_ring(request, {.ring = name, .sets = {view->in_use(), *std::move(changed)}},
-             [name](Encoder& encoder, const std::vector<SharedRing>& rings) {
+             [name](format::Encoder& encoder, const std::vector<SharedRing>& rings) {
                  write_ring_diff(encoder, name, *rings[0], *rings[1]);
              });
 }
 
-void Conversation::ask_past_ring(const Request& request, journal::Moment at, Bytes name,
+void Conversation::ask_past_ring(const Request& request, history::PointInTime at, Bytes name,
                                  RingWrite write) {
     const auto done = [this, request, name = std::move(name),
-                       write = std::move(write)](const Result<journal::PastView>& past) {
+                       write = std::move(write)](const Result<history::PastSnapshot>& past) {
         if (!past)
             return refuse_unread(request, past.error());
-        if (!past->absence.empty())
-            return refuse(request, past->absence);
+        if (!past->unavailable_reason.empty())
+            return refuse(request, past->unavailable_reason);
         // The configuration may have changed meanwhile.
-        const ring::View* view = find_ring(request, name);
+        const ring::Tracker* view = find_ring(request, name);
         if (view == nullptr)
             return;
         ask_ring(request,
                  {.ring = name,
                   .sets = {set_of(view->settings(), past->members), view->in_use()},
-                  .keeps = 1},
+                  .cached_index = 1},
                  write);
     };
-    premises_.backend.history.members_at(at, completion<const Result<journal::PastView>&>(done));
+    premises_.backend.history.members_at(at,
+                                         completion<const Result<history::PastSnapshot>&>(done));
 }
 
 void Conversation::ring_export(const Request& request) {
     const Result<RingExportRequest> wanted = decode_ring_export(request.body);
-    const ring::View* view = asked_ring(request, wanted);
+    const ring::Tracker* view = asked_ring(request, wanted);
     if (view == nullptr)
         return;
     const RingFacts facts = facts_of(*view, premises_.backend);
     if (wanted->members_only) {
         const auto body = std::make_shared<std::string>();
-        write_ring_export(*make_encoder(encoding_, *body), *wanted, facts, ring::Points());
+        write_ring_export(*format::make_encoder(encoding_, *body), *wanted, facts, ring::Points());
         return reply_shared(request, body);
     }
-    ask_ring(request, {.ring = facts.ring, .sets = {facts.in_use}},
-             [facts, part = *wanted](Encoder& encoder, const std::vector<SharedRing>& rings) {
-                 write_ring_export(encoder, part, facts, rings[0]->points());
-             });
+    ask_ring(
+        request, {.ring = facts.ring, .sets = {facts.in_use}},
+        [facts, part = *wanted](format::Encoder& encoder, const std::vector<SharedRing>& rings) {
+            write_ring_export(encoder, part, facts, rings[0]->points());
+        });
 }
 
 void Conversation::ring_status(const Request& request) {
     const Result<RingStatusRequest> wanted = decode_ring_status(request.body);
-    const ring::View* view = asked_ring(request, wanted);
+    const ring::Tracker* view = asked_ring(request, wanted);
     if (view == nullptr)
         return;
     if (const std::string refused =
@@ -241,14 +247,15 @@ void Conversation::ring_status(const Request& request) {
         return refuse(request, refused);
     const Bytes name = view->settings().name;
     // An agent of Serf knows no such question.
-    const auto tally = std::make_shared<ring::Tally>(name, hearers(premises_.backend).musterds);
+    const auto tally =
+        std::make_shared<ring::AgreementCount>(name, hearers(premises_.backend).musterds);
     Inquiry inquiry;
     inquiry.query.name = ring::status_query;
     inquiry.query.payload = name;
-    inquiry.query.filter_tags = {cluster::for_musterds()};
+    inquiry.query.filter_tags = {cluster::all_musterds_filter()};
     inquiry.query.timeout = wanted->timeout;
-    inquiry.take = [tally](const cluster::QueryAnswer& answer) {
-        tally->take(answer.from, answer.payload);
+    inquiry.take = [tally](const cluster::QueryReply& answer) {
+        tally->add_response(answer.from, answer.payload);
     };
     inquiry.silent = [tally]() -> const auto& {
         return tally->silent();
@@ -262,14 +269,14 @@ void Conversation::ring_status(const Request& request) {
 }
 
 void Conversation::reply_ring_status(const Request& request, const std::string& error,
-                                     const Bytes& name, const ring::Tally& tally) {
-    const ring::View* view = premises_.backend.ring.rings().find(name);
+                                     const Bytes& name, const ring::AgreementCount& tally) {
+    const ring::Tracker* view = premises_.backend.ring.rings().find(name);
     if (!error.empty() || view == nullptr)
         return refuse(request, error.empty() ? "the ring is gone from the configuration" : error);
     RingFacts facts = facts_of(*view, premises_.backend);
     add_pending(*view, premises_.backend, facts);
     auto body = std::make_shared<std::string>();
-    write_ring_status(*make_encoder(encoding_, *body), facts,
+    write_ring_status(*format::make_encoder(encoding_, *body), facts,
                       tally.finish(facts.in_use->fingerprint()));
     reply_shared(request, body);
 }
@@ -291,7 +298,7 @@ void Conversation::reply_drain(const Request& request, std::string_view error) {
     if (state.until && *state.until != never)
         until_ns = premises_.backend.status.wall_time(*state.until);
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
     write_drain(*encoder, state.active, until_ns);
     link_->send(reply);
@@ -299,7 +306,7 @@ void Conversation::reply_drain(const Request& request, std::string_view error) {
 
 void Conversation::reply_nothing(const Request& request, std::string_view error) {
     std::string reply;
-    const auto encoder = make_encoder(encoding_, reply);
+    const auto encoder = format::make_encoder(encoding_, reply);
     encoder->header({.seq = request.header.seq, .error = error}, /*body_follows=*/true);
     write_nothing(*encoder);
     link_->send(reply);

@@ -9,19 +9,19 @@ namespace muster::api {
 
 namespace {
 
-void write_trace(Encoder& encoder, const KeptTrace& trace) {
+void write_trace(format::Encoder& encoder, const KeptTrace& trace) {
     encoder.key("Members");
     encoder.begin_list(trace.members.size());
-    for (const cluster::Traced& member : trace.members) {
+    for (const cluster::TraceNode& member : trace.members) {
         encoder.begin_map(6);
         encoder.key("After");
         member.after ? encoder.integer(member.after->count()) : encoder.nil();
         encoder.boolean_field("BySerf", member.by_serf);
-        encoder.natural_field("Depth", member.depth);
+        encoder.uint_field("Depth", member.depth);
         encoder.key("From");
         member.from ? encoder.text(*member.from) : encoder.nil();
         encoder.text_field("Member", member.member);
-        encoder.natural_field("Sending", member.sending);
+        encoder.uint_field("Sending", member.sending);
         encoder.end_map();
     }
     encoder.end_list();
@@ -45,13 +45,13 @@ void Conversation::trace(const Request& request) {
     const std::int64_t begun = backend.status.wall_time(backend.status.now());
     Inquiry inquiry;
     inquiry.query.name = cluster::trace_query;
-    inquiry.query.filter_tags = {cluster::for_who_knows_it()};
+    inquiry.query.filter_tags = {cluster::known_query_filter()};
     // Where the way back to us is cut, others have one.
     inquiry.query.relay_factor = 2;
     inquiry.query.timeout = wanted->timeout;
     inquiry.begin = [&backend, trace] { trace->send(backend.status.now()); };
-    inquiry.take = [&backend, trace](const cluster::QueryAnswer& answer) {
-        trace->take(backend.status.now(), answer.from, answer.payload);
+    inquiry.take = [&backend, trace](const cluster::QueryReply& answer) {
+        trace->add_response(backend.status.now(), answer.from, answer.payload);
     };
     inquiry.silent = [trace]() -> const cluster::Trace::Names& { return trace->silent(); };
     inquiry.done = completion<std::string>([this, request, trace, begun](const std::string& error) {
@@ -59,7 +59,7 @@ void Conversation::trace(const Request& request) {
             return refuse(request, error);
         premises_.traces.add({begun, trace->tree()});
         auto body = std::make_shared<std::string>();
-        const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+        const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
         encoder->begin_body(2);
         write_trace(*encoder, premises_.traces.all().front());
         encoder->end_body();
@@ -72,7 +72,7 @@ void Conversation::trace(const Request& request) {
 
 void Conversation::traces(const Request& request) {
     auto body = std::make_shared<std::string>();
-    const std::unique_ptr<Encoder> encoder = make_encoder(encoding_, *body);
+    const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding_, *body);
     encoder->begin_body(1);
     encoder->key("Traces");
     encoder->begin_list(premises_.traces.all().size());

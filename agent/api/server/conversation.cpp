@@ -46,7 +46,7 @@ void Conversation::receive(BytesView bytes) {
 }
 
 void Conversation::input_ended() {
-    if (encoding_ != Encoding::Json || received_.empty() || received_.back() == '\n')
+    if (encoding_ != format::Encoding::Json || received_.empty() || received_.back() == '\n')
         return;
     received_ += '\n';
     work();
@@ -103,7 +103,7 @@ bool Conversation::choose_framing(char first) {
         refuse_bytes("not-a-request", "neither a msgpack map nor a JSON object");
         return false;
     }
-    encoding_ = framing == Framing::JsonLines ? Encoding::Json : Encoding::Serf;
+    encoding_ = framing == Framing::JsonLines ? format::Encoding::Json : format::Encoding::Serf;
     // Whoever comes by may hold so much of our memory, and no more.
     const std::size_t most = premises_.config.limits.request_bytes;
     splitter_.emplace(*framing,
@@ -115,9 +115,9 @@ bool Conversation::choose_framing(char first) {
 // Bytes that are no request: in msgpack nothing can be said any more, in JSON one line can.
 void Conversation::refuse_bytes(const char* reason, std::string_view error) {
     count(reason);
-    if (encoding_ == Encoding::Json) {
+    if (encoding_ == format::Encoding::Json) {
         std::string reply;
-        JsonEncoder(reply).header({.error = error}, /*body_follows=*/false);
+        format::JsonEncoder(reply).header({.error = error}, /*body_follows=*/false);
         link_->send(reply);
     }
     end();
@@ -135,7 +135,7 @@ void Conversation::end() {
 }
 
 void Conversation::take_object(BytesView object) {
-    const bool json = encoding_ == Encoding::Json;
+    const bool json = encoding_ == format::Encoding::Json;
     if (json && object.find_first_not_of(" \t\r\n") == BytesView::npos)
         return;
     if (!json && !awaits_body_) {
@@ -161,7 +161,7 @@ void Conversation::take_object(BytesView object) {
 
 // In JSON the record that the header was read from is the body too.
 void Conversation::take_header(Result<RequestHeader> header, Value record) {
-    const bool json = encoding_ == Encoding::Json;
+    const bool json = encoding_ == format::Encoding::Json;
     if (!header && !json)
         return refuse_bytes("undecodable", header.error().text);
     if (!header) {

@@ -26,8 +26,8 @@
 #include "agent/format/encoder.h"
 
 namespace muster::ring {
-class View;
-class Tally;
+class Tracker;
+class AgreementCount;
 }  // namespace muster::ring
 
 namespace muster::api {
@@ -120,7 +120,7 @@ private:
     // The commands by which programs talk through the cluster, in commands_cluster.cpp.
     void user_event(const Request& request);
     void query(const Request& request);
-    void on_answer(std::uint64_t query, const cluster::QueryAnswer& answer);
+    void on_answer(std::uint64_t query, const cluster::QueryReply& answer);
     void respond(const Request& request);
     void keys(const Request& request);
     void coordinates(const Request& request);
@@ -129,7 +129,7 @@ private:
 
     // The commands about rings and drain, in commands_ring.cpp.
     using RingWrite =
-        std::function<void(Encoder& encoder, const std::vector<ring::SharedRing>& rings)>;
+        std::function<void(format::Encoder& encoder, const std::vector<ring::SharedRing>& rings)>;
     void ring(const Request& request);
     void ring_owners(const Request& request);
     void ring_diff(const Request& request);
@@ -137,16 +137,17 @@ private:
     void ring_status(const Request& request);
     void drain(const Request& request);
     // The ring of this name; null, and the request is refused, if there is none.
-    const ring::View* find_ring(const Request& request, const Bytes& name);
+    const ring::Tracker* find_ring(const Request& request, const Bytes& name);
     // The ring of a request about one; null, and the request is refused, if there is no such ring,
     // or no such request.
     template <class Wanted>
-    const ring::View* asked_ring(const Request& request, const Result<Wanted>& wanted);
+    const ring::Tracker* asked_ring(const Request& request, const Result<Wanted>& wanted);
     // `write` makes the reply, off the loop's thread. Of the past: from the ring then, and now.
     void ask_ring(const Request& request, RingJob job, RingWrite write);
-    void ask_past_ring(const Request& request, journal::Moment at, Bytes name, RingWrite write);
+    void ask_past_ring(const Request& request, history::PointInTime at, Bytes name,
+                       RingWrite write);
     void reply_ring_status(const Request& request, const std::string& error, const Bytes& name,
-                           const ring::Tally& tally);
+                           const ring::AgreementCount& tally);
     void reply_drain(const Request& request, std::string_view error);
     // An empty body.
     void reply_nothing(const Request& request, std::string_view error);
@@ -161,13 +162,13 @@ private:
     void lead(const Request& request, const election::Request& wanted);
     std::optional<election::HolderId> holder(const Bytes& name);
     void reply_leader(const Request& request, std::string_view error);
-    void reply_led(const Request& request, const election::Answer& answer);
+    void reply_led(const Request& request, const election::Reply& answer);
     void history(const Request& request);  // this, and what follows: in commands_history.cpp
     void refuse_unread(const Request& request, const Error& error);
     void members_at(const Request& request);
     void explain(const Request& request);
     void reply_story(const Request& request, const Bytes& member,
-                     const Result<journal::Page>& page);
+                     const Result<history::Page>& page);
     void watch(const Request& request);   // in commands_watch.cpp
     void doctor(const Request& request);  // in commands_doctor.cpp
     void trace(const Request& request);   // in commands_trace.cpp
@@ -196,7 +197,7 @@ private:
     std::function<void(Outcome)> completion(Then then);
 
     void count(const char* reason) { ++premises_.stats.refused[reason]; }
-    bool extended() const { return encoding_ != Encoding::Serf; }
+    bool extended() const { return encoding_ != format::Encoding::Serf; }
 
     Premises premises_;
     Link* link_;
@@ -205,7 +206,7 @@ private:
     Bytes received_;
     std::size_t taken_ = 0;  // of received_
     std::optional<Splitter> splitter_;
-    Encoding encoding_ = Encoding::Serf;
+    format::Encoding encoding_ = format::Encoding::Serf;
     std::optional<Request> awaits_body_;
 
     bool shook_hands_ = false;

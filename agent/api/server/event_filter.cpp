@@ -80,8 +80,8 @@ bool EventFilter::add(std::string_view filter, bool extended) {
 
 bool EventFilter::add_turnout(std::string_view filter) {
     const bool everything = filter == "*";
-    const bool missing = everything || filter == event_name({.alive = 0, .known = 1});
-    const bool back = everything || filter == event_name({.alive = 1, .known = 1});
+    const bool missing = everything || filter == events::event_name({.alive = 0, .known = 1});
+    const bool back = everything || filter == events::event_name({.alive = 1, .known = 1});
     members_missing_ = members_missing_ || missing;
     members_back_ = members_back_ || back;
     return missing || back;

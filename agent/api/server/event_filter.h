@@ -29,7 +29,7 @@ public:
     bool matches_user_event(BytesView name) const { return user_events_.match(name); }
     // Only if it was asked for by its name: it costs the agent the points of its rings.
     bool matches_ring_change() const { return ring_changes_; }
-    bool matches(const Turnout& turnout) const {
+    bool matches(const events::Reachability& turnout) const {
         return turnout.fewer_than_half() ? members_missing_ : members_back_;
     }
     bool matches_query(BytesView name) const { return queries_.match(name); }

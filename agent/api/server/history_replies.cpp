@@ -8,15 +8,15 @@ namespace muster::api {
 
 namespace {
 
-void write_tags(Encoder& encoder, std::string_view key, BytesView encoded) {
+void write_tags(format::Encoder& encoder, std::string_view key, BytesView encoded) {
     const cluster::Tags tags = encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
-    const std::vector<Pair> pairs(tags.begin(), tags.end());
+    const std::vector<format::TextPair> pairs(tags.begin(), tags.end());
     encoder.key(key);
     encoder.text_map(pairs);
 }
 
-void write_fingerprint(Encoder& encoder, std::string_view key, const history::Change& change,
-                       std::uint64_t fingerprint) {
+void write_fingerprint(format::Encoder& encoder, std::string_view key,
+                       const history::Change& change, std::uint64_t fingerprint) {
     encoder.key(key);
     if (change.kind == history::Kind::Ring)
         encoder.text(ring::fingerprint_text(fingerprint));
@@ -26,7 +26,7 @@ void write_fingerprint(Encoder& encoder, std::string_view key, const history::Ch
 
 }  // namespace
 
-void write_change(Encoder& encoder, const history::Change& change) {
+void write_change(format::Encoder& encoder, const history::Change& change) {
     encoder.begin_map(21);
     encoder.text_field("Addr", change.endpoint.plain().ip_text());
     encoder.text_field("By", change.by);
@@ -36,15 +36,15 @@ void write_change(Encoder& encoder, const history::Change& change) {
     write_fingerprint(encoder, "Fingerprint", change, change.number);
     write_fingerprint(encoder, "FingerprintBefore", change, change.number_before);
     encoder.text_field("From", to_string(change.from));
-    encoder.natural_field("Health", change.health);
-    encoder.natural_field("Incarnation", change.incarnation);
-    encoder.natural_field("Number", change.kind == history::Kind::Ring ? 0 : change.number);
-    encoder.natural_field("NumberBefore",
-                          change.kind == history::Kind::Ring ? 0 : change.number_before);
-    encoder.texts_field("Others", change.others);
+    encoder.uint_field("Health", change.health);
+    encoder.uint_field("Incarnation", change.incarnation);
+    encoder.uint_field("Number", change.kind == history::Kind::Ring ? 0 : change.number);
+    encoder.uint_field("NumberBefore",
+                       change.kind == history::Kind::Ring ? 0 : change.number_before);
+    encoder.text_list_field("Others", change.others);
     encoder.payload_field("Payload", change.payload);
-    encoder.natural_field("Port", change.endpoint.port());
-    encoder.natural_field("Seq", change.seq);
+    encoder.uint_field("Port", change.endpoint.port());
+    encoder.uint_field("Seq", change.seq);
     encoder.text_field("Subject", change.subject);
     write_tags(encoder, "Tags", change.tags);
     if (change.tags_before) {

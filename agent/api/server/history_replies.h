@@ -6,6 +6,6 @@
 
 namespace muster::api {
 
-void write_change(Encoder& encoder, const history::Change& change);
+void write_change(format::Encoder& encoder, const history::Change& change);
 
 }  // namespace muster::api

@@ -18,12 +18,12 @@ constexpr unsigned askings = 2;
 void ask(Backend& backend, const std::shared_ptr<Inquiry>& inquiry, unsigned asking) {
     if (inquiry->begin)
         inquiry->begin();
-    const auto answered = [&backend, inquiry, asking](const cluster::QueryAnswer& answer) {
+    const auto answered = [&backend, inquiry, asking](const cluster::QueryReply& answer) {
         if (inquiry->client.expired() || !inquiry->done)
             return;
-        if (answer.kind == cluster::QueryAnswer::Kind::Response)
+        if (answer.kind == cluster::QueryReply::Kind::Response)
             inquiry->take(answer);
-        const bool over = answer.kind == cluster::QueryAnswer::Kind::Done;
+        const bool over = answer.kind == cluster::QueryReply::Kind::Done;
         const std::set<Bytes, std::less<>>& silent = inquiry->silent();
         if (silent.empty() || (over && asking == askings))
             return std::exchange(inquiry->done, nullptr)({});
@@ -50,7 +50,8 @@ void inquire(Backend& backend, Inquiry inquiry) {
 
 std::string inquiry_refusal(const ServerStats& stats, Duration timeout, bool may_change) {
     if (timeout < Duration::zero() || timeout > max_inquiry_timeout)
-        return "the timeout of this question is at most " + to_string(max_inquiry_timeout);
+        return "the timeout of this question is at most " +
+               format::duration_to_string(max_inquiry_timeout);
     if (stats.inquiries.use_count() > (may_change ? max_inquiries : max_readers_inquiries))
         return "too many questions to all agents are under way: ask again in a minute";
     return {};
@@ -63,7 +64,7 @@ Hearers hearers(const Backend& backend) {
     for (const MemberView& member : members) {
         if (member.status != cluster::Status::Alive)
             continue;
-        const bool is_ours = cluster::is_marked(cluster::decode_tags(member.tags));
+        const bool is_ours = cluster::has_muster_tag(cluster::decode_tags(member.tags));
         (is_ours ? all.musterds : all.others).emplace(member.name);
     }
     return all;

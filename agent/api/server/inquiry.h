@@ -18,7 +18,7 @@ struct Inquiry {
     cluster::QueryRequest query = {};
     // Before each asking. May be empty.
     std::function<void()> begin = {};
-    std::function<void(const cluster::QueryAnswer&)> take = {};
+    std::function<void(const cluster::QueryReply&)> take = {};
     // Who has not answered yet.
     std::function<const std::set<Bytes, std::less<>>&()> silent = {};
     // Once; during the call if nothing was asked: there is nobody, or for this error.

@@ -13,7 +13,7 @@ namespace muster::api {
 
 struct KeptTrace {
     std::int64_t wall_ns = 0;  // when it was sent, since 1970
-    std::vector<cluster::Traced> members;
+    std::vector<cluster::TraceNode> members;
 };
 
 class KeptTraces {

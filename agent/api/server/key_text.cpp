@@ -45,7 +45,7 @@ std::size_t first_fault(std::string_view text) {
 Result<Bytes> decode_key_text(std::string_view text) {
     std::string joined(text);
     std::erase_if(joined, is_line_break);
-    std::optional<Bytes> decoded = decode_base64(joined);
+    std::optional<Bytes> decoded = format::decode_base64(joined);
     if (!decoded)
         return Error{"illegal base64 data at input byte " + std::to_string(first_fault(text))};
     return *std::move(decoded);

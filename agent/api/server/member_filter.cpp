@@ -8,9 +8,9 @@
 namespace muster::api {
 
 struct MemberFilter::Expressions {
-    std::optional<TextExpression> name;  // none: any
-    std::optional<TextExpression> status;
-    std::vector<std::pair<Bytes, TextExpression>> tags;
+    std::optional<format::Utf8Regex> name;  // none: any
+    std::optional<format::Utf8Regex> status;
+    std::vector<std::pair<Bytes, format::Utf8Regex>> tags;
 };
 
 MemberFilter::MemberFilter(std::unique_ptr<Expressions> expressions)
@@ -20,16 +20,16 @@ MemberFilter& MemberFilter::operator=(MemberFilter&&) noexcept = default;
 MemberFilter::~MemberFilter() = default;
 
 Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matching matching) {
-    if (request.tags.size() > max_tag_expressions)
+    if (request.tags.size() > format::max_tag_regexes)
         return Error{"expressions for " + std::to_string(request.tags.size()) +
-                     " tags, the limit is " + std::to_string(max_tag_expressions)};
-    const auto how = matching == Matching::Whole ? TextExpression::Matching::Whole
-                                                 : TextExpression::Matching::Anchored;
+                     " tags, the limit is " + std::to_string(format::max_tag_regexes)};
+    const auto how = matching == Matching::Whole ? format::Utf8Regex::Matching::FullMatch
+                                                 : format::Utf8Regex::Matching::Anchored;
     auto expressions = std::make_unique<Expressions>();
     std::optional<Error> error;
     const auto compiled = [&](const std::string& what,
-                              const Bytes& text) -> std::optional<TextExpression> {
-        Result<TextExpression> result = TextExpression::compile(what, text, how);
+                              const Bytes& text) -> std::optional<format::Utf8Regex> {
+        Result<format::Utf8Regex> result = format::Utf8Regex::compile(what, text, how);
         if (result)
             return *std::move(result);
         if (!error)
@@ -41,7 +41,7 @@ Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matchin
     if (!request.status.empty())
         expressions->status = compiled("the status", request.status);
     for (const auto& [tag, text] : request.tags) {
-        if (auto expression = compiled("tag '" + printable(tag) + "'", text))
+        if (auto expression = compiled("tag '" + format::printable(tag) + "'", text))
             expressions->tags.emplace_back(tag, *std::move(expression));
     }
     if (error)

@@ -44,7 +44,7 @@ SharedBytes MemberSearch::advance() {
     const bool is_first = !began_;
     if (is_first)
         begin();
-    const bool extended = encoding_ != Encoding::Serf;
+    const bool extended = encoding_ != format::Encoding::Serf;
     std::uint64_t steps = 0;
     for (; next_ < candidates_.size() && steps < steps_a_turn; ++next_) {
         const MemberRecord& member = candidates_[next_];
@@ -62,7 +62,8 @@ SharedBytes MemberSearch::advance() {
         return nullptr;
     }
     auto body = std::make_shared<std::string>();
-    write_members(*make_encoder(encoding_, *body), std::span(candidates_).first(matched_), index_);
+    write_members(*format::make_encoder(encoding_, *body), std::span(candidates_).first(matched_),
+                  index_);
     return body;
 }
 

@@ -21,7 +21,7 @@ namespace muster::api {
 class MemberSearch {
 public:
     // REQUIRES: the backend outlives this.
-    MemberSearch(const Backend& backend, MemberFilter filter, Encoding encoding)
+    MemberSearch(const Backend& backend, MemberFilter filter, format::Encoding encoding)
         : backend_(&backend), filter_(std::move(filter)), encoding_(encoding) {}
 
     // The body of the reply, or null: more is to be done, in another turn.
@@ -37,7 +37,7 @@ private:
 
     const Backend* backend_;
     MemberFilter filter_;
-    Encoding encoding_;
+    format::Encoding encoding_;
     bool began_ = false;
     std::uint64_t index_ = 0;
     std::vector<MemberRecord> candidates_;  // [0, matched_) match; [next_, end) are to be looked at

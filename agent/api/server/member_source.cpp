@@ -8,7 +8,7 @@
 
 namespace muster::api {
 
-SharedBytes MemberSource::all(Encoding encoding) {
+SharedBytes MemberSource::all(format::Encoding encoding) {
     const std::int64_t epoch_ns = backend_->status.wall_time(TimePoint{});
     if (index_ != backend_->members.index() || epoch_ns_ != epoch_ns) {
         index_ = backend_->members.index();
@@ -25,7 +25,7 @@ SharedBytes MemberSource::all(Encoding encoding) {
     for (const MemberView& view : views)
         records.push_back(record_of(view, *backend_));
     auto bytes = std::make_shared<std::string>();
-    write_members(*make_encoder(encoding, *bytes), records, index_);
+    write_members(*format::make_encoder(encoding, *bytes), records, index_);
     bytes->shrink_to_fit();
     body = std::move(bytes);
     return body;

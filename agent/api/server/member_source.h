@@ -17,13 +17,13 @@ public:
     explicit MemberSource(const Backend& backend) : backend_(&backend) {}
 
     // The body of the reply to `members`, as of now.
-    SharedBytes all(Encoding encoding);
+    SharedBytes all(format::Encoding encoding);
 
 private:
     const Backend* backend_;
     std::uint64_t index_ = 0;    // that bodies_ are of
     std::int64_t epoch_ns_ = 0;  // of the calendar that their dates are by
-    std::array<SharedBytes, encoding_count> bodies_;
+    std::array<SharedBytes, format::encoding_count> bodies_;
 };
 
 }  // namespace muster::api

@@ -4,7 +4,7 @@
 
 namespace muster::api {
 
-void PageTurns::ask(const journal::Question& question, Done done) {
+void PageTurns::ask(const history::Query& question, Done done) {
     waiting_.push_back({question, std::move(done)});
     serve();
 }

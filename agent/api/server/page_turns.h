@@ -16,17 +16,17 @@ namespace muster::api {
 class PageTurns {
 public:
     static constexpr std::size_t at_once = 4;
-    using Done = std::function<void(const Result<journal::Page>&)>;
+    using Done = std::function<void(const Result<history::Page>&)>;
 
     // REQUIRES: the backend outlives this.
     explicit PageTurns(Backend& backend) : backend_(&backend) {}
 
     // `done` is called once, later or during the call.
-    void ask(const journal::Question& question, Done done);
+    void ask(const history::Query& question, Done done);
 
 private:
     struct Wanted {
-        journal::Question question;
+        history::Query question;
         Done done;
     };
     void serve();

@@ -9,17 +9,17 @@ namespace muster::api {
 
 namespace {
 
-std::vector<Pair> pairs_of(const std::map<std::string, std::string>& map) {
+std::vector<format::TextPair> pairs_of(const std::map<std::string, std::string>& map) {
     return {map.begin(), map.end()};
 }
 
-void write_tag_pairs(Encoder& encoder, const cluster::Tags& tags) {
-    const std::vector<Pair> pairs(tags.begin(), tags.end());
+void write_tag_pairs(format::Encoder& encoder, const cluster::Tags& tags) {
+    const std::vector<format::TextPair> pairs(tags.begin(), tags.end());
     encoder.key("Tags");
     encoder.text_map(pairs);
 }
 
-void integer_or_nil(Encoder& encoder, std::string_view key,
+void integer_or_nil(format::Encoder& encoder, std::string_view key,
                     const std::optional<std::int64_t>& number) {
     encoder.key(key);
     if (number)
@@ -28,26 +28,26 @@ void integer_or_nil(Encoder& encoder, std::string_view key,
         encoder.nil();
 }
 
-void write_member(Encoder& encoder, const MemberRecord& member) {
+void write_member(format::Encoder& encoder, const MemberRecord& member) {
     const swim::Versions& versions = member.versions;
     const bool extended = encoder.extended();
     const cluster::Tags tags = cluster::decode_tags(member.tags);
     encoder.begin_map(extended ? 17 : 11);
     encoder.key("Addr");
     encoder.address(member.endpoint);
-    encoder.natural_field("DelegateCur", versions.delegate_current);
-    encoder.natural_field("DelegateMax", versions.delegate_max);
-    encoder.natural_field("DelegateMin", versions.delegate_min);
+    encoder.uint_field("DelegateCur", versions.delegate_current);
+    encoder.uint_field("DelegateMax", versions.delegate_max);
+    encoder.uint_field("DelegateMin", versions.delegate_min);
     if (extended) {
         encoder.boolean_field("Drained", cluster::is_drained(tags));
         integer_or_nil(encoder, "HeldOut", member.held_until_ns);
-        encoder.natural_field("Incarnation", member.incarnation);
+        encoder.uint_field("Incarnation", member.incarnation);
     }
     encoder.text_field("Name", member.name);
-    encoder.natural_field("Port", member.endpoint.port());
-    encoder.natural_field("ProtocolCur", versions.protocol_current);
-    encoder.natural_field("ProtocolMax", versions.protocol_max);
-    encoder.natural_field("ProtocolMin", versions.protocol_min);
+    encoder.uint_field("Port", member.endpoint.port());
+    encoder.uint_field("ProtocolCur", versions.protocol_current);
+    encoder.uint_field("ProtocolMax", versions.protocol_max);
+    encoder.uint_field("ProtocolMin", versions.protocol_min);
     if (extended) {
         encoder.boolean_field("Self", member.self);
         integer_or_nil(encoder, "Since", member.since_ns);
@@ -59,7 +59,7 @@ void write_member(Encoder& encoder, const MemberRecord& member) {
     encoder.end_map();
 }
 
-void write_cause(Encoder& encoder, const swim::Cause& cause) {
+void write_cause(format::Encoder& encoder, const swim::Cause& cause) {
     encoder.key("Cause");
     encoder.begin_map(3);
     encoder.text_field("By", cause.by);
@@ -83,15 +83,16 @@ std::string serf_log_line(const LogRecord& record) {
     std::string line(time, size);
     line += marks[static_cast<int>(record.level)];
     line += ' ';
-    return line += printable(record.text);
+    return line += format::printable(record.text);
 }
 
 }  // namespace
 
-void write_members(Encoder& encoder, std::span<const MemberRecord> members, std::uint64_t index) {
+void write_members(format::Encoder& encoder, std::span<const MemberRecord> members,
+                   std::uint64_t index) {
     encoder.begin_body(encoder.extended() ? 2 : 1);
     if (encoder.extended())
-        encoder.natural_field("Index", index);
+        encoder.uint_field("Index", index);
     encoder.key("Members");
     encoder.begin_list(members.size());
     for (const MemberRecord& member : members)
@@ -100,17 +101,17 @@ void write_members(Encoder& encoder, std::span<const MemberRecord> members, std:
     encoder.end_body();
 }
 
-void write_handshake(Encoder& encoder, std::uint64_t seq, bool grants_extended) {
+void write_handshake(format::Encoder& encoder, std::uint64_t seq, bool grants_extended) {
     if (!grants_extended)
         return encoder.header({.seq = seq}, /*body_follows=*/false);
     encoder.begin_map(3);
     encoder.text_field("Error", "");
     encoder.boolean_field("Extended", true);
-    encoder.natural_field("Seq", seq);
+    encoder.uint_field("Seq", seq);
     encoder.end_map();
 }
 
-void write_joined(Encoder& encoder, const JoinOutcome& outcome) {
+void write_joined(format::Encoder& encoder, const JoinOutcome& outcome) {
     encoder.begin_body(encoder.extended() ? 2 : 1);
     if (encoder.extended()) {
         encoder.key("Failed");
@@ -123,7 +124,7 @@ void write_joined(Encoder& encoder, const JoinOutcome& outcome) {
         }
         encoder.end_list();
     }
-    encoder.natural_field("Num", outcome.joined);
+    encoder.uint_field("Num", outcome.joined);
     encoder.end_body();
 }
 
@@ -145,12 +146,12 @@ std::string join_error(const JoinOutcome& outcome, bool extended) {
     return text += "\n";
 }
 
-void write_stats(Encoder& encoder, const Stats& stats, std::span<const std::string> warnings,
-                 std::uint64_t index) {
+void write_stats(format::Encoder& encoder, const Stats& stats,
+                 std::span<const std::string> warnings, std::uint64_t index) {
     const bool extended = encoder.extended();
     encoder.begin_body(stats.size() + (extended ? 2 : 0));
     if (extended) {
-        encoder.natural_field("Index", index);
+        encoder.uint_field("Index", index);
         encoder.key("Warnings");
         encoder.begin_list(warnings.size());
         for (const std::string& warning : warnings)
@@ -164,14 +165,15 @@ void write_stats(Encoder& encoder, const Stats& stats, std::span<const std::stri
     encoder.end_body();
 }
 
-void write_tags(Encoder& encoder, const cluster::Tags& tags, std::uint64_t index) {
+void write_tags(format::Encoder& encoder, const cluster::Tags& tags, std::uint64_t index) {
     encoder.begin_body(2);
-    encoder.natural_field("Index", index);
+    encoder.uint_field("Index", index);
     write_tag_pairs(encoder, tags);
     encoder.end_body();
 }
 
-void write_event(Encoder& encoder, const MemberEvent& event, std::int64_t wall_ns, bool self) {
+void write_event(format::Encoder& encoder, const MemberEvent& event, std::int64_t wall_ns,
+                 bool self) {
     const bool extended = encoder.extended();
     encoder.begin_body(extended ? 6 : 2);
     if (extended)
@@ -179,7 +181,7 @@ void write_event(Encoder& encoder, const MemberEvent& event, std::int64_t wall_n
     encoder.text_field("Event", to_string(event.kind));
     if (extended) {
         encoder.text_field("From", cluster::to_string(event.from));
-        encoder.natural_field("Index", event.index);
+        encoder.uint_field("Index", event.index);
     }
     encoder.key("Members");
     encoder.begin_list(1);
@@ -202,7 +204,7 @@ void write_event(Encoder& encoder, const MemberEvent& event, std::int64_t wall_n
     encoder.end_body();
 }
 
-void write_log(Encoder& encoder, const LogRecord& record) {
+void write_log(format::Encoder& encoder, const LogRecord& record) {
     if (!encoder.extended()) {
         encoder.begin_body(1);
         encoder.text_field("Log", serf_log_line(record));
@@ -221,10 +223,10 @@ const char* to_string(LogLevel level) {
     return names[static_cast<int>(level)];
 }
 
-void write_lost(Encoder& encoder, std::uint64_t count) {
+void write_lost(format::Encoder& encoder, std::uint64_t count) {
     encoder.begin_body(2);
     encoder.text_field("Event", "lost");
-    encoder.natural_field("Lost", count);
+    encoder.uint_field("Lost", count);
     encoder.end_body();
 }
 

@@ -6,49 +6,50 @@ namespace muster::api {
 
 namespace {
 
-void write_counts(Encoder& encoder, std::string_view name,
+void write_counts(format::Encoder& encoder, std::string_view name,
                   const std::map<std::string, std::size_t>& counts) {
     encoder.key(name);
     encoder.begin_map(counts.size());
     for (const auto& [key, count] : counts)
-        encoder.natural_field(key, count);
+        encoder.uint_field(key, count);
     encoder.end_map();
 }
 
-void write_names(Encoder& encoder, const std::vector<std::string>& names) {
+void write_names(format::Encoder& encoder, const std::vector<std::string>& names) {
     encoder.begin_list(names.size());
     for (const std::string& name : names)
         encoder.text(name);
     encoder.end_list();
 }
 
-const char* to_string(cluster::QueryAnswer::Kind kind) {
+const char* to_string(cluster::QueryReply::Kind kind) {
     switch (kind) {
-        case cluster::QueryAnswer::Kind::Ack:
+        case cluster::QueryReply::Kind::Ack:
             return "ack";
-        case cluster::QueryAnswer::Kind::Response:
+        case cluster::QueryReply::Kind::Response:
             return "response";
-        case cluster::QueryAnswer::Kind::Done:
+        case cluster::QueryReply::Kind::Done:
             break;
     }
     return "done";
 }
 
-void write_place(Encoder& encoder, const cluster::Coordinate& coordinate) {
+void write_place(format::Encoder& encoder, const cluster::Coordinate& coordinate) {
     encoder.key("Vec");
     encoder.begin_list(coordinate.vec.size());
     for (const double part : coordinate.vec)
-        encoder.real(part);
+        encoder.float64(part);
     encoder.end_list();
 }
 
 }  // namespace
 
-void write_user_event(Encoder& encoder, const cluster::HeardEvent& event, std::int64_t wall_ns) {
+void write_user_event(format::Encoder& encoder, const cluster::IncomingEvent& event,
+                      std::int64_t wall_ns) {
     encoder.begin_body(encoder.extended() ? 6 : 5);
     encoder.boolean_field("Coalesce", event.coalesce);
     encoder.text_field("Event", "user");
-    encoder.natural_field("LTime", event.ltime);
+    encoder.uint_field("LTime", event.ltime);
     encoder.text_field("Name", event.name);
     encoder.payload_field("Payload", event.payload);
     if (encoder.extended())
@@ -56,15 +57,15 @@ void write_user_event(Encoder& encoder, const cluster::HeardEvent& event, std::i
     encoder.end_body();
 }
 
-void write_query(Encoder& encoder, const cluster::HeardQuery& query, std::uint64_t id,
+void write_query(format::Encoder& encoder, const cluster::IncomingQuery& query, std::uint64_t id,
                  std::int64_t deadline_ns, std::int64_t wall_ns) {
     const bool extended = encoder.extended();
     encoder.begin_body(extended ? 8 : 5);
     if (extended)
         encoder.integer_field("Deadline", deadline_ns);
     encoder.text_field("Event", "query");
-    encoder.natural_field("ID", id);
-    encoder.natural_field("LTime", query.ltime);
+    encoder.uint_field("ID", id);
+    encoder.uint_field("LTime", query.ltime);
     encoder.text_field("Name", query.name);
     encoder.payload_field("Payload", query.payload);
     if (extended) {
@@ -74,30 +75,30 @@ void write_query(Encoder& encoder, const cluster::HeardQuery& query, std::uint64
     encoder.end_body();
 }
 
-void write_answer(Encoder& encoder, const cluster::QueryAnswer& answer,
+void write_answer(format::Encoder& encoder, const cluster::QueryReply& answer,
                   const AnswerCounts& counts) {
-    const bool is_end = answer.kind == cluster::QueryAnswer::Kind::Done;
+    const bool is_end = answer.kind == cluster::QueryReply::Kind::Done;
     const bool tells_counts = is_end && encoder.extended();
     encoder.begin_body(tells_counts ? 6 : 3);
     if (tells_counts)
-        encoder.natural_field("Acks", counts.acks);
+        encoder.uint_field("Acks", counts.acks);
     encoder.text_field("From", answer.from);
     if (tells_counts)
-        encoder.natural_field("Lost", counts.lost);
+        encoder.uint_field("Lost", counts.lost);
     encoder.payload_field("Payload", answer.payload);
     if (tells_counts)
-        encoder.natural_field("Responses", counts.responses);
+        encoder.uint_field("Responses", counts.responses);
     encoder.text_field("Type", to_string(answer.kind));
     encoder.end_body();
 }
 
-void write_ltime(Encoder& encoder, cluster::LamportTime ltime) {
+void write_ltime(format::Encoder& encoder, cluster::LamportTime ltime) {
     encoder.begin_body(1);
-    encoder.natural_field("LTime", ltime);
+    encoder.uint_field("LTime", ltime);
     encoder.end_body();
 }
 
-void write_key_report(Encoder& encoder, const cluster::KeyReport& report, bool is_list) {
+void write_key_report(format::Encoder& encoder, const cluster::KeyReport& report, bool is_list) {
     const bool extended = encoder.extended();
     encoder.begin_body(extended ? 9 : 5);
     if (extended) {
@@ -120,12 +121,12 @@ void write_key_report(Encoder& encoder, const cluster::KeyReport& report, bool i
         encoder.key("Keys");
         encoder.nil();
     }
-    const std::vector<Pair> messages(report.messages.begin(), report.messages.end());
+    const std::vector<format::TextPair> messages(report.messages.begin(), report.messages.end());
     encoder.key("Messages");
     encoder.text_map(messages);
-    encoder.natural_field("NumErr", report.errors);
-    encoder.natural_field("NumNodes", report.members);
-    encoder.natural_field("NumResp", report.responses);
+    encoder.uint_field("NumErr", report.errors);
+    encoder.uint_field("NumNodes", report.members);
+    encoder.uint_field("NumResp", report.responses);
     if (extended) {
         write_counts(encoder, "PrimaryKeys", report.primary_keys);
         encoder.key("Silent");
@@ -134,13 +135,14 @@ void write_key_report(Encoder& encoder, const cluster::KeyReport& report, bool i
     encoder.end_body();
 }
 
-void write_coordinate(Encoder& encoder, const std::optional<cluster::Coordinate>& coordinate) {
+void write_coordinate(format::Encoder& encoder,
+                      const std::optional<cluster::Coordinate>& coordinate) {
     encoder.begin_body(2);
     encoder.key("Coord");
     encoder.begin_map(4);
-    encoder.real_field("Adjustment", coordinate ? coordinate->adjustment : 0);
-    encoder.real_field("Error", coordinate ? coordinate->error : 0);
-    encoder.real_field("Height", coordinate ? coordinate->height : 0);
+    encoder.float64_field("Adjustment", coordinate ? coordinate->adjustment : 0);
+    encoder.float64_field("Error", coordinate ? coordinate->error : 0);
+    encoder.float64_field("Height", coordinate ? coordinate->height : 0);
     if (coordinate) {
         write_place(encoder, *coordinate);
     } else {
@@ -152,16 +154,16 @@ void write_coordinate(Encoder& encoder, const std::optional<cluster::Coordinate>
     encoder.end_body();
 }
 
-void write_coordinates(Encoder& encoder, BytesView self,
+void write_coordinates(format::Encoder& encoder, BytesView self,
                        const std::vector<cluster::NamedCoordinate>& all) {
     encoder.begin_body(2);
     encoder.key("Coordinates");
     encoder.begin_list(all.size());
     for (const auto& [name, coordinate] : all) {
         encoder.begin_map(5);
-        encoder.real_field("Adjustment", coordinate.adjustment);
-        encoder.real_field("Error", coordinate.error);
-        encoder.real_field("Height", coordinate.height);
+        encoder.float64_field("Adjustment", coordinate.adjustment);
+        encoder.float64_field("Error", coordinate.error);
+        encoder.float64_field("Height", coordinate.height);
         encoder.text_field("Name", name);
         write_place(encoder, coordinate);
         encoder.end_map();
@@ -171,11 +173,12 @@ void write_coordinates(Encoder& encoder, BytesView self,
     encoder.end_body();
 }
 
-void write_turnout(Encoder& encoder, const Turnout& turnout, std::int64_t wall_ns) {
+void write_turnout(format::Encoder& encoder, const events::Reachability& turnout,
+                   std::int64_t wall_ns) {
     encoder.begin_body(4);
-    encoder.natural_field("Alive", turnout.alive);
-    encoder.text_field("Event", event_name(turnout));
-    encoder.natural_field("Known", turnout.known);
+    encoder.uint_field("Alive", turnout.alive);
+    encoder.text_field("Event", events::event_name(turnout));
+    encoder.uint_field("Known", turnout.known);
     encoder.integer_field("Time", wall_ns);
     encoder.end_body();
 }

@@ -11,10 +11,11 @@ namespace {
 using ring::fingerprint_text;
 
 double part_of_all(std::uint64_t share) {
-    return static_cast<double>(share) / static_cast<double>(ring::circle);
+    return static_cast<double>(share) / static_cast<double>(ring::circle_size);
 }
 
-void text_or_nil(Encoder& encoder, std::string_view key, const std::optional<std::string>& text) {
+void text_or_nil(format::Encoder& encoder, std::string_view key,
+                 const std::optional<std::string>& text) {
     encoder.key(key);
     if (text)
         encoder.text(*text);
@@ -22,7 +23,7 @@ void text_or_nil(Encoder& encoder, std::string_view key, const std::optional<std
         encoder.nil();
 }
 
-void write_names(Encoder& encoder, std::string_view key, std::span<const Bytes> names) {
+void write_names(format::Encoder& encoder, std::string_view key, std::span<const Bytes> names) {
     encoder.key(key);
     encoder.begin_list(names.size());
     for (const Bytes& name : names)
@@ -30,7 +31,8 @@ void write_names(Encoder& encoder, std::string_view key, std::span<const Bytes> 
     encoder.end_list();
 }
 
-void write_pending(Encoder& encoder, const std::optional<std::uint64_t>& pending, Duration in) {
+void write_pending(format::Encoder& encoder, const std::optional<std::uint64_t>& pending,
+                   Duration in) {
     text_or_nil(encoder, "Pending",
                 pending ? std::optional(fingerprint_text(*pending)) : std::nullopt);
     encoder.key("PendingIn");
@@ -45,16 +47,16 @@ std::vector<Bytes> newcomers(const ring::MemberSet& before, const ring::MemberSe
     std::vector<Bytes> names;
     for (const ring::Member& member : after.members()) {
         const std::uint32_t rank = before.find(member.name);
-        if (member.weight > 0 && (rank == ring::nobody || before.members()[rank].weight == 0))
+        if (member.weight > 0 && (rank == ring::no_rank || before.members()[rank].weight == 0))
             names.push_back(member.name);
     }
     return names;
 }
 
-void write_rank(Encoder& encoder, std::string_view key, std::uint32_t rank,
+void write_rank(format::Encoder& encoder, std::string_view key, std::uint32_t rank,
                 const ring::MemberSet& set) {
     encoder.key(key);
-    if (rank == ring::nobody)
+    if (rank == ring::no_rank)
         encoder.nil();
     else
         encoder.text(set.members()[rank].name);
@@ -62,13 +64,13 @@ void write_rank(Encoder& encoder, std::string_view key, std::uint32_t rank,
 
 }  // namespace
 
-void write_ring(Encoder& encoder, const RingFacts& facts, const ring::Ring& ring,
+void write_ring(format::Encoder& encoder, const RingFacts& facts, const ring::Ring& ring,
                 const ring::Ring* pending) {
     const ring::MemberSet& after = pending != nullptr ? pending->set() : ring.set();
     const std::vector<std::uint64_t> shares = ring.shares();
     const std::vector<ring::Member>& members = ring.set().members();
     encoder.begin_body(13);
-    encoder.text_field("Algorithm", to_string(ring.set().function().algorithm));
+    encoder.text_field("Algorithm", to_string(ring.set().placement().algorithm));
     encoder.text_field("Fingerprint", fingerprint_text(ring.fingerprint()));
     write_names(encoder, "HeldOut", facts.held);
     write_names(encoder, "Joining", newcomers(ring.set(), after));
@@ -82,28 +84,28 @@ void write_ring(Encoder& encoder, const RingFacts& facts, const ring::Ring& ring
         encoder.boolean_field(
             "HeldOut", std::binary_search(facts.held.begin(), facts.held.end(), member.name));
         encoder.text_field("Name", member.name);
-        encoder.real_field("Share", part_of_all(shares[rank]));
-        encoder.natural_field("Weight", member.weight);
+        encoder.float64_field("Share", part_of_all(shares[rank]));
+        encoder.uint_field("Weight", member.weight);
         encoder.text_field("Zone", member.zone);
         encoder.end_map();
     }
     encoder.end_list();
     encoder.key("Moving");
     if (pending != nullptr)
-        encoder.real(part_of_all(ring::moved_share(ring, *pending)));
+        encoder.float64(part_of_all(ring::moved_share(ring, *pending)));
     else
         encoder.nil();
     write_pending(encoder, facts.pending, facts.pending_in);
-    encoder.natural_field("Replicas", facts.replicas);
+    encoder.uint_field("Replicas", facts.replicas);
     encoder.text_field("Ring", facts.ring);
     encoder.key("Since");
     facts.since_ns != 0 ? encoder.integer(facts.since_ns) : encoder.nil();
-    encoder.natural_field("Vnodes", ring.set().function().vnodes);
+    encoder.uint_field("Vnodes", ring.set().placement().vnodes);
     encoder.end_body();
 }
 
-void write_ring_owners(Encoder& encoder, const RingOwnersRequest& request, const RingFacts& facts,
-                       const ring::Ring& ring) {
+void write_ring_owners(format::Encoder& encoder, const RingOwnersRequest& request,
+                       const RingFacts& facts, const ring::Ring& ring) {
     const std::vector<ring::Member>& members = ring.set().members();
     const std::uint64_t wanted = request.owners == 0 ? facts.replicas : request.owners;
     std::vector<std::uint32_t> owners;
@@ -128,11 +130,11 @@ Result<ring::SharedMembers> changed_set(const ring::MemberSet& now,
     std::vector<ring::Member> members = now.members();
     const Bytes& name = request.without ? *request.without : request.with->name;
     const std::uint32_t rank = now.find(name);
-    if (request.without && rank == ring::nobody)
+    if (request.without && rank == ring::no_rank)
         return Error{"the ring has no member " + name + " (see `muster ring show`)"};
     if (request.without) {
         members.erase(members.begin() + rank);
-    } else if (rank != ring::nobody) {
+    } else if (rank != ring::no_rank) {
         members[rank].weight = static_cast<std::uint32_t>(request.with->weight);
     } else {
         members.push_back({.name = name,
@@ -140,10 +142,10 @@ Result<ring::SharedMembers> changed_set(const ring::MemberSet& now,
                            .zone = {},
                            .bad_weight = false});
     }
-    return std::make_shared<const ring::MemberSet>(now.function(), std::move(members));
+    return std::make_shared<const ring::MemberSet>(now.placement(), std::move(members));
 }
 
-void write_ring_diff(Encoder& encoder, const Bytes& name, const ring::Ring& before,
+void write_ring_diff(format::Encoder& encoder, const Bytes& name, const ring::Ring& before,
                      const ring::Ring& after) {
     const ring::Difference difference = ring::difference(before, after, max_told_moves);
     encoder.begin_body(7);
@@ -151,13 +153,13 @@ void write_ring_diff(Encoder& encoder, const Bytes& name, const ring::Ring& befo
     encoder.text_field("Fingerprint", fingerprint_text(before.fingerprint()));
     encoder.text_field("FingerprintAfter", fingerprint_text(after.fingerprint()));
     encoder.boolean_field("Listed", difference.listed);
-    encoder.real_field("Moved", part_of_all(difference.moved));
+    encoder.float64_field("Moved", part_of_all(difference.moved));
     encoder.key("Moves");
     encoder.begin_list(difference.moves.size());
     for (const ring::Move& move : difference.moves) {
         encoder.begin_map(3);
         write_rank(encoder, "From", move.from, before.set());
-        encoder.real_field("Share", part_of_all(move.share));
+        encoder.float64_field("Share", part_of_all(move.share));
         write_rank(encoder, "To", move.to, after.set());
         encoder.end_map();
     }
@@ -166,16 +168,16 @@ void write_ring_diff(Encoder& encoder, const Bytes& name, const ring::Ring& befo
     encoder.end_body();
 }
 
-void write_ring_export(Encoder& encoder, const RingExportRequest& request, const RingFacts& facts,
-                       const ring::Points& points) {
+void write_ring_export(format::Encoder& encoder, const RingExportRequest& request,
+                       const RingFacts& facts, const ring::Points& points) {
     const ring::MemberSet& set = *facts.in_use;
     const std::uint64_t first = std::min<std::uint64_t>(request.from, points.size());
     const std::uint64_t last = std::min<std::uint64_t>(first + request.count, points.size());
     encoder.begin_body(11);
-    encoder.text_field("Algorithm", to_string(set.function().algorithm));
-    encoder.natural_field("Count", ring::count_points(set));
+    encoder.text_field("Algorithm", to_string(set.placement().algorithm));
+    encoder.uint_field("Count", ring::count_points(set));
     encoder.text_field("Fingerprint", fingerprint_text(set.fingerprint()));
-    encoder.natural_field("From", first);
+    encoder.uint_field("From", first);
     // They are the same in each part.
     encoder.key("Members");
     const std::span<const ring::Member> members = set.members();
@@ -184,7 +186,7 @@ void write_ring_export(Encoder& encoder, const RingExportRequest& request, const
     for (const ring::Member& member : told) {
         encoder.begin_map(3);
         encoder.text_field("Name", member.name);
-        encoder.natural_field("Weight", member.weight);
+        encoder.uint_field("Weight", member.weight);
         encoder.text_field("Zone", member.zone);
         encoder.end_map();
     }
@@ -193,20 +195,21 @@ void write_ring_export(Encoder& encoder, const RingExportRequest& request, const
     encoder.key("Owners");
     encoder.begin_list(last - first);
     for (std::uint64_t i = first; i < last; ++i)
-        encoder.natural(points.rank(i));
+        encoder.uint(points.rank(i));
     encoder.end_list();
     encoder.key("Positions");
     encoder.begin_list(last - first);
     for (std::uint64_t i = first; i < last; ++i)
-        encoder.natural(points.position(i));
+        encoder.uint(points.position(i));
     encoder.end_list();
-    encoder.natural_field("Replicas", facts.replicas);
+    encoder.uint_field("Replicas", facts.replicas);
     encoder.text_field("Ring", facts.ring);
-    encoder.natural_field("Vnodes", set.function().vnodes);
+    encoder.uint_field("Vnodes", set.placement().vnodes);
     encoder.end_body();
 }
 
-void write_ring_status(Encoder& encoder, const RingFacts& facts, const ring::Agreement& agreement) {
+void write_ring_status(format::Encoder& encoder, const RingFacts& facts,
+                       const ring::Agreement& agreement) {
     encoder.begin_body(7);
     write_names(encoder, "Agree", agreement.agree);
     encoder.key("Differ");
@@ -218,10 +221,10 @@ void write_ring_status(Encoder& encoder, const RingFacts& facts, const ring::Agr
             encoder, "Fingerprint",
             each.state ? std::optional(fingerprint_text(each.state->in_use)) : std::nullopt);
         write_names(encoder, "Held", each.held);
-        encoder.natural_field("HeldMore", each.held_more);
+        encoder.uint_field("HeldMore", each.held_more);
         encoder.text_field("Name", each.name);
         write_pending(encoder, each.state ? each.state->pending : std::nullopt,
-                      each.state ? each.state->until : Duration::zero());
+                      each.state ? each.state->pending_in : Duration::zero());
         encoder.end_map();
     }
     encoder.end_list();
@@ -232,15 +235,16 @@ void write_ring_status(Encoder& encoder, const RingFacts& facts, const ring::Agr
     encoder.end_body();
 }
 
-void write_ring_change(Encoder& encoder, const events::RingChange& change, std::int64_t wall_ns) {
+void write_ring_change(format::Encoder& encoder, const events::RingChange& change,
+                       std::int64_t wall_ns) {
     encoder.begin_body(7);
     encoder.text_field("After", fingerprint_text(change.after));
     encoder.text_field("Before", fingerprint_text(change.before));
     encoder.text_field("Event", "ring-changed");
-    encoder.natural_field("Members", change.members);
+    encoder.uint_field("Members", change.members);
     encoder.key("Moved");
     if (change.moved)
-        encoder.real(*change.moved);
+        encoder.float64(*change.moved);
     else
         encoder.nil();
     encoder.text_field("Ring", change.ring);
@@ -248,7 +252,7 @@ void write_ring_change(Encoder& encoder, const events::RingChange& change, std::
     encoder.end_body();
 }
 
-void write_drain(Encoder& encoder, bool active, std::optional<std::int64_t> until_ns) {
+void write_drain(format::Encoder& encoder, bool active, std::optional<std::int64_t> until_ns) {
     encoder.begin_body(2);
     encoder.boolean_field("Draining", active);
     encoder.key("Until");
@@ -259,7 +263,7 @@ void write_drain(Encoder& encoder, bool active, std::optional<std::int64_t> unti
     encoder.end_body();
 }
 
-void write_nothing(Encoder& encoder) {
+void write_nothing(format::Encoder& encoder) {
     encoder.begin_body(0);
     encoder.end_body();
 }

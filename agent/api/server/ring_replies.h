@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "agent/api/backend/ring.h"
-#include "agent/events/subscriber.h"
 #include "agent/api/messages/ring_messages.h"
+#include "agent/events/subscriber.h"
 #include "agent/format/encoder.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
@@ -32,26 +32,28 @@ struct RingFacts {
 };
 
 // `pending`: what is to be used; null: nothing else.
-void write_ring(Encoder& encoder, const RingFacts& facts, const ring::Ring& ring,
+void write_ring(format::Encoder& encoder, const RingFacts& facts, const ring::Ring& ring,
                 const ring::Ring* pending);
-void write_ring_owners(Encoder& encoder, const RingOwnersRequest& request, const RingFacts& facts,
-                       const ring::Ring& ring);
+void write_ring_owners(format::Encoder& encoder, const RingOwnersRequest& request,
+                       const RingFacts& facts, const ring::Ring& ring);
 // The set of members as the request would have it. The error: there is no such member.
 Result<ring::SharedMembers> changed_set(const ring::MemberSet& now, const RingDiffRequest& request);
-void write_ring_diff(Encoder& encoder, const Bytes& name, const ring::Ring& before,
+void write_ring_diff(format::Encoder& encoder, const Bytes& name, const ring::Ring& before,
                      const ring::Ring& after);
 // `points`: of the ring in use; none where only its members are asked for.
-void write_ring_export(Encoder& encoder, const RingExportRequest& request, const RingFacts& facts,
-                       const ring::Points& points);
-void write_ring_status(Encoder& encoder, const RingFacts& facts, const ring::Agreement& agreement);
+void write_ring_export(format::Encoder& encoder, const RingExportRequest& request,
+                       const RingFacts& facts, const ring::Points& points);
+void write_ring_status(format::Encoder& encoder, const RingFacts& facts,
+                       const ring::Agreement& agreement);
 
 // The record of a stream.
-void write_ring_change(Encoder& encoder, const events::RingChange& change, std::int64_t wall_ns);
+void write_ring_change(format::Encoder& encoder, const events::RingChange& change,
+                       std::int64_t wall_ns);
 
 // `until_ns`: since 1970; none: it is not drained, or nobody has said until when.
-void write_drain(Encoder& encoder, bool active, std::optional<std::int64_t> until_ns);
+void write_drain(format::Encoder& encoder, bool active, std::optional<std::int64_t> until_ns);
 // In place of any of them, with an error in the header.
-void write_nothing(Encoder& encoder);
+void write_nothing(format::Encoder& encoder);
 
 // Names of owners in one reply: a request of a megabyte may ask for far more than fit the memory.
 inline constexpr std::uint64_t max_told_owners = std::uint64_t{1} << 17;

@@ -67,10 +67,10 @@ struct Server::Parts final : SessionOwner, events::Subscriber {
 
     // Subscriber. Nothing that a session does in these calls ends one: they only queue.
     void on_member_event(const MemberEvent& event) override;
-    void on_user_event(const cluster::HeardEvent& event) override;
-    void on_query(const cluster::HeardQuery& query) override;
+    void on_user_event(const cluster::IncomingEvent& event) override;
+    void on_query(const cluster::IncomingQuery& query) override;
     void on_leadership(const election::Event& event) override;
-    void on_reachability(const Turnout& turnout) override;
+    void on_reachability(const events::Reachability& turnout) override;
     void on_view(std::uint64_t index) override;
     void on_written(std::uint64_t newest) override;
     void on_ring_change(const events::RingChange& change) override;
@@ -273,13 +273,13 @@ void Server::Parts::on_member_event(const MemberEvent& event) {
         session->conversation().on_event(record);
 }
 
-void Server::Parts::on_user_event(const cluster::HeardEvent& event) {
+void Server::Parts::on_user_event(const cluster::IncomingEvent& event) {
     UserEventRecord record(event, wall_now());
     for (const auto& session : sessions)
         session->conversation().on_user_event(record);
 }
 
-void Server::Parts::on_query(const cluster::HeardQuery& query) {
+void Server::Parts::on_query(const cluster::IncomingQuery& query) {
     const std::int64_t now = wall_now();
     const QueryNews news{.query = query,
                          .deadline_ns = now + (query.deadline - backend.status.now()).count(),
@@ -294,7 +294,7 @@ void Server::Parts::on_leadership(const election::Event& event) {
         session->conversation().on_leadership(record);
 }
 
-void Server::Parts::on_reachability(const Turnout& turnout) {
+void Server::Parts::on_reachability(const events::Reachability& turnout) {
     TurnoutRecord record(turnout, wall_now());
     for (const auto& session : sessions)
         session->conversation().on_reachability(record);

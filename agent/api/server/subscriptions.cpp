@@ -10,9 +10,10 @@ namespace muster::api {
 
 namespace {
 
-void send_record(std::uint64_t seq, const SharedBytes& body, Encoding encoding, Link& link) {
+void send_record(std::uint64_t seq, const SharedBytes& body, format::Encoding encoding,
+                 Link& link) {
     std::string header;
-    make_encoder(encoding, header)->header({.seq = seq}, /*body_follows=*/true);
+    format::make_encoder(encoding, header)->header({.seq = seq}, /*body_follows=*/true);
     link.send(header, body);
 }
 
@@ -22,7 +23,7 @@ public:
     QueryRecord(const QueryNews& news, std::uint64_t id) : news_(news), id_(id) {}
 
 private:
-    void write(Encoder& encoder) const override {
+    void write(format::Encoder& encoder) const override {
         write_query(encoder, news_.query, id_, news_.deadline_ns, news_.wall_ns);
     }
 
@@ -32,11 +33,11 @@ private:
 
 }  // namespace
 
-const SharedBytes& SharedRecord::in(Encoding encoding) {
+const SharedBytes& SharedRecord::in(format::Encoding encoding) {
     SharedBytes& body = bodies_[static_cast<std::size_t>(encoding)];
     if (!body) {
         auto bytes = std::make_shared<std::string>();
-        write(*make_encoder(encoding, *bytes));
+        write(*format::make_encoder(encoding, *bytes));
         body = std::move(bytes);
     }
     return body;
@@ -75,7 +76,7 @@ void Subscriptions::stop(std::uint64_t seq) {
         monitor_.reset();
 }
 
-std::uint64_t Subscriptions::deliver(EventRecord& record, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(EventRecord& record, format::Encoding encoding, Link& link) {
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
         if (stream.filter.matches(record.kind()))
@@ -84,7 +85,8 @@ std::uint64_t Subscriptions::deliver(EventRecord& record, Encoding encoding, Lin
     return dropped;
 }
 
-std::uint64_t Subscriptions::deliver(UserEventRecord& record, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(UserEventRecord& record, format::Encoding encoding,
+                                     Link& link) {
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
         if (stream.filter.matches_user_event(record.name()))
@@ -93,7 +95,7 @@ std::uint64_t Subscriptions::deliver(UserEventRecord& record, Encoding encoding,
     return dropped;
 }
 
-std::uint64_t Subscriptions::deliver(const QueryNews& news, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(const QueryNews& news, format::Encoding encoding, Link& link) {
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
         if (!stream.filter.matches_query(news.query.name))
@@ -105,7 +107,8 @@ std::uint64_t Subscriptions::deliver(const QueryNews& news, Encoding encoding, L
     return dropped;
 }
 
-std::uint64_t Subscriptions::deliver(LeadershipRecord& record, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(LeadershipRecord& record, format::Encoding encoding,
+                                     Link& link) {
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
         if (stream.filter.matches(record.kind()))
@@ -114,7 +117,7 @@ std::uint64_t Subscriptions::deliver(LeadershipRecord& record, Encoding encoding
     return dropped;
 }
 
-std::uint64_t Subscriptions::deliver(TurnoutRecord& record, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(TurnoutRecord& record, format::Encoding encoding, Link& link) {
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
         if (stream.filter.matches(record.turnout()))
@@ -123,17 +126,18 @@ std::uint64_t Subscriptions::deliver(TurnoutRecord& record, Encoding encoding, L
     return dropped;
 }
 
-std::uint64_t Subscriptions::deliver(MonitorRecord& record, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(MonitorRecord& record, format::Encoding encoding, Link& link) {
     if (!monitor_ || record.level() < monitor_->second.level)
         return 0;
     return deliver_to(monitor_->first, monitor_->second, record, encoding, link);
 }
 
-void RingChangeRecord::write(Encoder& encoder) const {
+void RingChangeRecord::write(format::Encoder& encoder) const {
     write_ring_change(encoder, *change_, wall_ns_);
 }
 
-std::uint64_t Subscriptions::deliver(RingChangeRecord& record, Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(RingChangeRecord& record, format::Encoding encoding,
+                                     Link& link) {
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
         if (stream.filter.matches_ring_change())
@@ -149,7 +153,7 @@ bool Subscriptions::wants_ring_changes() const {
 }
 
 std::uint64_t Subscriptions::deliver_to(std::uint64_t seq, Subscription& to, SharedRecord& record,
-                                        Encoding encoding, Link& link) {
+                                        format::Encoding encoding, Link& link) {
     if (link.congested()) {
         ++to.lost;
         return 1;
@@ -159,20 +163,20 @@ std::uint64_t Subscriptions::deliver_to(std::uint64_t seq, Subscription& to, Sha
     return 0;
 }
 
-void Subscriptions::report_losses(Encoding encoding, Link& link) {
+void Subscriptions::report_losses(format::Encoding encoding, Link& link) {
     for (auto& [seq, stream] : streams_)
         report_loss(seq, stream, encoding, link);
     if (monitor_)
         report_loss(monitor_->first, monitor_->second, encoding, link);
 }
 
-void Subscriptions::report_loss(std::uint64_t seq, Subscription& to, Encoding encoding,
+void Subscriptions::report_loss(std::uint64_t seq, Subscription& to, format::Encoding encoding,
                                 Link& link) {
     const std::uint64_t lost = std::exchange(to.lost, 0);
-    if (lost == 0 || encoding == Encoding::Serf)
+    if (lost == 0 || encoding == format::Encoding::Serf)
         return;
     auto body = std::make_shared<std::string>();
-    write_lost(*make_encoder(encoding, *body), lost);
+    write_lost(*format::make_encoder(encoding, *body), lost);
     send_record(seq, body, encoding, link);
 }
 

@@ -24,13 +24,13 @@ namespace muster::api {
 class SharedRecord {
 public:
     virtual ~SharedRecord() = default;
-    const SharedBytes& in(Encoding encoding);
+    const SharedBytes& in(format::Encoding encoding);
 
 protected:
-    virtual void write(Encoder& encoder) const = 0;
+    virtual void write(format::Encoder& encoder) const = 0;
 
 private:
-    std::array<SharedBytes, encoding_count> bodies_;
+    std::array<SharedBytes, format::encoding_count> bodies_;
 };
 
 class EventRecord final : public SharedRecord {
@@ -41,7 +41,9 @@ public:
     MemberEvent::Kind kind() const { return event_->kind; }
 
 private:
-    void write(Encoder& encoder) const override { write_event(encoder, *event_, wall_ns_, self_); }
+    void write(format::Encoder& encoder) const override {
+        write_event(encoder, *event_, wall_ns_, self_);
+    }
 
     const MemberEvent* event_;
     std::int64_t wall_ns_;
@@ -51,14 +53,16 @@ private:
 class UserEventRecord final : public SharedRecord {
 public:
     // REQUIRES: `event` outlives this.
-    UserEventRecord(const cluster::HeardEvent& event, std::int64_t wall_ns)
+    UserEventRecord(const cluster::IncomingEvent& event, std::int64_t wall_ns)
         : event_(&event), wall_ns_(wall_ns) {}
     const Bytes& name() const { return event_->name; }
 
 private:
-    void write(Encoder& encoder) const override { write_user_event(encoder, *event_, wall_ns_); }
+    void write(format::Encoder& encoder) const override {
+        write_user_event(encoder, *event_, wall_ns_);
+    }
 
-    const cluster::HeardEvent* event_;
+    const cluster::IncomingEvent* event_;
     std::int64_t wall_ns_;
 };
 
@@ -70,7 +74,9 @@ public:
     election::Event::Kind kind() const { return event_->kind; }
 
 private:
-    void write(Encoder& encoder) const override { write_leadership(encoder, *event_, wall_ns_); }
+    void write(format::Encoder& encoder) const override {
+        write_leadership(encoder, *event_, wall_ns_);
+    }
 
     const election::Event* event_;
     std::int64_t wall_ns_;
@@ -78,7 +84,7 @@ private:
 
 // A query, before it has the number that each of its records gets.
 struct QueryNews {
-    const cluster::HeardQuery& query;
+    const cluster::IncomingQuery& query;
     std::int64_t deadline_ns = 0;
     std::int64_t wall_ns = 0;
 };
@@ -90,7 +96,7 @@ public:
         : change_(&change), wall_ns_(wall_ns) {}
 
 private:
-    void write(Encoder& encoder) const override;
+    void write(format::Encoder& encoder) const override;
 
     const events::RingChange* change_;
     std::int64_t wall_ns_;
@@ -98,14 +104,16 @@ private:
 
 class TurnoutRecord final : public SharedRecord {
 public:
-    TurnoutRecord(const Turnout& turnout, std::int64_t wall_ns)
+    TurnoutRecord(const events::Reachability& turnout, std::int64_t wall_ns)
         : turnout_(turnout), wall_ns_(wall_ns) {}
-    const Turnout& turnout() const { return turnout_; }
+    const events::Reachability& turnout() const { return turnout_; }
 
 private:
-    void write(Encoder& encoder) const override { write_turnout(encoder, turnout_, wall_ns_); }
+    void write(format::Encoder& encoder) const override {
+        write_turnout(encoder, turnout_, wall_ns_);
+    }
 
-    Turnout turnout_;
+    events::Reachability turnout_;
     std::int64_t wall_ns_;
 };
 
@@ -116,7 +124,7 @@ public:
     LogLevel level() const { return record_.level; }
 
 private:
-    void write(Encoder& encoder) const override { write_log(encoder, record_); }
+    void write(format::Encoder& encoder) const override { write_log(encoder, record_); }
 
     LogRecord record_;
 };
@@ -136,18 +144,18 @@ public:
     bool empty() const { return streams_.empty() && !monitor_; }
 
     // Each gives the number of records that were dropped.
-    std::uint64_t deliver(EventRecord& record, Encoding encoding, Link& link);
-    std::uint64_t deliver(UserEventRecord& record, Encoding encoding, Link& link);
-    std::uint64_t deliver(const QueryNews& news, Encoding encoding, Link& link);
-    std::uint64_t deliver(LeadershipRecord& record, Encoding encoding, Link& link);
-    std::uint64_t deliver(TurnoutRecord& record, Encoding encoding, Link& link);
-    std::uint64_t deliver(MonitorRecord& record, Encoding encoding, Link& link);
-    std::uint64_t deliver(RingChangeRecord& record, Encoding encoding, Link& link);
+    std::uint64_t deliver(EventRecord& record, format::Encoding encoding, Link& link);
+    std::uint64_t deliver(UserEventRecord& record, format::Encoding encoding, Link& link);
+    std::uint64_t deliver(const QueryNews& news, format::Encoding encoding, Link& link);
+    std::uint64_t deliver(LeadershipRecord& record, format::Encoding encoding, Link& link);
+    std::uint64_t deliver(TurnoutRecord& record, format::Encoding encoding, Link& link);
+    std::uint64_t deliver(MonitorRecord& record, format::Encoding encoding, Link& link);
+    std::uint64_t deliver(RingChangeRecord& record, format::Encoding encoding, Link& link);
     bool wants_ring_changes() const;
     // The queries of the records delivered here.
     PendingQueries& pending() { return pending_; }
     // There is room again: tells each subscriber what it lost.
-    void report_losses(Encoding encoding, Link& link);
+    void report_losses(format::Encoding encoding, Link& link);
 
 private:
     struct Subscription {
@@ -156,8 +164,8 @@ private:
         std::uint64_t lost = 0;
     };
     std::uint64_t deliver_to(std::uint64_t seq, Subscription& to, SharedRecord& record,
-                             Encoding encoding, Link& link);
-    void report_loss(std::uint64_t seq, Subscription& to, Encoding encoding, Link& link);
+                             format::Encoding encoding, Link& link);
+    void report_loss(std::uint64_t seq, Subscription& to, format::Encoding encoding, Link& link);
 
     std::map<std::uint64_t, Subscription> streams_;
     PendingQueries pending_;

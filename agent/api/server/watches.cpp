@@ -43,12 +43,12 @@ void Watches::look(const std::shared_ptr<Watch>& watch) {
     if (watch->asking || watch->next > newest_ || link_->congested())
         return;
     watch->asking = true;
-    journal::Question question;
+    history::Query question;
     question.from = watch->next;
     question.limit = page_size;
-    question.follows = true;
+    question.is_watch = true;
     pages_->ask(question, [weak = weak_from_this(),
-                           weak_watch = std::weak_ptr(watch)](const Result<journal::Page>& page) {
+                           weak_watch = std::weak_ptr(watch)](const Result<history::Page>& page) {
         const std::shared_ptr<Watches> self = weak.lock();
         const std::shared_ptr<Watch> asked = weak_watch.lock();
         if (self && asked)  // else it was stopped
@@ -56,7 +56,7 @@ void Watches::look(const std::shared_ptr<Watch>& watch) {
     });
 }
 
-void Watches::take(const std::shared_ptr<Watch>& watch, const Result<journal::Page>& page) {
+void Watches::take(const std::shared_ptr<Watch>& watch, const Result<history::Page>& page) {
     watch->asking = false;
     if (!page)
         return end(*watch, page.error().text);
@@ -66,10 +66,10 @@ void Watches::take(const std::shared_ptr<Watch>& watch, const Result<journal::Pa
     if (watch->next < page->oldest)
         tell_gap(*watch, page->oldest);
     for (const history::Change& change : page->changes) {
-        if (!watch->interest.wants(change.kind, change.subject))
+        if (!watch->interest.contains(change.kind, change.subject))
             continue;
         std::string record;
-        const auto encoder = make_encoder(encoding_, record);
+        const auto encoder = format::make_encoder(encoding_, record);
         encoder->header({.seq = watch->seq}, /*body_follows=*/true);
         encoder->begin_body(1);
         encoder->key("Change");  // its Seq is another one than the header's
@@ -90,13 +90,13 @@ void Watches::take(const std::shared_ptr<Watch>& watch, const Result<journal::Pa
 
 void Watches::tell_gap(Watch& watch, std::uint64_t oldest) {
     std::string record;
-    const auto encoder = make_encoder(encoding_, record);
+    const auto encoder = format::make_encoder(encoding_, record);
     encoder->header({.seq = watch.seq}, /*body_follows=*/true);
     encoder->begin_body(1);
     encoder->key("Gap");
     encoder->begin_map(2);
-    encoder->natural_field("From", watch.next);
-    encoder->natural_field("To", oldest - 1);
+    encoder->uint_field("From", watch.next);
+    encoder->uint_field("To", oldest - 1);
     encoder->end_map();
     encoder->end_body();
     link_->send(record);
@@ -105,11 +105,11 @@ void Watches::tell_gap(Watch& watch, std::uint64_t oldest) {
 
 void Watches::tell_next(Watch& watch, bool done) {
     std::string record;
-    const auto encoder = make_encoder(encoding_, record);
+    const auto encoder = format::make_encoder(encoding_, record);
     encoder->header({.seq = watch.seq}, /*body_follows=*/true);
     encoder->begin_body(2);
     encoder->boolean_field("Done", done);
-    encoder->natural_field("Next", watch.next);
+    encoder->uint_field("Next", watch.next);
     encoder->end_body();
     link_->send(record);
     watch.told = watch.next;
@@ -117,7 +117,7 @@ void Watches::tell_next(Watch& watch, bool done) {
 
 void Watches::end(const Watch& watch, std::string_view error) {
     std::string record;
-    const auto encoder = make_encoder(encoding_, record);
+    const auto encoder = format::make_encoder(encoding_, record);
     encoder->header({.seq = watch.seq, .error = error}, /*body_follows=*/true);
     encoder->begin_body(0);
     encoder->end_body();

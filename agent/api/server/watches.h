@@ -34,7 +34,7 @@ public:
 
     struct Watch {
         std::uint64_t seq = 0;  // of its request, and so of its records
-        hooks::Interest interest;
+        hooks::EventSet interest;
         std::string journal;            // its id
         std::uint64_t next = 1;         // the change to be looked at next
         std::uint64_t left = no_limit;  // changes that are still to be told
@@ -43,7 +43,7 @@ public:
     };
 
     // REQUIRES: both outlive this.
-    Watches(PageTurns& pages, Link& link, Encoding encoding)
+    Watches(PageTurns& pages, Link& link, format::Encoding encoding)
         : pages_(&pages), link_(&link), encoding_(encoding) {}
 
     // Why there can be no watch with this Seq; none: there can.
@@ -60,14 +60,14 @@ public:
 
 private:
     void look(const std::shared_ptr<Watch>& watch);
-    void take(const std::shared_ptr<Watch>& watch, const Result<journal::Page>& page);
+    void take(const std::shared_ptr<Watch>& watch, const Result<history::Page>& page);
     void tell_gap(Watch& watch, std::uint64_t oldest);
     void tell_next(Watch& watch, bool done);
     void end(const Watch& watch, std::string_view error);
 
     PageTurns* pages_;
     Link* link_;
-    Encoding encoding_;
+    format::Encoding encoding_;
     std::vector<std::shared_ptr<Watch>> watches_;
     std::uint64_t newest_ = 0;
 };

@@ -21,7 +21,7 @@ bool Coordinates::observe(BytesView peer, BytesView payload, Duration round_trip
     return true;
 }
 
-void Coordinates::recall(const Coordinate& own) {
+void Coordinates::restore(const Coordinate& own) {
     if (own.is_valid()) {
         vivaldi_.start_at(own);
     }

@@ -29,7 +29,7 @@ public:
     // Unusable samples are ignored. Returns false only if the payload is non-empty and malformed.
     bool observe(BytesView peer, BytesView payload, Duration round_trip);
     // Restores the local coordinate from the previous run. Ignores an invalid coordinate.
-    void recall(const Coordinate& own);
+    void restore(const Coordinate& own);
     // Discards the data of an erased member.
     void forget(BytesView peer);
 

@@ -10,17 +10,17 @@
 namespace muster::cluster {
 
 // A point on the plane, in seconds. The members' centroid is at (0, 0).
-struct Place {
+struct PlanePoint {
     double x = 0;
     double y = 0;
 };
 
 // The largest plausible component of a coordinate, in seconds. Vivaldi ignores round trips longer
 // than 10 s.
-inline constexpr double farthest = 10;
+inline constexpr double max_coordinate = 10;
 
 // Returns the position of each coordinate. An implausible coordinate yields nullopt and does not
 // affect the other positions.
-std::vector<std::optional<Place>> on_plane(const std::vector<NamedCoordinate>& all);
+std::vector<std::optional<PlanePoint>> project_to_plane(const std::vector<NamedCoordinate>& all);
 
 }  // namespace muster::cluster

@@ -14,7 +14,7 @@ constexpr double c_error = 0.25;
 constexpr double c_force = 0.25;
 constexpr double gravity_rho = 150;
 constexpr double tiny = 1e-6;
-constexpr Duration longest_round_trip = std::chrono::seconds(10);
+constexpr Duration max_round_trip = std::chrono::seconds(10);
 
 double seconds_of(Duration duration) {
     return static_cast<double>(duration.count()) / 1e9;
@@ -23,7 +23,7 @@ double seconds_of(Duration duration) {
 }  // namespace
 
 bool Vivaldi::observe(BytesView peer, const Coordinate& other, Duration round_trip) {
-    if (!other.is_valid() || round_trip < Duration::zero() || round_trip > longest_round_trip) {
+    if (!other.is_valid() || round_trip < Duration::zero() || round_trip > max_round_trip) {
         return false;
     }
     const double seconds = filter(peer, seconds_of(round_trip));
@@ -60,11 +60,11 @@ double Vivaldi::filter(BytesView peer, double seconds) {
 void Vivaldi::spring(const Coordinate& other, double seconds) {
     const double estimated = seconds_of(distance(own_, other));
     const double measured = std::max(seconds, tiny);
-    const double wrongness = std::fabs(estimated - measured) / measured;
+    const double relative_error = std::fabs(estimated - measured) / measured;
     const double total = std::max(own_.error + other.error, tiny);
     const double weight = own_.error / total;
-    own_.error =
-        std::min(max_error, c_error * weight * wrongness + own_.error * (1 - c_error * weight));
+    own_.error = std::min(max_error,
+                          c_error * weight * relative_error + own_.error * (1 - c_error * weight));
     push(own_, c_force * weight * (measured - estimated), other, random_direction());
 }
 

@@ -4,7 +4,7 @@
 
 namespace muster::cluster {
 
-void ConflictVote::take(BytesView payload) {
+void ConflictVote::add_response(BytesView payload) {
     const auto record = decode_conflict_response(payload);
     if (!record) {
         return;

@@ -22,7 +22,7 @@ struct ConflictVote {
     std::size_t matching = 0;   // votes for `ours`
 
     // Counts one member's response. A malformed response is ignored.
-    void take(BytesView payload);
+    void add_response(BytesView payload);
     // Returns true if there are votes and `ours` has no strict majority.
     bool lost() const;
 };

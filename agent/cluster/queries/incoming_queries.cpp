@@ -4,31 +4,31 @@
 
 namespace muster::cluster {
 
-QueryHandle HeardQueries::add(HeardQueryState query) {
-    agenda_.emplace(query.deadline, ++last_);
+QueryHandle IncomingQueries::add(IncomingQueryState query) {
+    deadlines_.emplace(query.deadline, ++last_);
     queries_.emplace(last_, std::move(query));
-    if (queries_.size() > most_) {
-        const auto latest = std::prev(agenda_.end());
+    if (queries_.size() > max_size_) {
+        const auto latest = std::prev(deadlines_.end());
         queries_.erase(latest->second);
-        agenda_.erase(latest);
+        deadlines_.erase(latest);
     }
     return last_;
 }
 
-HeardQueryState* HeardQueries::find(QueryHandle handle) {
+IncomingQueryState* IncomingQueries::find(QueryHandle handle) {
     const auto found = queries_.find(handle);
     return found != queries_.end() ? &found->second : nullptr;
 }
 
-void HeardQueries::expire(TimePoint now) {
-    while (!agenda_.empty() && agenda_.begin()->first <= now) {
-        queries_.erase(agenda_.begin()->second);
-        agenda_.erase(agenda_.begin());
+void IncomingQueries::expire(TimePoint now) {
+    while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+        queries_.erase(deadlines_.begin()->second);
+        deadlines_.erase(deadlines_.begin());
     }
 }
 
-TimePoint HeardQueries::next_deadline() const {
-    return agenda_.empty() ? never : agenda_.begin()->first;
+TimePoint IncomingQueries::next_deadline() const {
+    return deadlines_.empty() ? never : deadlines_.begin()->first;
 }
 
 }  // namespace muster::cluster

@@ -20,8 +20,8 @@
 namespace muster::cluster {
 
 // The destination of a response.
-struct Asker {
-    bool ours = false;  // the query is local, so the response bypasses the network
+struct Querier {
+    bool is_local = false;  // the query is local, so the response bypasses the network
     Endpoint endpoint;
     Bytes name;  // empty from old Serf releases
     LamportTime ltime = 0;
@@ -29,30 +29,30 @@ struct Asker {
     std::uint8_t relay_factor = 0;
 };
 
-struct HeardQueryState {
-    Asker asker;
+struct IncomingQueryState {
+    Querier querier;
     TimePoint deadline;
     std::optional<KeyAction> key_action;  // set for a key query, which gets a KeyResult
-    bool answered = false;
+    bool responded = false;
 };
 
-class HeardQueries {
+class IncomingQueries {
 public:
-    explicit HeardQueries(std::size_t most) : most_(most) {}
+    explicit IncomingQueries(std::size_t max_size) : max_size_(max_size) {}
 
-    QueryHandle add(HeardQueryState query);
+    QueryHandle add(IncomingQueryState query);
     // Returns null if the handle is unknown, expired or evicted.
-    HeardQueryState* find(QueryHandle handle);
+    IncomingQueryState* find(QueryHandle handle);
     // Removes the queries whose deadline has passed.
     void expire(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t size() const { return queries_.size(); }
 
 private:
-    std::size_t most_;
+    std::size_t max_size_;
     QueryHandle last_ = 0;
-    std::map<QueryHandle, HeardQueryState> queries_;
-    std::set<std::pair<TimePoint, QueryHandle>> agenda_;
+    std::map<QueryHandle, IncomingQueryState> queries_;
+    std::set<std::pair<TimePoint, QueryHandle>> deadlines_;
 };
 
 }  // namespace muster::cluster

@@ -2,7 +2,7 @@
 
 namespace muster::cluster {
 
-KeyAnswer change_keys(swim::Keyring& ring, const KeyRequest& request) {
+KeyResult change_keys(swim::Keyring& ring, const KeyRequest& request) {
     if (request.action == KeyAction::List) {
         if (ring.empty()) {
             return {false, "Keyring is empty (encryption not enabled)", {}};

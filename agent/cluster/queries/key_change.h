@@ -10,6 +10,6 @@ namespace muster::cluster {
 // Performs `request` on `ring`, which is unchanged on failure. An empty keyring means that
 // encryption is off. It is never modified, because an agent that enabled encryption on its own
 // would be cut off from the cluster.
-KeyAnswer change_keys(swim::Keyring& ring, const KeyRequest& request);
+KeyResult change_keys(swim::Keyring& ring, const KeyRequest& request);
 
 }  // namespace muster::cluster

@@ -22,9 +22,9 @@ constexpr std::array<std::pair<KeyAction, const char*>, 4> query_names{{
 // Serf's lower estimate of a key's size in a response. A 32-byte key takes 44 bytes in base64.
 constexpr std::size_t bytes_per_key = 25;
 
-Bytes encoded(const KeyAnswer& answer, bool list) {
+Bytes encoded(const KeyResult& result, bool list) {
     Bytes payload;
-    encode_key_response(answer, list, payload);
+    encode_key_response(result, list, payload);
     return payload;
 }
 
@@ -58,7 +58,7 @@ std::optional<KeyAction> key_action(BytesView query_name) {
     return found != query_names.end() ? std::optional(found->first) : std::nullopt;
 }
 
-std::optional<Error> refuse_key(KeyAction action, BytesView key) {
+std::optional<Error> validate_key(KeyAction action, BytesView key) {
     const bool good = action == KeyAction::List
                           ? key.empty()
                           : key.size() == 16 || key.size() == 24 || key.size() == 32;
@@ -77,7 +77,7 @@ void KeyRounds::add(LamportTime ltime, RequestId request, const std::vector<Byte
     rounds_.emplace(ltime, std::move(round));
 }
 
-bool KeyRounds::take(LamportTime ltime, BytesView from, BytesView payload) {
+bool KeyRounds::add_response(LamportTime ltime, BytesView from, BytesView payload) {
     const auto found = rounds_.find(ltime);
     if (found == rounds_.end()) {
         return false;
@@ -112,27 +112,27 @@ KeyReport KeyRounds::finish(LamportTime ltime) {
     return report;
 }
 
-Bytes fit_key_answer(KeyAnswer answer, bool list, std::size_t limit,
-                     const std::function<bool(BytesView)>& fits) {
-    Bytes payload = encoded(answer, list);
+Bytes fit_key_response(KeyResult result, bool list, std::size_t limit,
+                       const std::function<bool(BytesView)>& fits) {
+    Bytes payload = encoded(result, list);
     if (fits(payload)) {
         return payload;
     }
-    const std::size_t all = answer.keys.size();
-    answer.keys.resize(std::min(limit / bytes_per_key, all));
-    while (list && !answer.keys.empty()) {
-        answer.message = "truncated key list response, showing first " +
-                         std::to_string(answer.keys.size()) + " of " + std::to_string(all) +
+    const std::size_t all = result.keys.size();
+    result.keys.resize(std::min(limit / bytes_per_key, all));
+    while (list && !result.keys.empty()) {
+        result.message = "truncated key list response, showing first " +
+                         std::to_string(result.keys.size()) + " of " + std::to_string(all) +
                          " keys";
-        payload = encoded(answer, list);
+        payload = encoded(result, list);
         if (fits(payload)) {
             return payload;
         }
-        answer.keys.pop_back();
+        result.keys.pop_back();
     }
-    while (!fits(payload) && !answer.message.empty()) {
-        answer.message.resize(answer.message.size() / 2);
-        payload = encoded(answer, list);
+    while (!fits(payload) && !result.message.empty()) {
+        result.message.resize(result.message.size() / 2);
+        payload = encoded(result, list);
     }
     return payload;
 }

@@ -25,7 +25,7 @@ std::optional<KeyAction> key_action(BytesView query_name);  // nullopt if not a 
 
 // Returns an error if `key` is invalid for `action`. The error for a wrong size uses Serf's
 // wording.
-std::optional<Error> refuse_key(KeyAction action, BytesView key);
+std::optional<Error> validate_key(KeyAction action, BytesView key);
 
 class KeyRounds {
 public:
@@ -33,7 +33,7 @@ public:
     void add(LamportTime ltime, RequestId request, const std::vector<Bytes>& alive);
     // Records a member's first response to the query with time `ltime`. Returns true if the round
     // is complete.
-    bool take(LamportTime ltime, BytesView from, BytesView payload);
+    bool add_response(LamportTime ltime, BytesView from, BytesView payload);
     // Ends the round and returns its report.
     // REQUIRES: the round was added and is not finished.
     KeyReport finish(LamportTime ltime);
@@ -49,7 +49,7 @@ private:
 // Encodes the local response to a key query. If it is too large, truncates the key list and notes
 // that in the message, or else truncates the message. `fits` returns whether a response with a
 // given payload is within the size limit of `limit` bytes.
-Bytes fit_key_answer(KeyAnswer answer, bool list, std::size_t limit,
-                     const std::function<bool(BytesView)>& fits);
+Bytes fit_key_response(KeyResult result, bool list, std::size_t limit,
+                       const std::function<bool(BytesView)>& fits);
 
 }  // namespace muster::cluster

@@ -9,27 +9,27 @@ namespace muster::cluster {
 namespace {
 
 // Leaves room for responses from members that join while the query is open.
-std::size_t most_answers(const OpenQuery& query) {
-    constexpr std::size_t newcomers = 64;
-    return 2 * query.members + newcomers;
+std::size_t max_responses(const OutgoingQuery& query) {
+    constexpr std::size_t joining_members = 64;
+    return 2 * query.members + joining_members;
 }
 
 }  // namespace
 
-void OpenQueries::add(const OpenQuery& query) {
+void OutgoingQueries::add(const OutgoingQuery& query) {
     const bool inserted = queries_.emplace(query.ltime, Open{query, {}, {}}).second;
     MUSTER_ASSERT(inserted);
-    agenda_.emplace(query.deadline, query.ltime);
+    deadlines_.emplace(query.deadline, query.ltime);
 }
 
-void OpenQueries::close(LamportTime ltime) {
+void OutgoingQueries::close(LamportTime ltime) {
     if (const auto found = queries_.find(ltime); found != queries_.end()) {
-        agenda_.erase({found->second.query.deadline, ltime});
+        deadlines_.erase({found->second.query.deadline, ltime});
         queries_.erase(found);
     }
 }
 
-OpenQueries::Judgement OpenQueries::take(TimePoint now, const QueryResponse& response) {
+OutgoingQueries::Match OutgoingQueries::match(TimePoint now, const QueryResponse& response) {
     const auto found = queries_.find(response.ltime);
     if (found == queries_.end() || now >= found->second.query.deadline) {
         return {Verdict::Unknown, nullptr};
@@ -40,36 +40,36 @@ OpenQueries::Judgement OpenQueries::take(TimePoint now, const QueryResponse& res
     }
     const bool ack = (response.flags & response_is_ack) != 0;
     if (ack && !open.query.wants_acks) {
-        return {Verdict::Unwanted, nullptr};
+        return {Verdict::UnrequestedAck, nullptr};
     }
     Names& names = ack ? open.acked : open.responded;
     if (names.find(response.from) != names.end()) {
-        return {Verdict::Repeated, nullptr};
+        return {Verdict::Duplicate, nullptr};
     }
-    if (names.size() >= most_answers(open.query)) {
+    if (names.size() >= max_responses(open.query)) {
         return {Verdict::TooMany, nullptr};
     }
     names.emplace(response.from);
-    return {Verdict::Counts, &open.query};
+    return {Verdict::Accepted, &open.query};
 }
 
-bool OpenQueries::holds(LamportTime ltime, std::uint32_t id) const {
+bool OutgoingQueries::contains(LamportTime ltime, std::uint32_t id) const {
     const auto found = queries_.find(ltime);
     return found != queries_.end() && found->second.query.id == id;
 }
 
-std::vector<OpenQuery> OpenQueries::expire(TimePoint now) {
-    std::vector<OpenQuery> ended;
-    while (!agenda_.empty() && agenda_.begin()->first <= now) {
-        const LamportTime ltime = agenda_.begin()->second;
+std::vector<OutgoingQuery> OutgoingQueries::expire(TimePoint now) {
+    std::vector<OutgoingQuery> ended;
+    while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+        const LamportTime ltime = deadlines_.begin()->second;
         ended.push_back(queries_.at(ltime).query);
         close(ltime);
     }
     return ended;
 }
 
-TimePoint OpenQueries::next_deadline() const {
-    return agenda_.empty() ? never : agenda_.begin()->first;
+TimePoint OutgoingQueries::next_deadline() const {
+    return deadlines_.empty() ? never : deadlines_.begin()->first;
 }
 
 }  // namespace muster::cluster

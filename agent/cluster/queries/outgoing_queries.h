@@ -20,59 +20,59 @@
 namespace muster::cluster {
 
 // Why a query was started.
-enum class Purpose : std::uint8_t { Program, Keys, Conflict, Beacon };
+enum class Purpose : std::uint8_t { Client, Keys, Conflict, Beacon };
 
-struct OpenQuery {
+struct OutgoingQuery {
     LamportTime ltime = 0;
     std::uint32_t id = 0;
-    Purpose purpose = Purpose::Program;
+    Purpose purpose = Purpose::Client;
     RequestId request = 0;  // the client's request, if any
     bool wants_acks = false;
     TimePoint deadline;
     std::size_t members = 0;  // members known at the start; determines the response limit
 };
 
-class OpenQueries {
+class OutgoingQueries {
 public:
-    explicit OpenQueries(std::size_t most) : most_(most) {}
+    explicit OutgoingQueries(std::size_t max_size) : max_size_(max_size) {}
 
-    bool full() const { return queries_.size() >= most_; }
+    bool full() const { return queries_.size() >= max_size_; }
     // REQUIRES: !full(), and no open query has the same Lamport time.
-    void add(const OpenQuery& query);
+    void add(const OutgoingQuery& query);
     // Removes a query before its deadline.
     void close(LamportTime ltime);
 
     enum class Verdict : std::uint8_t {
-        Counts,
-        Repeated,  // normal with relays
-        Unknown,   // no query has this time, or it has ended
-        Mismatch,  // the query with this time has a different id
-        Unwanted,  // the query did not request acks
+        Accepted,
+        Duplicate,       // normal with relays
+        Unknown,         // no query has this time, or it has ended
+        Mismatch,        // the query with this time has a different id
+        UnrequestedAck,  // the query did not request acks
         TooMany,
     };
-    struct Judgement {
+    struct Match {
         Verdict verdict = Verdict::Unknown;
-        const OpenQuery* query = nullptr;  // set if Accepted; valid until the next change
+        const OutgoingQuery* query = nullptr;  // set if Accepted; valid until the next change
     };
-    Judgement take(TimePoint now, const QueryResponse& response);
+    Match match(TimePoint now, const QueryResponse& response);
 
-    bool holds(LamportTime ltime, std::uint32_t id) const;
+    bool contains(LamportTime ltime, std::uint32_t id) const;
     // Removes and returns the queries whose deadline has passed, in order of deadline.
-    std::vector<OpenQuery> expire(TimePoint now);
+    std::vector<OutgoingQuery> expire(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t size() const { return queries_.size(); }
 
 private:
     using Names = std::set<Bytes, std::less<>>;
     struct Open {
-        OpenQuery query;
+        OutgoingQuery query;
         Names acked;
         Names responded;
     };
 
-    std::size_t most_;
+    std::size_t max_size_;
     std::map<LamportTime, Open> queries_;
-    std::set<std::pair<TimePoint, LamportTime>> agenda_;
+    std::set<std::pair<TimePoint, LamportTime>> deadlines_;
 };
 
 }  // namespace muster::cluster

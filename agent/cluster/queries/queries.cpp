@@ -38,25 +38,25 @@ Duration default_query_timeout(Duration gossip_interval, unsigned mult, std::siz
 
 // ---- starting queries ----
 
-std::optional<Error> Queries::ask(TimePoint now, RequestId request, const QueryRequest& wanted,
-                                  const Members& members, Rumours& rumours, Output& out) {
-    return publish(now, Purpose::Program, request, wanted, members, rumours, out);
+std::optional<Error> Queries::start(TimePoint now, RequestId request, const QueryRequest& spec,
+                                    const Members& members, EventBuffers& buffers, Output& out) {
+    return publish(now, Purpose::Client, request, spec, members, buffers, out);
 }
 
 std::optional<Error> Queries::change_keys(TimePoint now, RequestId request, KeyAction action,
-                                          BytesView key, const Members& members, Rumours& rumours,
-                                          Output& out) {
-    if (auto refused = refuse_key(action, key)) {
-        return refused;
+                                          BytesView key, const Members& members,
+                                          EventBuffers& buffers, Output& out) {
+    if (auto error = validate_key(action, key)) {
+        return error;
     }
-    QueryRequest wanted;
-    wanted.name = query_name(action);
-    encode_key_request(key, wanted.payload);
-    return publish(now, Purpose::Keys, request, wanted, members, rumours, out);
+    QueryRequest spec;
+    spec.name = query_name(action);
+    encode_key_request(key, spec.payload);
+    return publish(now, Purpose::Keys, request, spec, members, buffers, out);
 }
 
-void Queries::dispute(TimePoint now, const Endpoint& other, const Members& members,
-                      Rumours& rumours, Output& out) {
+void Queries::start_conflict_vote(TimePoint now, const Endpoint& other, const Members& members,
+                                  EventBuffers& buffers, Output& out) {
     const Member* self = members.find(name_);
     if (vote_ || self == nullptr) {
         return;
@@ -64,49 +64,50 @@ void Queries::dispute(TimePoint now, const Endpoint& other, const Members& membe
     vote_.emplace();
     vote_->ours = self->endpoint;
     vote_->other = other;
-    QueryRequest wanted;
-    wanted.name = conflict_query;
-    wanted.payload = name_;
-    if (const auto refused = publish(now, Purpose::Conflict, 0, wanted, members, rumours, out)) {
+    QueryRequest spec;
+    spec.name = conflict_query;
+    spec.payload = name_;
+    if (const auto error = publish(now, Purpose::Conflict, 0, spec, members, buffers, out)) {
         vote_.reset();
         out.notices.push_back(
             {Notice::Level::Warning,
-             "the other members were not asked whose our name is: " + refused->text});
+             "the other members were not asked whose our name is: " + error->text});
     }
 }
 
 // A beacon that cannot be sent is skipped, because another follows after the interval.
 void Queries::send_beacon(TimePoint now, Duration interval, const Members& members,
-                          Rumours& rumours, Output& out) {
-    QueryRequest wanted;
-    wanted.name = beacon_query;
-    wanted.filter_tags = {for_who_knows_it()};
-    wanted.timeout = interval;
-    (void)publish(now, Purpose::Beacon, 0, wanted, members, rumours, out);
+                          EventBuffers& buffers, Output& out) {
+    QueryRequest spec;
+    spec.name = beacon_query;
+    spec.filter_tags = {known_query_filter()};
+    spec.timeout = interval;
+    (void)publish(now, Purpose::Beacon, 0, spec, members, buffers, out);
 }
 
-std::optional<Error> Queries::refusal(const QueryRequest& wanted, const Rumours& rumours) const {
-    if (open_.full()) {
+std::optional<Error> Queries::validate(const QueryRequest& spec,
+                                       const EventBuffers& buffers) const {
+    if (outgoing_.full()) {
         return Error{"no query can be asked: " + std::to_string(config_.max_queries) +
                      " of this agent's are open, its limit (see max_queries)"};
     }
-    if (rumours.query_time() == lamport_end) {
+    if (buffers.query_time() == max_lamport_time) {
         return Error{"no query can be asked: the cluster's query clock is at its end"};
     }
-    if (wanted.timeout < Duration::zero() || wanted.timeout > max_query_timeout) {
+    if (spec.timeout < Duration::zero() || spec.timeout > max_query_timeout) {
         return Error{"a query's timeout is between 0 and 24 hours"};
     }
     return std::nullopt;
 }
 
 std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
-                                      const QueryRequest& wanted, const Members& members,
-                                      Rumours& rumours, Output& out) {
-    if (auto refused = refusal(wanted, rumours)) {
-        return refused;
+                                      const QueryRequest& spec, const Members& members,
+                                      EventBuffers& buffers, Output& out) {
+    if (auto error = validate(spec, buffers)) {
+        return error;
     }
     const Member* self = members.find(name_);
-    const Result<std::vector<Bytes>> filters = encode_filters(wanted);
+    const Result<std::vector<Bytes>> filters = encode_filters(spec);
     if (self == nullptr || !filters) {
         return self == nullptr ? Error{"no query can be asked before this agent has started"}
                                : filters.error();
@@ -116,16 +117,16 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
     query.ip = self->endpoint.ip();
     query.port = self->endpoint.port();
     query.filters.assign(filters->begin(), filters->end());
-    query.flags = wanted.wants_acks ? query_wants_ack : 0;
+    query.flags = spec.wants_acks ? query_wants_ack : 0;
     query.id = static_cast<std::uint32_t>(random_.next() >> 33U);
-    query.ltime = rumours.query_time();
-    query.name = wanted.name;
-    query.payload = none_if_empty(wanted.payload);
-    query.relay_factor = wanted.relay_factor;
+    query.ltime = buffers.query_time();
+    query.name = spec.name;
+    query.payload = none_if_empty(spec.payload);
+    query.relay_factor = spec.relay_factor;
     query.source = name_;
     query.timeout =
-        wanted.timeout > Duration::zero()
-            ? wanted.timeout
+        spec.timeout > Duration::zero()
+            ? spec.timeout
             : default_query_timeout(config_.gossip_interval, config_.query_timeout_mult, on_wire);
     Broadcast broadcast{Tier::Query, no_broadcast, {}};
     encode(query, broadcast.message);
@@ -133,32 +134,32 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
         return Error{"query exceeds limit of " + std::to_string(config_.query_size_limit) +
                      " bytes"};
     }
-    open_.add({query.ltime, query.id, purpose, request, wanted.wants_acks, now + query.timeout,
-               members.table().size()});
+    outgoing_.add({query.ltime, query.id, purpose, request, spec.wants_acks, now + query.timeout,
+                   members.table().size()});
     if (purpose == Purpose::Keys) {
         rounds_.add(query.ltime, request, names_alive(members));
     }
-    if (purpose == Purpose::Program) {
+    if (purpose == Purpose::Client) {
         RequestDone done;
         done.request = request;
         done.ltime = query.ltime;
         out.done.push_back(std::move(done));
     }
-    rumours.hear(query);
-    hear(now, Endpoint(), query, members, out);
+    buffers.receive(query);
+    receive(now, Endpoint(), query, members, out);
     out.broadcasts.push_back(std::move(broadcast));
     return std::nullopt;
 }
 
 // ---- collecting responses ----
 
-void Queries::take(TimePoint now, const QueryResponse& response, Output& out) {
-    using Why = OpenQueries::Verdict;
-    const auto [verdict, query] = open_.take(now, response);
-    if (verdict == Why::Repeated || verdict == Why::Unwanted) {
+void Queries::receive_response(TimePoint now, const QueryResponse& response, Output& out) {
+    using Why = OutgoingQueries::Verdict;
+    const auto [verdict, query] = outgoing_.match(now, response);
+    if (verdict == Why::Duplicate || verdict == Why::UnrequestedAck) {
         return;
     }
-    if (verdict != Why::Counts) {
+    if (verdict != Why::Accepted) {
         const char* why = verdict == Why::Unknown    ? "that is not open (any more)"
                           : verdict == Why::Mismatch ? "with another id"
                                                      : "that has too many answers";
@@ -170,19 +171,19 @@ void Queries::take(TimePoint now, const QueryResponse& response, Output& out) {
     const BytesView payload = response.payload.value_or(BytesView());
     const bool ack = (response.flags & response_is_ack) != 0;
     switch (query->purpose) {
-        case Purpose::Program:
-            out.answers.push_back({query->request,
-                                   ack ? QueryAnswer::Kind::Ack : QueryAnswer::Kind::Response,
+        case Purpose::Client:
+            out.replies.push_back({query->request,
+                                   ack ? QueryReply::Kind::Ack : QueryReply::Kind::Response,
                                    Bytes(response.from), ack ? Bytes() : Bytes(payload)});
             return;
         case Purpose::Keys:
-            if (rounds_.take(response.ltime, response.from, payload)) {
-                open_.close(response.ltime);
+            if (rounds_.add_response(response.ltime, response.from, payload)) {
+                outgoing_.close(response.ltime);
                 out.key_reports.push_back(rounds_.finish(response.ltime));
             }
             return;
         case Purpose::Conflict:
-            vote_->take(payload);
+            vote_->add_response(payload);
             return;
         case Purpose::Beacon:
             return;
@@ -190,33 +191,33 @@ void Queries::take(TimePoint now, const QueryResponse& response, Output& out) {
 }
 
 void Queries::tick(TimePoint now, Output& out) {
-    heard_.expire(now);
-    for (const OpenQuery& query : open_.expire(now)) {
-        end(query, out);
+    incoming_.expire(now);
+    for (const OutgoingQuery& query : outgoing_.expire(now)) {
+        finish_query(query, out);
     }
 }
 
 TimePoint Queries::next_deadline() const {
-    return std::min(open_.next_deadline(), heard_.next_deadline());
+    return std::min(outgoing_.next_deadline(), incoming_.next_deadline());
 }
 
-void Queries::end(const OpenQuery& query, Output& out) {
+void Queries::finish_query(const OutgoingQuery& query, Output& out) {
     switch (query.purpose) {
-        case Purpose::Program:
-            out.answers.push_back({query.request, QueryAnswer::Kind::Done, {}, {}});
+        case Purpose::Client:
+            out.replies.push_back({query.request, QueryReply::Kind::Done, {}, {}});
             return;
         case Purpose::Keys:
             out.key_reports.push_back(rounds_.finish(query.ltime));
             return;
         case Purpose::Conflict:
-            end_dispute(out);
+            finish_conflict_vote(out);
             return;
         case Purpose::Beacon:
             return;
     }
 }
 
-void Queries::end_dispute(Output& out) {
+void Queries::finish_conflict_vote(Output& out) {
     const ConflictVote vote = *std::exchange(vote_, std::nullopt);
     const std::string claim = vote.other.to_string() + " claims our name " + name_ +
                               ", which we have at " + vote.ours.to_string();
@@ -246,7 +247,7 @@ constexpr BytesView ping_query = "_serf_ping";
 
 // Caps the relay factor of an incoming query. Every member responds, so a large factor would
 // amplify traffic.
-constexpr std::uint8_t most_relays = 5;
+constexpr std::uint8_t max_relays = 5;
 
 TimePoint deadline_of(TimePoint now, const Query& query) {
     return now + std::clamp(query.timeout, Duration::zero(), max_query_timeout);
@@ -259,67 +260,69 @@ std::string limit_text(const char* what, std::size_t limit) {
 }  // namespace
 
 // A query without a valid return address is dropped. A well-behaved agent never sends one.
-void Queries::hear(TimePoint now, const Endpoint& from, const Query& query, const Members& members,
-                   Output& out) {
+void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
+                      const Members& members, Output& out) {
     const Member* self = members.find(name_);
     const auto endpoint = Endpoint::from_bytes(query.ip, query.port);
     if (self == nullptr || !endpoint || endpoint->port() == 0 || query.name == beacon_query ||
-        !is_for_us(now, query, self->meta, out)) {
+        !matches_filters(now, query, self->meta, out)) {
         return;
     }
-    const bool ours = query.source == name_ && open_.holds(query.ltime, query.id);
-    const Asker asker{ours,        *endpoint, Bytes(query.source),
-                      query.ltime, query.id,  std::min(query.relay_factor, most_relays)};
+    const bool is_local = query.source == name_ && outgoing_.contains(query.ltime, query.id);
+    const Querier querier{is_local,    *endpoint, Bytes(query.source),
+                          query.ltime, query.id,  std::min(query.relay_factor, max_relays)};
     if ((query.flags & query_wants_ack) != 0) {
-        send(now, asker, response_to(asker, response_is_ack, std::nullopt), members, out);
+        send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
     }
     if (query.name.substr(0, internal_prefix.size()) == internal_prefix) {
-        return hear_internal(now, query, asker, members, out);
+        return receive_internal(now, query, querier, members, out);
     }
     const TimePoint deadline = deadline_of(now, query);
-    const QueryHandle handle = heard_.add({asker, deadline, std::nullopt, /*responded=*/false});
+    const QueryHandle handle =
+        incoming_.add({querier, deadline, std::nullopt, /*responded=*/false});
     out.queries.push_back({handle, query.ltime, Bytes(query.name),
-                           Bytes(query.payload.value_or(BytesView())), asker.name, deadline, from});
+                           Bytes(query.payload.value_or(BytesView())), querier.name, deadline,
+                           from});
 }
 
-bool Queries::is_for_us(TimePoint now, const Query& query, BytesView meta, Output& out) {
+bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta, Output& out) {
     if (query.filters.empty()) {
         return true;
     }
-    if (!filter_effort_.is_left(now)) {
+    if (!filter_budget_.has_remaining(now)) {
         out.notices.push_back({Notice::Level::Warning,
                                "the query " + Bytes(query.name) + " of " + Bytes(query.source) +
                                    " was not looked at: too many queries with long expressions "
                                    "for tags came before it"});
         return false;
     }
-    std::uint64_t effort = 0;
-    const bool match =
-        filters_match(query.filters, name_, tags_for(query.name, decode_tags(meta)), effort);
-    filter_effort_.spend(now, effort);
+    std::uint64_t cost = 0;
+    const bool match = filters_match(query.filters, name_,
+                                     tags_for_filtering(query.name, decode_tags(meta)), cost);
+    filter_budget_.spend(now, cost);
     return match;
 }
 
-void Queries::hear_internal(TimePoint now, const Query& query, const Asker& asker,
-                            const Members& members, Output& out) {
+void Queries::receive_internal(TimePoint now, const Query& query, const Querier& querier,
+                               const Members& members, Output& out) {
     if (query.name == ping_query) {
         return;
     }
     if (query.name == conflict_query) {
-        return answer_conflict(now, query, asker, members, out);
+        return respond_to_conflict_query(now, query, querier, members, out);
     }
     if (const auto action = key_action(query.name)) {
-        return hear_key_query(now, query, asker, *action, members, out);
+        return receive_key_query(now, query, querier, *action, members, out);
     }
     out.notices.push_back(
-        {Notice::Level::Debug, "query " + Bytes(query.name) + " of " + asker.name +
+        {Notice::Level::Debug, "query " + Bytes(query.name) + " of " + querier.name +
                                    " has a name that is reserved, and no meaning here: it was not "
                                    "answered"});
 }
 
 // A node does not vote on its own name.
-void Queries::answer_conflict(TimePoint now, const Query& query, const Asker& asker,
-                              const Members& members, Output& out) {
+void Queries::respond_to_conflict_query(TimePoint now, const Query& query, const Querier& querier,
+                                        const Members& members, Output& out) {
     const BytesView name = query.payload.value_or(BytesView());
     if (name == name_) {
         return;
@@ -331,50 +334,50 @@ void Queries::answer_conflict(TimePoint now, const Query& query, const Asker& as
     }
     Bytes payload;
     encode_conflict_response(record, payload);
-    if (const auto refused = send(now, asker, response_to(asker, 0, payload), members, out)) {
+    if (const auto error = send(now, querier, response_to(querier, 0, payload), members, out)) {
         out.notices.push_back(
-            {Notice::Level::Debug, "did not say who " + Bytes(name) + " is: " + *refused});
+            {Notice::Level::Debug, "did not say who " + Bytes(name) + " is: " + *error});
     }
 }
 
-void Queries::hear_key_query(TimePoint now, const Query& query, const Asker& asker,
-                             KeyAction action, const Members& members, Output& out) {
+void Queries::receive_key_query(TimePoint now, const Query& query, const Querier& querier,
+                                KeyAction action, const Members& members, Output& out) {
     Bytes key;
     if (action != KeyAction::List) {
         const auto request = decode_key_request(query.payload.value_or(BytesView()));
         if (!request) {
-            return answer_keys(now, asker, action, {false, request.error().text, {}}, members, out);
+            return send_key_response(now, querier, action, {false, request.error().text, {}},
+                                     members, out);
         }
         key = *request;
     }
     const QueryHandle handle =
-        heard_.add({asker, deadline_of(now, query), action, /*responded=*/false});
+        incoming_.add({querier, deadline_of(now, query), action, /*responded=*/false});
     out.key_requests.push_back({handle, action, std::move(key)});
 }
 
-void Queries::key_answer(TimePoint now, QueryHandle handle, const KeyAnswer& answer,
-                         const Members& members, Output& out) {
-    HeardQueryState* query = heard_.find(handle);
-    if (query == nullptr || !query->key_action || query->answered || now >= query->deadline) {
+void Queries::respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
+                                   const Members& members, Output& out) {
+    IncomingQueryState* query = incoming_.find(handle);
+    if (query == nullptr || !query->key_action || query->responded || now >= query->deadline) {
         return;
     }
-    query->answered = true;
-    answer_keys(now, query->asker, *query->key_action, answer, members, out);
+    query->responded = true;
+    send_key_response(now, query->querier, *query->key_action, result, members, out);
 }
 
-void Queries::answer_keys(TimePoint now, const Asker& asker, KeyAction action,
-                          const KeyAnswer& answer, const Members& members, Output& out) {
+void Queries::send_key_response(TimePoint now, const Querier& querier, KeyAction action,
+                                const KeyResult& result, const Members& members, Output& out) {
     const std::size_t limit = config_.query_response_size_limit;
     const auto fits = [&](BytesView payload) {
         Bytes message;
-        encode(response_to(asker, 0, payload), message);
+        encode(response_to(querier, 0, payload), message);
         return message.size() <= limit;
     };
-    const Bytes payload = fit_key_answer(answer, action == KeyAction::List, limit, fits);
-    if (const auto refused = send(now, asker, response_to(asker, 0, payload), members, out)) {
-        out.notices.push_back(
-            {Notice::Level::Warning,
-             "the answer to " + asker.name + " about keys was not sent: " + *refused});
+    const Bytes payload = fit_key_response(result, action == KeyAction::List, limit, fits);
+    if (const auto error = send(now, querier, response_to(querier, 0, payload), members, out)) {
+        out.notices.push_back({Notice::Level::Warning, "the answer to " + querier.name +
+                                                           " about keys was not sent: " + *error});
     }
 }
 
@@ -384,26 +387,27 @@ std::optional<Error> Queries::respond(TimePoint now, QueryHandle handle, BytesVi
     const auto refuse = [](const std::string& why) {
         return Error{"failed to respond to key query: " + why};
     };
-    HeardQueryState* query = heard_.find(handle);
+    IncomingQueryState* query = incoming_.find(handle);
     if (query == nullptr || query->key_action || now >= query->deadline) {
         return refuse("response is past the deadline");
     }
-    if (query->answered) {
+    if (query->responded) {
         return refuse("response already sent");
     }
-    const auto refused =
-        send(now, query->asker, response_to(query->asker, 0, payload), members, out);
-    query->answered = !refused;
-    return refused ? std::optional(refuse(*refused)) : std::nullopt;
+    const auto error =
+        send(now, query->querier, response_to(query->querier, 0, payload), members, out);
+    query->responded = !error;
+    return error ? std::optional(refuse(*error)) : std::nullopt;
 }
 
-QueryResponse Queries::response_to(const Asker& asker, std::uint32_t flags, Payload payload) const {
-    return {flags, name_, asker.id, asker.ltime, payload};
+QueryResponse Queries::response_to(const Querier& querier, std::uint32_t flags,
+                                   Payload payload) const {
+    return {flags, name_, querier.id, querier.ltime, payload};
 }
 
 // If only the relayed copies are too large, this logs a warning and succeeds. Serf returns an error
 // in that case, although it has sent the direct response.
-std::optional<std::string> Queries::send(TimePoint now, const Asker& asker,
+std::optional<std::string> Queries::send(TimePoint now, const Querier& querier,
                                          const QueryResponse& response, const Members& members,
                                          Output& out) {
     const std::size_t limit = config_.query_response_size_limit;
@@ -412,18 +416,19 @@ std::optional<std::string> Queries::send(TimePoint now, const Asker& asker,
     if (message.size() > limit) {
         return limit_text("response", limit);
     }
-    if (asker.ours) {
-        take(now, response, out);
+    if (querier.is_local) {
+        receive_response(now, response, out);
         return std::nullopt;
     }
-    const auto relays = choose_relays(members, name_, asker.relay_factor, random_);
+    const auto relays = choose_relays(members, name_, querier.relay_factor, random_);
     Bytes relayed;
     if (!relays.empty()) {
-        encode(Relay{asker.endpoint.ip(), asker.endpoint.port(), asker.name, message}, relayed);
+        encode(Relay{querier.endpoint.ip(), querier.endpoint.port(), querier.name, message},
+               relayed);
     }
-    out.directs.push_back({asker.endpoint, std::move(message)});
+    out.directs.push_back({querier.endpoint, std::move(message)});
     if (relayed.size() > limit) {
-        out.notices.push_back({Notice::Level::Warning, "an answer to " + asker.name +
+        out.notices.push_back({Notice::Level::Warning, "an answer to " + querier.name +
                                                            " was sent without copies: " +
                                                            limit_text("relayed response", limit)});
         return std::nullopt;

@@ -45,39 +45,39 @@ public:
         : config_(config),
           name_(std::move(name)),
           random_(random),
-          open_(config.max_queries),
-          heard_(config.max_queries) {}
+          outgoing_(config.max_queries),
+          incoming_(config.max_queries) {}
 
     // ---- outgoing queries; a call that returns an error sends nothing ----
 
     // Starts a client's query. The request completes immediately in Output::done, with the query's
     // Lamport time. Responses follow in Output::replies.
-    std::optional<Error> ask(TimePoint now, RequestId request, const QueryRequest& wanted,
-                             const Members& members, Rumours& rumours, Output& out);
+    std::optional<Error> start(TimePoint now, RequestId request, const QueryRequest& spec,
+                               const Members& members, EventBuffers& buffers, Output& out);
     // Starts a cluster-wide key operation. Its result appears in Output::key_reports.
     std::optional<Error> change_keys(TimePoint now, RequestId request, KeyAction action,
-                                     BytesView key, const Members& members, Rumours& rumours,
+                                     BytesView key, const Members& members, EventBuffers& buffers,
                                      Output& out);
     // Starts a vote on the local name, which `other` also claims. Does nothing if a vote is in
     // progress.
-    void dispute(TimePoint now, const Endpoint& other, const Members& members, Rumours& rumours,
-                 Output& out);
+    void start_conflict_vote(TimePoint now, const Endpoint& other, const Members& members,
+                             EventBuffers& buffers, Output& out);
     // Broadcasts a beacon. `interval` is the time until the next one.
-    void send_beacon(TimePoint now, Duration interval, const Members& members, Rumours& rumours,
-                     Output& out);
+    void send_beacon(TimePoint now, Duration interval, const Members& members,
+                     EventBuffers& buffers, Output& out);
     // Handles an ack or a response to an outgoing query.
-    void take(TimePoint now, const QueryResponse& response, Output& out);
+    void receive_response(TimePoint now, const QueryResponse& response, Output& out);
 
     // ---- incoming queries ----
 
     // Handles a query that was not seen before. If its filters match, acks it if requested, and
     // then either responds (internal queries) or delivers it.
-    void hear(TimePoint now, const Endpoint& from, const Query& query, const Members& members,
-              Output& out);
+    void receive(TimePoint now, const Endpoint& from, const Query& query, const Members& members,
+                 Output& out);
     std::optional<Error> respond(TimePoint now, QueryHandle handle, BytesView payload,
                                  const Members& members, Output& out);
-    void key_answer(TimePoint now, QueryHandle handle, const KeyAnswer& answer,
-                    const Members& members, Output& out);
+    void respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
+                              const Members& members, Output& out);
 
     // ---- time ----
 
@@ -86,34 +86,34 @@ public:
 
 private:
     std::optional<Error> publish(TimePoint now, Purpose purpose, RequestId request,
-                                 const QueryRequest& wanted, const Members& members,
-                                 Rumours& rumours, Output& out);
-    std::optional<Error> refusal(const QueryRequest& wanted, const Rumours& rumours) const;
-    bool is_for_us(TimePoint now, const Query& query, BytesView meta, Output& out);
-    void hear_internal(TimePoint now, const Query& query, const Asker& asker,
-                       const Members& members, Output& out);
-    void hear_key_query(TimePoint now, const Query& query, const Asker& asker, KeyAction action,
-                        const Members& members, Output& out);
-    void answer_conflict(TimePoint now, const Query& query, const Asker& asker,
-                         const Members& members, Output& out);
+                                 const QueryRequest& spec, const Members& members,
+                                 EventBuffers& buffers, Output& out);
+    std::optional<Error> validate(const QueryRequest& spec, const EventBuffers& buffers) const;
+    bool matches_filters(TimePoint now, const Query& query, BytesView meta, Output& out);
+    void receive_internal(TimePoint now, const Query& query, const Querier& querier,
+                          const Members& members, Output& out);
+    void receive_key_query(TimePoint now, const Query& query, const Querier& querier,
+                           KeyAction action, const Members& members, Output& out);
+    void respond_to_conflict_query(TimePoint now, const Query& query, const Querier& querier,
+                                   const Members& members, Output& out);
     // Sends a response or an ack to the querier. Returns Serf's error text if it was not sent.
-    std::optional<std::string> send(TimePoint now, const Asker& asker,
+    std::optional<std::string> send(TimePoint now, const Querier& querier,
                                     const QueryResponse& response, const Members& members,
                                     Output& out);
-    void answer_keys(TimePoint now, const Asker& asker, KeyAction action, const KeyAnswer& answer,
-                     const Members& members, Output& out);
-    QueryResponse response_to(const Asker& asker, std::uint32_t flags, Payload payload) const;
-    void end(const OpenQuery& query, Output& out);
-    void end_dispute(Output& out);
+    void send_key_response(TimePoint now, const Querier& querier, KeyAction action,
+                           const KeyResult& result, const Members& members, Output& out);
+    QueryResponse response_to(const Querier& querier, std::uint32_t flags, Payload payload) const;
+    void finish_query(const OutgoingQuery& query, Output& out);
+    void finish_conflict_vote(Output& out);
 
     Config config_;
     Bytes name_;
     Random random_;
-    OpenQueries open_;
-    HeardQueries heard_;
+    OutgoingQueries outgoing_;
+    IncomingQueries incoming_;
     KeyRounds rounds_;
     std::optional<ConflictVote> vote_;
-    FilterEffort filter_effort_;
+    FilterBudget filter_budget_;
 };
 
 }  // namespace muster::cluster

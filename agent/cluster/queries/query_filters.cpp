@@ -8,22 +8,22 @@
 
 namespace muster::cluster {
 
-Result<std::vector<Bytes>> encode_filters(const QueryRequest& wanted) {
-    if (wanted.filter_tags.size() > max_tag_filters) {
+Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
+    if (spec.filter_tags.size() > max_tag_filters) {
         return Error{"a query's filters are for at most " + std::to_string(max_tag_filters) +
-                     " tags, and these are for " + std::to_string(wanted.filter_tags.size())};
+                     " tags, and these are for " + std::to_string(spec.filter_tags.size())};
     }
     std::vector<Bytes> filters;
-    if (!wanted.filter_nodes.empty()) {
+    if (!spec.filter_nodes.empty()) {
         NodeFilter nodes;
-        nodes.names.assign(wanted.filter_nodes.begin(), wanted.filter_nodes.end());
+        nodes.names.assign(spec.filter_nodes.begin(), spec.filter_nodes.end());
         encode(nodes, filters.emplace_back());
     }
-    for (const auto& [tag, text] : wanted.filter_tags) {
-        if (const auto expression = Expression::compile(text); !expression) {
-            std::string said = "the expression for tag '";
-            said.append(tag).append("', '").append(text).append("', ");
-            return Error{said + expression.error().text};
+    for (const auto& [tag, text] : spec.filter_tags) {
+        if (const auto expression = format::Regex::compile(text); !expression) {
+            std::string prefix = "the expression for tag '";
+            prefix.append(tag).append("', '").append(text).append("', ");
+            return Error{prefix + expression.error().text};
         }
         encode(TagFilter{tag, text}, filters.emplace_back());
     }
@@ -31,7 +31,7 @@ Result<std::vector<Bytes>> encode_filters(const QueryRequest& wanted) {
 }
 
 bool filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
-                   std::uint64_t& effort) {
+                   std::uint64_t& cost) {
     std::size_t expressions = 0;
     return std::all_of(filters.begin(), filters.end(), [&](BytesView bytes) {
         const Filter filter = decode_filter(bytes);
@@ -42,8 +42,8 @@ bool filters_match(const std::vector<BytesView>& filters, BytesView name, const 
         if (!filter.tag || ++expressions > max_tag_filters) {
             return false;
         }
-        const auto expression = Expression::compile(filter.tag->expression);
-        effort += expression ? expression->cost(0) : max_expression_program;
+        const auto expression = format::Regex::compile(filter.tag->expression);
+        cost += expression ? expression->cost(0) : format::max_regex_program_size;
         const auto tag = tags.find(filter.tag->tag);
         return expression &&
                expression->matches(tag != tags.end() ? BytesView(tag->second) : BytesView());

@@ -19,23 +19,23 @@ inline constexpr std::size_t max_tag_filters = 16;
 
 // Encodes the node filter, if any, followed by one filter per tag. Returns an error if a regex is
 // invalid or there are too many tag filters.
-Result<std::vector<Bytes>> encode_filters(const QueryRequest& wanted);
+Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec);
 
 // Returns true if all filters match a member with this name and these tags. A filter does not match
 // if it is malformed, is of an unknown kind or has an invalid regex. A missing tag counts as empty.
 // Adds the size of the compiled regexes, in instructions, to `cost`.
 bool filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
-                   std::uint64_t& effort);
+                   std::uint64_t& cost);
 
 // Limits the CPU time that incoming queries can spend on compiling regexes. Each instruction is
 // charged 5 us, about ten times its real cost. The budget refills in real time and holds at most
 // one second. Most regexes have fewer than 50 instructions.
-class FilterEffort {
+class FilterBudget {
 public:
-    bool is_left(TimePoint now) const { return spent_until_ <= now; }
-    void spend(TimePoint now, std::uint64_t effort) {
+    bool has_remaining(TimePoint now) const { return spent_until_ <= now; }
+    void spend(TimePoint now, std::uint64_t cost) {
         spent_until_ = std::max(spent_until_, now - std::chrono::seconds(1)) +
-                       std::chrono::microseconds(5) * static_cast<Duration::rep>(effort);
+                       std::chrono::microseconds(5) * static_cast<Duration::rep>(cost);
     }
 
 private:

@@ -5,7 +5,7 @@ namespace muster::cluster {
 namespace {
 
 // The largest UDP datagram, minus room for headers.
-constexpr std::size_t max_carried = 65000;
+constexpr std::size_t max_relayed_size = 65000;
 
 }  // namespace
 
@@ -17,26 +17,27 @@ std::vector<Endpoint> choose_relays(const Members& members, BytesView self, std:
     if (count == 0 || members.table().size() < count + 1) {
         return chosen;
     }
-    std::size_t met = 0;
+    std::size_t eligible = 0;
     for (const auto& [name, member] : members.table()) {
         if (member.status != Status::Alive || name == self ||
             member.versions.protocol_max < version_with_relay) {
             continue;
         }
-        ++met;
+        ++eligible;
         if (chosen.size() < count) {
             chosen.push_back(member.endpoint);
-        } else if (const auto place = static_cast<std::size_t>(random.below(met)); place < count) {
-            chosen[place] = member.endpoint;
+        } else if (const auto slot = static_cast<std::size_t>(random.below(eligible));
+                   slot < count) {
+            chosen[slot] = member.endpoint;
         }
     }
     return chosen;
 }
 
-std::optional<Direct> carry(const Relay& relay) {
+std::optional<Direct> unwrap_relay(const Relay& relay) {
     const auto endpoint = Endpoint::from_bytes(relay.ip, relay.port);
     if (!endpoint || endpoint->port() == 0 || relay.inner.empty() ||
-        relay.inner.size() > max_carried) {
+        relay.inner.size() > max_relayed_size) {
         return std::nullopt;
     }
     return Direct{*endpoint, Bytes(relay.inner)};

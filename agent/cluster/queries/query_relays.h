@@ -23,6 +23,6 @@ std::vector<Endpoint> choose_relays(const Members& members, BytesView self, std:
 
 // Returns the packet to forward for a relay message, or nullopt if the address is invalid or the
 // inner message is empty or too large for a packet.
-std::optional<Direct> carry(const Relay& relay);
+std::optional<Direct> unwrap_relay(const Relay& relay);
 
 }  // namespace muster::cluster

@@ -13,9 +13,9 @@ using swim::MsgpackReader;
 
 constexpr auto last_status = static_cast<std::uint64_t>(Status::Failed);
 
-bool read_keys(MsgpackReader& reader, ReadFault& fault, std::vector<std::string>& keys) {
+bool read_keys(MsgpackReader& reader, RecordError& error, std::vector<std::string>& keys) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || !within(fault, "Keys", count, max_keys)) {
+    if (!reader.read_array(count) || !within(error, "Keys", count, max_keys)) {
         return false;
     }
     keys.clear();
@@ -71,23 +71,23 @@ void encode_key_request(BytesView key, Bytes& out) {
     write_text_field("Key", key, out);
 }
 
-void encode_key_response(const KeyAnswer& answer, bool list, Bytes& out) {
-    const bool has_keys = list && !answer.keys.empty();
+void encode_key_response(const KeyResult& result, bool list, Bytes& out) {
+    const bool has_keys = list && !result.keys.empty();
     write_type(MessageType::KeyResponse, out);
     swim::write_map(4, out);
     swim::write_string("Keys", out);
     if (has_keys) {
-        swim::write_array(answer.keys.size(), out);
-        for (const std::string& key : answer.keys) {
+        swim::write_array(result.keys.size(), out);
+        for (const std::string& key : result.keys) {
             swim::write_string(key, out);
         }
     } else {
         swim::write_nil(out);
     }
-    write_text_field("Message", answer.message, out);
-    write_text_field("PrimaryKey", has_keys ? BytesView(answer.keys.front()) : BytesView(), out);
+    write_text_field("Message", result.message, out);
+    write_text_field("PrimaryKey", has_keys ? BytesView(result.keys.front()) : BytesView(), out);
     swim::write_string("Result", out);
-    swim::write_bool(answer.done, out);
+    swim::write_bool(result.ok, out);
 }
 
 Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload) {
@@ -100,27 +100,27 @@ Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload) 
         return std::optional<MemberRecord>();
     }
     MemberRecord record;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "Addr") {
-            return in_field(fault, "Addr", reader.read_string(record.ip));
+            return in_field(error, "Addr", reader.read_string(record.ip));
         }
         if (key == "Port") {
             std::uint64_t port = 0;
             const bool good = reader.read_uint(port, std::numeric_limits<std::uint16_t>::max());
             record.port = static_cast<std::uint16_t>(port);
-            return in_field(fault, "Port", good);
+            return in_field(error, "Port", good);
         }
         if (key == "Status") {
             std::uint64_t status = 0;
             const bool good = reader.read_uint(status, last_status);
             record.status = static_cast<Status>(status);
-            return in_field(fault, "Status", good);
+            return in_field(error, "Status", good);
         }
         return reader.skip();
     });
     if (!read) {
-        return message_error("conflict response", fault, reader);
+        return message_error("conflict response", error, reader);
     }
     return std::optional(record);
 }
@@ -132,12 +132,12 @@ Result<BytesView> decode_key_request(BytesView payload) {
     swim::Scratch unused;  // a key encoded as an array of integers is rejected
     MsgpackReader reader(payload.substr(1), unused);
     BytesView key;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView field) {
-        return field == "Key" ? in_field(fault, "Key", reader.read_string(key)) : reader.skip();
+        return field == "Key" ? in_field(error, "Key", reader.read_string(key)) : reader.skip();
     });
     if (!read) {
-        return message_error("key request", fault, reader);
+        return message_error("key request", error, reader);
     }
     return key;
 }
@@ -150,25 +150,25 @@ Result<KeyResponse> decode_key_response(BytesView payload) {
     swim::Scratch unused;  // keys are encoded as strings
     MsgpackReader reader(payload.substr(1), unused);
     KeyResponse response;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "Keys") {
-            return in_field(fault, "Keys", read_keys(reader, fault, response.keys));
+            return in_field(error, "Keys", read_keys(reader, error, response.keys));
         }
         if (key == "Message") {
-            return in_field(fault, "Message", read_text(reader, response.message));
+            return in_field(error, "Message", read_text(reader, response.message));
         }
         if (key == "PrimaryKey") {
-            return in_field(fault, "PrimaryKey", read_text(reader, response.primary));
+            return in_field(error, "PrimaryKey", read_text(reader, response.primary));
         }
         if (key == "Result") {
-            return in_field(fault, "Result", reader.read_bool(response.result));
+            return in_field(error, "Result", reader.read_bool(response.result));
         }
         return reader.skip();
     });
     if (!read) {
         return Error{"Failed to decode key query response: " +
-                     message_error("key response", fault, reader).text};
+                     message_error("key response", error, reader).text};
     }
     return response;
 }

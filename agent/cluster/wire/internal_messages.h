@@ -37,7 +37,7 @@ struct MemberRecord {
 void encode_conflict_response(const std::optional<MemberRecord>& record, Bytes& out);
 void encode_key_request(BytesView key, Bytes& out);
 // If `list` is true, the response includes the keys. The first is the primary key.
-void encode_key_response(const KeyAnswer& answer, bool list, Bytes& out);
+void encode_key_response(const KeyResult& result, bool list, Bytes& out);
 
 // Decodes only the record's address, port and status, because no other field is needed.
 Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload);

@@ -15,28 +15,28 @@ using swim::MsgpackReader;
 
 constexpr const char* held_key = "MusterHeld";
 
-bool read_event(MsgpackReader& reader, ReadFault& fault, PushPull::Event& event) {
+bool read_event(MsgpackReader& reader, RecordError& error, PushPull::Event& event) {
     return read_record(reader, [&](BytesView key) {
         if (key == "Name") {
-            return in_field(fault, "Events.Events.Name", reader.read_string(event.name));
+            return in_field(error, "Events.Events.Name", reader.read_string(event.name));
         }
         if (key == "Payload") {
-            return in_field(fault, "Events.Events.Payload", reader.read_bytes(event.payload));
+            return in_field(error, "Events.Events.Payload", reader.read_bytes(event.payload));
         }
         return reader.skip();
     });
 }
 
-bool read_slot_events(MsgpackReader& reader, ReadFault& fault, std::size_t& total,
+bool read_slot_events(MsgpackReader& reader, RecordError& error, std::size_t& total,
                       std::vector<PushPull::Event>& events) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || !within(fault, "Events.Events", total += count, max_events)) {
+    if (!reader.read_array(count) || !within(error, "Events.Events", total += count, max_events)) {
         return false;
     }
     events.clear();
     for (std::size_t i = 0; i < count; ++i) {
         PushPull::Event event;
-        if (!read_event(reader, fault, event)) {
+        if (!read_event(reader, error, event)) {
             return false;
         }
         events.push_back(event);
@@ -44,22 +44,23 @@ bool read_slot_events(MsgpackReader& reader, ReadFault& fault, std::size_t& tota
     return true;
 }
 
-bool read_slot(MsgpackReader& reader, ReadFault& fault, std::size_t& total, PushPull::Slot& slot) {
+bool read_slot(MsgpackReader& reader, RecordError& error, std::size_t& total,
+               PushPull::Slot& slot) {
     return read_record(reader, [&](BytesView key) {
         if (key == "LTime") {
-            return in_field(fault, "Events.LTime", reader.read_uint(slot.ltime, any_u64));
+            return in_field(error, "Events.LTime", reader.read_uint(slot.ltime, any_u64));
         }
         if (key == "Events") {
-            return in_field(fault, "Events.Events",
-                            read_slot_events(reader, fault, total, slot.events));
+            return in_field(error, "Events.Events",
+                            read_slot_events(reader, error, total, slot.events));
         }
         return reader.skip();
     });
 }
 
-bool read_slots(MsgpackReader& reader, ReadFault& fault, PushPull& state) {
+bool read_slots(MsgpackReader& reader, RecordError& error, PushPull& state) {
     std::size_t slots = 0;
-    if (!reader.read_array(slots) || !within(fault, "Events", slots, max_event_slots)) {
+    if (!reader.read_array(slots) || !within(error, "Events", slots, max_event_slots)) {
         return false;
     }
     state.slots = slots;
@@ -74,7 +75,7 @@ bool read_slots(MsgpackReader& reader, ReadFault& fault, PushPull& state) {
         }
         PushPull::Slot slot;
         slot.position = position;
-        if (!read_slot(reader, fault, total, slot)) {
+        if (!read_slot(reader, error, total, slot)) {
             return false;
         }
         state.events.push_back(std::move(slot));
@@ -82,9 +83,9 @@ bool read_slots(MsgpackReader& reader, ReadFault& fault, PushPull& state) {
     return true;
 }
 
-bool read_names(MsgpackReader& reader, ReadFault& fault, std::vector<BytesView>& names) {
+bool read_names(MsgpackReader& reader, RecordError& error, std::vector<BytesView>& names) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || !within(fault, "LeftMembers", count, max_status_times)) {
+    if (!reader.read_array(count) || !within(error, "LeftMembers", count, max_status_times)) {
         return false;
     }
     names.clear();
@@ -112,10 +113,10 @@ void sort_by_name(std::vector<PushPull::StatusTime>& times) {
     times.resize(kept);
 }
 
-bool read_status_times(MsgpackReader& reader, ReadFault& fault,
+bool read_status_times(MsgpackReader& reader, RecordError& error,
                        std::vector<PushPull::StatusTime>& times) {
     std::size_t count = 0;
-    if (!reader.read_map(count) || !within(fault, "StatusLTimes", count, max_status_times)) {
+    if (!reader.read_map(count) || !within(error, "StatusLTimes", count, max_status_times)) {
         return false;
     }
     times.clear();
@@ -130,28 +131,29 @@ bool read_status_times(MsgpackReader& reader, ReadFault& fault,
     return true;
 }
 
-bool read_push_pull_field(MsgpackReader& reader, ReadFault& fault, BytesView key, PushPull& state) {
+bool read_push_pull_field(MsgpackReader& reader, RecordError& error, BytesView key,
+                          PushPull& state) {
     if (key == "LTime") {
-        return in_field(fault, "LTime", reader.read_uint(state.ltime, any_u64));
+        return in_field(error, "LTime", reader.read_uint(state.ltime, any_u64));
     }
     if (key == "EventLTime") {
-        return in_field(fault, "EventLTime", reader.read_uint(state.event_ltime, any_u64));
+        return in_field(error, "EventLTime", reader.read_uint(state.event_ltime, any_u64));
     }
     if (key == "QueryLTime") {
-        return in_field(fault, "QueryLTime", reader.read_uint(state.query_ltime, any_u64));
+        return in_field(error, "QueryLTime", reader.read_uint(state.query_ltime, any_u64));
     }
     if (key == "LeftMembers") {
-        return in_field(fault, "LeftMembers", read_names(reader, fault, state.left_members));
+        return in_field(error, "LeftMembers", read_names(reader, error, state.left_members));
     }
     if (key == "StatusLTimes") {
-        return in_field(fault, "StatusLTimes",
-                        read_status_times(reader, fault, state.status_ltimes));
+        return in_field(error, "StatusLTimes",
+                        read_status_times(reader, error, state.status_ltimes));
     }
     if (key == "Events") {
-        return in_field(fault, "Events", read_slots(reader, fault, state));
+        return in_field(error, "Events", read_slots(reader, error, state));
     }
     if (key == held_key) {
-        return in_field(fault, held_key, read_held(reader, fault, state.held));
+        return in_field(error, held_key, read_held(reader, error, state.held));
     }
     return reader.skip();
 }
@@ -186,7 +188,7 @@ void write_events(const PushPull& state, Bytes& out) {
 LamportTime status_ltime(const PushPull& state, BytesView name) {
     const auto entry = std::lower_bound(
         state.status_ltimes.begin(), state.status_ltimes.end(), name,
-        [](const PushPull::StatusTime& time, BytesView wanted) { return time.name < wanted; });
+        [](const PushPull::StatusTime& time, BytesView key) { return time.name < key; });
     return entry != state.status_ltimes.end() && entry->name == name ? entry->ltime : 0;
 }
 
@@ -194,14 +196,14 @@ void write_held(const std::vector<HeldTime>& holds, Bytes& out) {
     const std::size_t count = std::min(holds.size(), max_held);
     swim::write_map(count, out);
     for (std::size_t i = 0; i < count; ++i) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(holds[i].left);
-        write_field(holds[i].name, static_cast<std::uint64_t>(left.count()), out);
+        const auto remaining = std::chrono::ceil<std::chrono::milliseconds>(holds[i].remaining);
+        write_field(holds[i].name, static_cast<std::uint64_t>(remaining.count()), out);
     }
 }
 
-bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTime>& held) {
+bool read_held(swim::MsgpackReader& reader, RecordError& error, std::vector<HeldTime>& held) {
     std::size_t count = 0;
-    if (!reader.read_map(count) || !within(fault, held_key, count, max_held)) {
+    if (!reader.read_map(count) || !within(error, held_key, count, max_held)) {
         return false;
     }
     held.clear();
@@ -211,9 +213,9 @@ bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTi
         if (!reader.read_string(each.name) || !reader.read_uint(milliseconds, any_u64)) {
             return false;
         }
-        const auto most = static_cast<std::uint64_t>(
-            std::chrono::duration_cast<std::chrono::milliseconds>(longest_hold).count());
-        each.left = std::chrono::milliseconds(std::min(milliseconds, most));
+        const auto max_milliseconds = static_cast<std::uint64_t>(
+            std::chrono::duration_cast<std::chrono::milliseconds>(max_hold_time).count());
+        each.remaining = std::chrono::milliseconds(std::min(milliseconds, max_milliseconds));
         held.push_back(each);
     }
     return true;
@@ -268,21 +270,21 @@ Result<Leave> decode_leave(BytesView message) {
     swim::Scratch unused;  // decoding strings needs no scratch space
     MsgpackReader reader(message.substr(1), unused);
     Leave leave;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "LTime") {
-            return in_field(fault, "LTime", reader.read_uint(leave.ltime, any_u64));
+            return in_field(error, "LTime", reader.read_uint(leave.ltime, any_u64));
         }
         if (key == "Node") {
-            return in_field(fault, "Node", reader.read_string(leave.node));
+            return in_field(error, "Node", reader.read_string(leave.node));
         }
         if (key == "Prune") {
-            return in_field(fault, "Prune", reader.read_bool(leave.prune));
+            return in_field(error, "Prune", reader.read_bool(leave.prune));
         }
         return reader.skip();
     });
     if (!read) {
-        return message_error("leave", fault, reader);
+        return message_error("leave", error, reader);
     }
     return leave;
 }
@@ -294,18 +296,18 @@ Result<Join> decode_join(BytesView message) {
     swim::Scratch unused;  // decoding strings needs no scratch space
     MsgpackReader reader(message.substr(1), unused);
     Join join;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "LTime") {
-            return in_field(fault, "LTime", reader.read_uint(join.ltime, any_u64));
+            return in_field(error, "LTime", reader.read_uint(join.ltime, any_u64));
         }
         if (key == "Node") {
-            return in_field(fault, "Node", reader.read_string(join.node));
+            return in_field(error, "Node", reader.read_string(join.node));
         }
         return reader.skip();
     });
     if (!read) {
-        return message_error("join", fault, reader);
+        return message_error("join", error, reader);
     }
     return join;
 }
@@ -316,11 +318,11 @@ Result<PushPull> decode_push_pull(BytesView message, swim::Scratch& scratch) {
     }
     MsgpackReader reader(message.substr(1), scratch);
     PushPull state;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(
-        reader, [&](BytesView key) { return read_push_pull_field(reader, fault, key, state); });
+        reader, [&](BytesView key) { return read_push_pull_field(reader, error, key, state); });
     if (!read) {
-        return message_error("push/pull", fault, reader);
+        return message_error("push/pull", error, reader);
     }
     return state;
 }

@@ -36,7 +36,7 @@ struct Join {
 // which Serf ignores.
 struct HeldTime {
     BytesView name;
-    Duration left{};
+    Duration remaining{};
 };
 
 // The state that agents exchange in a push/pull: clocks, status times and recent events.
@@ -91,6 +91,6 @@ Result<PushPull> decode_push_pull(BytesView message, swim::Scratch& scratch);
 // milliseconds. read_held() clamps each time to max_hold_time. On failure it returns false and
 // leaves the reason in `error` or `reader`.
 void write_held(const std::vector<HeldTime>& holds, Bytes& out);
-bool read_held(swim::MsgpackReader& reader, ReadFault& fault, std::vector<HeldTime>& held);
+bool read_held(swim::MsgpackReader& reader, RecordError& error, std::vector<HeldTime>& held);
 
 }  // namespace muster::cluster

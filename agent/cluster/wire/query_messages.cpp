@@ -46,10 +46,10 @@ void write_payload(BytesView key, const Payload& payload, Bytes& out) {
     }
 }
 
-bool read_list(MsgpackReader& reader, ReadFault& fault, const char* field, std::size_t limit,
+bool read_list(MsgpackReader& reader, RecordError& error, const char* field, std::size_t limit,
                std::vector<BytesView>& list, bool (MsgpackReader::*read)(BytesView&)) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || !within(fault, field, count, limit)) {
+    if (!reader.read_array(count) || !within(error, field, count, limit)) {
         return false;
     }
     list.clear();
@@ -79,52 +79,52 @@ bool read_timeout(MsgpackReader& reader, Duration& timeout) {
     return true;
 }
 
-bool read_query_field(MsgpackReader& reader, ReadFault& fault, BytesView key, Query& query) {
+bool read_query_field(MsgpackReader& reader, RecordError& error, BytesView key, Query& query) {
     if (key == "Addr") {
-        return in_field(fault, "Addr", reader.read_bytes(query.ip));
+        return in_field(error, "Addr", reader.read_bytes(query.ip));
     }
     if (key == "Filters") {
-        return in_field(fault, "Filters",
-                        read_list(reader, fault, "Filters", max_filters, query.filters,
+        return in_field(error, "Filters",
+                        read_list(reader, error, "Filters", max_filters, query.filters,
                                   &MsgpackReader::read_bytes));
     }
     if (key == "Flags") {
-        return in_field(fault, "Flags", read_number(reader, query.flags));
+        return in_field(error, "Flags", read_number(reader, query.flags));
     }
     if (key == "ID") {
-        return in_field(fault, "ID", read_number(reader, query.id));
+        return in_field(error, "ID", read_number(reader, query.id));
     }
     if (key == "LTime") {
-        return in_field(fault, "LTime", reader.read_uint(query.ltime, any_u64));
+        return in_field(error, "LTime", reader.read_uint(query.ltime, any_u64));
     }
     if (key == "Name") {
-        return in_field(fault, "Name", reader.read_string(query.name));
+        return in_field(error, "Name", reader.read_string(query.name));
     }
     if (key == "Payload") {
-        return in_field(fault, "Payload", read_payload(reader, query.payload));
+        return in_field(error, "Payload", read_payload(reader, query.payload));
     }
     if (key == "Port") {
-        return in_field(fault, "Port", read_number(reader, query.port));
+        return in_field(error, "Port", read_number(reader, query.port));
     }
     if (key == "RelayFactor") {
-        return in_field(fault, "RelayFactor", read_number(reader, query.relay_factor));
+        return in_field(error, "RelayFactor", read_number(reader, query.relay_factor));
     }
     if (key == "SourceNode") {
-        return in_field(fault, "SourceNode", reader.read_string(query.source));
+        return in_field(error, "SourceNode", reader.read_string(query.source));
     }
     if (key == "Timeout") {
-        return in_field(fault, "Timeout", read_timeout(reader, query.timeout));
+        return in_field(error, "Timeout", read_timeout(reader, query.timeout));
     }
     return reader.skip();
 }
 
-bool read_relay_address(MsgpackReader& reader, ReadFault& fault, Relay& relay) {
+bool read_relay_address(MsgpackReader& reader, RecordError& error, Relay& relay) {
     return read_record(reader, [&](BytesView key) {
         if (key == "IP") {
-            return in_field(fault, "DestAddr.IP", reader.read_bytes(relay.ip));
+            return in_field(error, "DestAddr.IP", reader.read_bytes(relay.ip));
         }
         if (key == "Port") {
-            return in_field(fault, "DestAddr.Port", read_number(reader, relay.port));
+            return in_field(error, "DestAddr.Port", read_number(reader, relay.port));
         }
         return reader.skip();
     });
@@ -203,24 +203,24 @@ Result<UserEvent> decode_user_event(BytesView message, swim::Scratch& scratch) {
     }
     MsgpackReader reader(message.substr(1), scratch);
     UserEvent event;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "CC") {
-            return in_field(fault, "CC", reader.read_bool(event.coalesce));
+            return in_field(error, "CC", reader.read_bool(event.coalesce));
         }
         if (key == "LTime") {
-            return in_field(fault, "LTime", reader.read_uint(event.ltime, any_u64));
+            return in_field(error, "LTime", reader.read_uint(event.ltime, any_u64));
         }
         if (key == "Name") {
-            return in_field(fault, "Name", reader.read_string(event.name));
+            return in_field(error, "Name", reader.read_string(event.name));
         }
         if (key == "Payload") {
-            return in_field(fault, "Payload", read_payload(reader, event.payload));
+            return in_field(error, "Payload", read_payload(reader, event.payload));
         }
         return reader.skip();
     });
     if (!read) {
-        return message_error("user event", fault, reader);
+        return message_error("user event", error, reader);
     }
     return event;
 }
@@ -231,11 +231,11 @@ Result<Query> decode_query(BytesView message, swim::Scratch& scratch) {
     }
     MsgpackReader reader(message.substr(1), scratch);
     Query query;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(
-        reader, [&](BytesView key) { return read_query_field(reader, fault, key, query); });
+        reader, [&](BytesView key) { return read_query_field(reader, error, key, query); });
     if (!read) {
-        return message_error("query", fault, reader);
+        return message_error("query", error, reader);
     }
     return query;
 }
@@ -246,27 +246,27 @@ Result<QueryResponse> decode_query_response(BytesView message, swim::Scratch& sc
     }
     MsgpackReader reader(message.substr(1), scratch);
     QueryResponse response;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "Flags") {
-            return in_field(fault, "Flags", read_number(reader, response.flags));
+            return in_field(error, "Flags", read_number(reader, response.flags));
         }
         if (key == "From") {
-            return in_field(fault, "From", reader.read_string(response.from));
+            return in_field(error, "From", reader.read_string(response.from));
         }
         if (key == "ID") {
-            return in_field(fault, "ID", read_number(reader, response.id));
+            return in_field(error, "ID", read_number(reader, response.id));
         }
         if (key == "LTime") {
-            return in_field(fault, "LTime", reader.read_uint(response.ltime, any_u64));
+            return in_field(error, "LTime", reader.read_uint(response.ltime, any_u64));
         }
         if (key == "Payload") {
-            return in_field(fault, "Payload", read_payload(reader, response.payload));
+            return in_field(error, "Payload", read_payload(reader, response.payload));
         }
         return reader.skip();
     });
     if (!read) {
-        return message_error("query response", fault, reader);
+        return message_error("query response", error, reader);
     }
     return response;
 }
@@ -277,18 +277,18 @@ Result<Relay> decode_relay(BytesView message, swim::Scratch& scratch) {
     }
     MsgpackReader reader(message.substr(1), scratch);
     Relay relay;
-    ReadFault fault;
+    RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
         if (key == "DestAddr") {
-            return read_relay_address(reader, fault, relay);
+            return read_relay_address(reader, error, relay);
         }
         if (key == "DestName") {
-            return in_field(fault, "DestName", reader.read_string(relay.name));
+            return in_field(error, "DestName", reader.read_string(relay.name));
         }
         return reader.skip();
     });
     if (!read) {
-        return message_error("relay", fault, reader);
+        return message_error("relay", error, reader);
     }
     relay.inner = message.substr(1 + reader.consumed());
     return relay;
@@ -301,10 +301,10 @@ Filter decode_filter(BytesView filter) {
     }
     swim::Scratch unused;  // decoding strings needs no scratch space
     MsgpackReader reader(filter.substr(1), unused);
-    ReadFault fault;
+    RecordError error;
     if (filter.front() == node_filter) {
         NodeFilter node;
-        if (read_list(reader, fault, "Filters", max_filter_names, node.names,
+        if (read_list(reader, error, "Filters", max_filter_names, node.names,
                       &MsgpackReader::read_string)) {
             result.node = std::move(node);
         }

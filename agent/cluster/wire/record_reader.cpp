@@ -2,31 +2,31 @@
 
 namespace muster::cluster {
 
-bool in_field(ReadFault& fault, const char* field, bool read) {
-    if (!read && fault.field.empty()) {
-        fault.field = field;
+bool in_field(RecordError& error, const char* field, bool read) {
+    if (!read && error.field.empty()) {
+        error.field = field;
     }
     return read;
 }
 
-bool within(ReadFault& fault, const char* field, std::size_t count, std::size_t limit) {
+bool within(RecordError& error, const char* field, std::size_t count, std::size_t limit) {
     if (count <= limit) {
         return true;
     }
-    fault.field = field;
-    fault.reason =
+    error.field = field;
+    error.reason =
         "expected at most " + std::to_string(limit) + " entries, found " + std::to_string(count);
     return false;
 }
 
-Error message_error(const char* message, const ReadFault& fault,
+Error message_error(const char* message, const RecordError& error,
                     const swim::MsgpackReader& reader) {
     std::string text = std::string(message) + " message";
-    if (!fault.field.empty()) {
+    if (!error.field.empty()) {
         text += ", field ";
-        text += fault.field;
+        text += error.field;
     }
-    return Error{text + ": " + (fault.reason.empty() ? reader.reason() : fault.reason)};
+    return Error{text + ": " + (error.reason.empty() ? reader.reason() : error.reason)};
 }
 
 bool has_type(BytesView message, MessageType type) {

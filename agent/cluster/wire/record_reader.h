@@ -30,7 +30,7 @@ enum class MessageType : std::uint8_t {
 inline constexpr std::uint64_t any_u64 = std::numeric_limits<std::uint64_t>::max();
 
 // The first error found while decoding a message.
-struct ReadFault {
+struct RecordError {
     BytesView field;
     std::string reason;  // if empty, MsgpackReader::reason() applies
 };
@@ -53,11 +53,12 @@ bool read_record(swim::MsgpackReader& reader, ReadField read_field) {
 }
 
 // Returns `read`. If it is false and no field is recorded yet, records `field` in `error`.
-bool in_field(ReadFault& fault, const char* field, bool read);
+bool in_field(RecordError& error, const char* field, bool read);
 // Returns true if `count` is at most `limit`. Otherwise records the violation in `error`.
-bool within(ReadFault& fault, const char* field, std::size_t count, std::size_t limit);
+bool within(RecordError& error, const char* field, std::size_t count, std::size_t limit);
 
-Error message_error(const char* message, const ReadFault& fault, const swim::MsgpackReader& reader);
+Error message_error(const char* message, const RecordError& error,
+                    const swim::MsgpackReader& reader);
 bool has_type(BytesView message, MessageType type);
 Error type_error(const char* message, BytesView bytes);
 

@@ -14,8 +14,8 @@ namespace muster::hooks {
 namespace {
 
 // Returns this process's environment without the variables that are meant only for it.
-std::map<std::string, std::string, std::less<>> own_environment() {
-    static constexpr std::string_view ours[] = {
+std::map<std::string, std::string, std::less<>> inheritable_environment() {
+    static constexpr std::string_view systemd_variables[] = {
         "NOTIFY_SOCKET", "WATCHDOG_USEC",  "WATCHDOG_PID",         "LISTEN_FDS",
         "LISTEN_PID",    "LISTEN_FDNAMES", "CREDENTIALS_DIRECTORY"};
     std::map<std::string, std::string, std::less<>> all;
@@ -26,7 +26,8 @@ std::map<std::string, std::string, std::less<>> own_environment() {
             continue;
         const std::string_view name = text.substr(0, equals);
         if (!is_reserved(name) &&
-            std::find(std::begin(ours), std::end(ours), name) == std::end(ours))
+            std::find(std::begin(systemd_variables), std::end(systemd_variables), name) ==
+                std::end(systemd_variables))
             all.emplace(name, text.substr(equals + 1));
     }
     return all;
@@ -34,9 +35,9 @@ std::map<std::string, std::string, std::less<>> own_environment() {
 
 }  // namespace
 
-process::Command command_for(const Spec& spec, Given given) {
-    std::map<std::string, std::string, std::less<>> all = own_environment();
-    for (const std::string& each : given.environment) {
+process::Command make_command(const Spec& spec, Invocation invocation) {
+    std::map<std::string, std::string, std::less<>> all = inheritable_environment();
+    for (const std::string& each : invocation.environment) {
         const std::size_t equals = each.find('=');
         all.insert_or_assign(each.substr(0, equals), each.substr(equals + 1));
     }
@@ -45,8 +46,8 @@ process::Command command_for(const Spec& spec, Given given) {
     for (const auto& [name, value] : all)
         command.environment.push_back(std::string(name).append("=").append(value));
     command.directory = spec.directory;
-    command.input = std::move(given.input);
-    command.second_input = std::move(given.second_input);
+    command.input = std::move(invocation.input);
+    command.second_input = std::move(invocation.fd3_input);
     return command;
 }
 

@@ -8,6 +8,6 @@
 
 namespace muster::hooks {
 
-process::Command command_for(const Spec& spec, Given given);
+process::Command make_command(const Spec& spec, Invocation invocation);
 
 }  // namespace muster::hooks

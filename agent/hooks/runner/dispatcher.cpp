@@ -9,441 +9,439 @@
 #include "agent/hooks/runner/command.h"
 #include "agent/journal/journal.h"
 
-namespace muster {
-
-using hooks::Desk;
-using hooks::RunEnd;
-using hooks::Runs;
-using hooks::Spec;
+namespace muster::hooks {
 
 namespace {
 
 // A hook may answer this many queries at once even if its concurrency is lower. Unlike events,
 // queries cannot wait in the journal.
-constexpr std::size_t queries_beside = 16;
+constexpr std::size_t min_query_concurrency = 16;
 // Must stay below the journal's limit on pending reads.
-constexpr std::size_t reads_at_once = 16;
-constexpr Duration test_patience = std::chrono::seconds(60);
+constexpr std::size_t max_concurrent_reads = 16;
+constexpr Duration max_test_timeout = std::chrono::seconds(60);
 
 std::string seconds_text(Duration duration) {
     return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
 }
 
-std::string why_of(const Runs::Ended& ended, Duration timeout) {
-    if (ended.timed_out)
+std::string failure_reason(const ProcessPool::Completion& completion, Duration timeout) {
+    if (completion.timed_out)
         return "did not end within " + seconds_text(timeout) + ", and was ended";
-    return process::failure_of(ended.end);
+    return process::describe_failure(completion.end);
 }
 
 // Serf puts this prefix on every rejected response, even if the query is not a key query.
-std::string plainly(const std::string& refusal) {
-    constexpr std::string_view serfs_words = "failed to respond to key query: ";
-    return refusal.starts_with(serfs_words) ? refusal.substr(serfs_words.size()) : refusal;
+std::string strip_serf_prefix(const std::string& error) {
+    constexpr std::string_view prefix = "failed to respond to key query: ";
+    return error.starts_with(prefix) ? error.substr(prefix.size()) : error;
 }
 
-RunEnd run_end(const Runs::Ended& ended, Duration timeout) {
-    RunEnd end;
-    end.why = why_of(ended, timeout);
-    end.ok = end.why.empty();
-    end.status = ended.end.status;
-    end.output = ended.end.output;
-    return end;
+RunResult to_run_result(const ProcessPool::Completion& completion, Duration timeout) {
+    RunResult result;
+    result.why = failure_reason(completion, timeout);
+    result.ok = result.why.empty();
+    result.status = completion.end.status;
+    result.output = completion.end.output;
+    return result;
 }
 
 }  // namespace
 
-Hooking::Hooking(net::Clock& clock, Journaling& journaling, Surroundings surroundings,
-                 std::uint64_t seed)
-    : clock_(clock), journaling_(journaling), surroundings_(std::move(surroundings)), desk_(seed) {}
+Dispatcher::Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps,
+                       std::uint64_t seed)
+    : clock_(clock), journal_(journal), deps_(std::move(deps)), scheduler_(seed) {}
 
-Hooking::~Hooking() = default;
+Dispatcher::~Dispatcher() = default;
 
-Desk::Moment Hooking::moment() const {
+Scheduler::Timestamp Dispatcher::timestamp() const {
     const TimePoint now = clock_.now();
     return {now, clock_.wall(now)};
 }
 
 // ---- configuration and loading ----
 
-std::optional<Error> Hooking::open(const std::vector<Spec>& specs) {
-    if (std::optional<Error> error = runs_.open())
+std::optional<Error> Dispatcher::open(const std::vector<Spec>& specs) {
+    if (std::optional<Error> error = processes_.open())
         return error;
     if (std::optional<Error> error = configure(specs))
         return error;
-    journaling_.on_put([this](const journal::Put& what) { put(what); });
+    journal_.on_put([this](const history::AppendResult& written) { on_journal_write(written); });
     load();
     return std::nullopt;
 }
 
-std::optional<Error> Hooking::configure(const std::vector<Spec>& specs) {
+std::optional<Error> Dispatcher::configure(const std::vector<Spec>& specs) {
     std::map<std::string, Hook> hooks;
-    auto routes = std::make_shared<journal::Routes>();
-    const Bytes self = surroundings_.caller().name;
+    auto routes = std::make_shared<history::HookRoutes>();
+    const Bytes self = deps_.caller().name;
     for (const Spec& spec : specs) {
-        Result<hooks::Filter> filter = hooks::Filter::compile(spec, self);
+        Result<Filter> filter = Filter::compile(spec, self);
         if (!filter)
             return Error{"hook " + spec.name + ": " + filter.error().text};
         routes->push_back(
             {spec.name, spec.queue,
-             [filter = *filter](const history::Change& change) { return filter.wants(change); }});
+             [filter = *filter](const history::Change& change) { return filter.matches(change); }});
         const auto known = hooks_.find(spec.name);
         hooks.emplace(spec.name, Hook{std::make_shared<Spec>(spec), *std::move(filter),
-                                      known == hooks_.end() ? 0 : known->second.answering});
+                                      known == hooks_.end() ? 0 : known->second.running_queries});
     }
     specs_ = specs;
     hooks_ = std::move(hooks);
-    desk_.configure(specs);
-    journaling_.set_routes(std::move(routes));
-    journaling_.flush(clock_.now());
+    scheduler_.configure(specs);
+    journal_.set_routes(std::move(routes));
+    journal_.flush(clock_.now());
     return std::nullopt;
 }
 
-std::vector<std::string> Hooking::changes(const std::vector<Spec>& specs) const {
-    std::vector<std::string> phrases;
+std::vector<std::string> Dispatcher::describe_changes(const std::vector<Spec>& specs) const {
+    std::vector<std::string> descriptions;
     for (const Spec& spec : specs) {
         const auto known = hooks_.find(spec.name);
         if (known == hooks_.end())
-            phrases.push_back("hook " + spec.name + " is new");
+            descriptions.push_back("hook " + spec.name + " is new");
         else if (!(*known->second.spec == spec))
-            phrases.push_back("hook " + spec.name + " is another");
+            descriptions.push_back("hook " + spec.name + " is another");
     }
     for (const Spec& known : specs_) {
         const bool stays = std::any_of(specs.begin(), specs.end(),
                                        [&](const Spec& spec) { return spec.name == known.name; });
         if (!stays)
-            phrases.push_back("hook " + known.name + " is gone");
+            descriptions.push_back("hook " + known.name + " is gone");
     }
-    return phrases;
+    return descriptions;
 }
 
 // Loads the pending deliveries from the journal. No hook runs until then, to keep the order.
-void Hooking::load() {
-    loading_ = Loading::Asked;
-    journal_id_ = journaling_.journal_id();
-    early_.clear();
-    journaling_.overflows([this](const Result<std::vector<journal::Overflow>>& overflows) {
-        for (const journal::Overflow& each :
-             overflows ? *overflows : std::vector<journal::Overflow>())
-            desk_.overflowed(each.hook, each.lost);
+void Dispatcher::load() {
+    loading_ = Loading::InProgress;
+    journal_id_ = journal_.journal_id();
+    written_while_loading_.clear();
+    journal_.overflows([this](const Result<std::vector<history::Overflow>>& overflows) {
+        for (const history::Overflow& each :
+             overflows ? *overflows : std::vector<history::Overflow>())
+            scheduler_.set_lost_count(each.hook, each.lost);
     });
-    journaling_.waiting([this](const Result<std::vector<journal::Delivery>>& waiting) {
+    journal_.waiting([this](const Result<std::vector<history::Delivery>>& waiting) {
         if (!waiting) {
-            loading_ = Loading::Wanted;  // retry after the next write
+            loading_ = Loading::Needed;  // retry after the next write
             return;
         }
-        loaded(*waiting);
+        on_loaded(*waiting);
     });
 }
 
-void Hooking::loaded(const std::vector<journal::Delivery>& waiting) {
+void Dispatcher::on_loaded(const std::vector<history::Delivery>& waiting) {
     loading_ = Loading::Done;
-    Desk::Turn out;
+    Scheduler::Actions out;
     std::set<std::pair<std::string, std::uint64_t>> known;
-    for (const journal::Delivery& delivery : waiting) {
+    for (const history::Delivery& delivery : waiting) {
         known.emplace(delivery.hook, delivery.seq);
-        desk_.add(moment(), delivery, out);
+        scheduler_.add(timestamp(), delivery, out);
     }
     // Deliveries written during the load may be in both lists.
-    for (const journal::Delivery& delivery : std::exchange(early_, {})) {
+    for (const history::Delivery& delivery : std::exchange(written_while_loading_, {})) {
         if (known.emplace(delivery.hook, delivery.seq).second)
-            desk_.add(moment(), delivery, out);
+            scheduler_.add(timestamp(), delivery, out);
     }
-    take(std::move(out));
-    turn(clock_.now());
+    apply(std::move(out));
+    tick(clock_.now());
 }
 
-void Hooking::put(const journal::Put& what) {
-    if (loading_ == Loading::Wanted)
+void Dispatcher::on_journal_write(const history::AppendResult& written) {
+    if (loading_ == Loading::Needed)
         return load();
-    if (loading_ == Loading::Asked) {
-        early_.insert(early_.end(), what.deliveries.begin(), what.deliveries.end());
+    if (loading_ == Loading::InProgress) {
+        written_while_loading_.insert(written_while_loading_.end(), written.deliveries.begin(),
+                                      written.deliveries.end());
         return;
     }
     // The journal was replaced, and its pending deliveries were lost with it.
-    if (journaling_.journal_id() != journal_id_) {
-        desk_.configure({});
-        desk_.configure(specs_);
+    if (journal_.journal_id() != journal_id_) {
+        scheduler_.configure({});
+        scheduler_.configure(specs_);
         return load();
     }
-    Desk::Turn out;
-    for (const journal::Overflow& each : what.overflows)
-        desk_.overflowed(each.hook, each.lost);
-    for (const journal::Delivery& delivery : what.deliveries)
-        desk_.add(moment(), delivery, out);
-    take(std::move(out));
-    turn(clock_.now());
+    Scheduler::Actions out;
+    for (const history::Overflow& each : written.overflows)
+        scheduler_.set_lost_count(each.hook, each.lost);
+    for (const history::Delivery& delivery : written.deliveries)
+        scheduler_.add(timestamp(), delivery, out);
+    apply(std::move(out));
+    tick(clock_.now());
 }
 
 // ---- running deliveries ----
 
-void Hooking::turn(TimePoint now) {
+void Dispatcher::tick(TimePoint now) {
     if (finished_)
         return;
-    runs_.turn(now);
+    processes_.tick(now);
     // Start nothing while the journal is failing, because the outcome could not be recorded.
-    if (loading_ == Loading::Done && desk_.has_work() && journaling_.trouble().empty())
-        take(desk_.turn(moment(), surroundings_.conditions()));
+    if (loading_ == Loading::Done && scheduler_.has_work() && journal_.last_error().empty())
+        apply(scheduler_.tick(timestamp(), deps_.conditions()));
 }
 
-TimePoint Hooking::next_deadline() const {
+TimePoint Dispatcher::next_deadline() const {
     if (finished_)
         return never;
-    const bool rests = loading_ != Loading::Done || !journaling_.trouble().empty();
-    return rests ? runs_.next_deadline()
-                 : std::min(runs_.next_deadline(), desk_.next_deadline(clock_.now()));
+    const bool paused = loading_ != Loading::Done || !journal_.last_error().empty();
+    return paused ? processes_.next_deadline()
+                  : std::min(processes_.next_deadline(), scheduler_.next_deadline(clock_.now()));
 }
 
-void Hooking::serve() {
-    runs_.serve(clock_.now());
-    turn(clock_.now());
+void Dispatcher::on_readable() {
+    processes_.on_readable(clock_.now());
+    tick(clock_.now());
 }
 
-void Hooking::take(Desk::Turn turn) {
-    for (const std::string& note : turn.notes)
-        surroundings_.say(Notice::Level::Warning, note);
-    for (journal::Outcome& outcome : turn.outcomes)
-        journaling_.conclude(std::move(outcome));
-    for (const std::string& hook : turn.resync)
-        journaling_.resync(hook);
-    if (!turn.outcomes.empty() || !turn.resync.empty())
-        journaling_.flush(clock_.now());
-    starts_.insert(starts_.end(), std::make_move_iterator(turn.starts.begin()),
-                   std::make_move_iterator(turn.starts.end()));
-    begin_next();
-    surroundings_.changed();
+void Dispatcher::apply(Scheduler::Actions actions) {
+    for (const std::string& warning : actions.warnings)
+        deps_.log(Notice::Level::Warning, warning);
+    for (history::DeliveryOutcome& outcome : actions.outcomes)
+        journal_.record_outcome(std::move(outcome));
+    for (const std::string& hook : actions.resync)
+        journal_.resync(hook);
+    if (!actions.outcomes.empty() || !actions.resync.empty())
+        journal_.flush(clock_.now());
+    starts_.insert(starts_.end(), std::make_move_iterator(actions.starts.begin()),
+                   std::make_move_iterator(actions.starts.end()));
+    start_pending();
+    deps_.on_deadline_changed();
 }
 
 // Reads the changes of queued runs and starts them. The journal rejects too many concurrent reads,
 // so further runs wait until a read completes.
-void Hooking::begin_next() {
+void Dispatcher::start_pending() {
     // A read can complete synchronously. Guard against recursion.
-    if (std::exchange(beginning_, true))
+    if (std::exchange(starting_, true))
         return;
-    while (reading_ < reads_at_once && !starts_.empty() && !finished_) {
-        const Desk::Start start = std::move(starts_.front());
+    while (pending_reads_ < max_concurrent_reads && !starts_.empty() && !finished_) {
+        const Scheduler::Start start = std::move(starts_.front());
         starts_.pop_front();
-        ++reading_;
-        journaling_.changes(start.seqs, [this, start](const auto& found) {
-            --reading_;
+        ++pending_reads_;
+        journal_.changes(start.seqs, [this, start](const auto& found) {
+            --pending_reads_;
             if (finished_)
                 return;
             if (!found)
-                ended(start.run,
-                      {.ran = false, .why = "its event cannot be read: " + found.error().text});
+                on_run_finished(
+                    start.run,
+                    {.ran = false, .why = "its event cannot be read: " + found.error().text});
             else
-                call(start, still_wanted(start, *found));
-            begin_next();
+                invoke(start, filter_changes(start, *found));
+            start_pending();
         });
     }
-    beginning_ = false;
+    starting_ = false;
 }
 
 // Returns the changes that still match the hook, and skips the rest. A reload that narrows a filter
 // also applies to pending deliveries.
-std::vector<history::Change> Hooking::still_wanted(const Desk::Start& start,
-                                                   std::vector<history::Change> changes) {
+std::vector<history::Change> Dispatcher::filter_changes(const Scheduler::Start& start,
+                                                        std::vector<history::Change> changes) {
     const std::string& name = start.spec->name;
     const auto hook = hooks_.find(name);
     if (hook == hooks_.end())
         return {};
-    std::vector<std::uint64_t> unwanted;
+    std::vector<std::uint64_t> unmatched;
     std::erase_if(changes, [&](const history::Change& change) {
         // A hook always receives its own resync, whatever its filter.
-        const bool is_lost = change.kind == history::Kind::Gap && change.subject == name;
-        if (is_lost || hook->second.filter.wants(change))
+        const bool is_resync = change.kind == history::Kind::Gap && change.subject == name;
+        if (is_resync || hook->second.filter.matches(change))
             return false;
-        unwanted.push_back(change.seq);
+        unmatched.push_back(change.seq);
         return true;
     });
-    if (unwanted.empty())
+    if (unmatched.empty())
         return changes;
-    if (!std::exchange(hook->second.has_said_unwanted, true)) {
-        surroundings_.say(Notice::Level::Warning,
-                          "hook " + name + ": change " + std::to_string(unwanted.front()) +
-                              " waited for it and is dropped, as all such are: since its "
-                              "configuration was changed it is not for that event any more (see "
-                              "`muster history`)");
+    if (!std::exchange(hook->second.logged_unmatched, true)) {
+        deps_.log(Notice::Level::Warning,
+                  "hook " + name + ": change " + std::to_string(unmatched.front()) +
+                      " waited for it and is dropped, as all such are: since its "
+                      "configuration was changed it is not for that event any more (see "
+                      "`muster history`)");
     }
-    take(desk_.leave_out(moment(), start.run, unwanted));
+    apply(scheduler_.skip_deliveries(timestamp(), start.run, unmatched));
     return changes;
 }
 
-void Hooking::call(const Desk::Start& start, std::vector<history::Change> changes) {
+void Dispatcher::invoke(const Scheduler::Start& start, std::vector<history::Change> changes) {
     if (changes.empty())  // all were filtered out or dropped
-        return ended(start.run, {.ok = true, .ran = false});
-    hooks::Call call;
+        return on_run_finished(start.run, {.ok = true, .ran = false});
+    Call call;
     call.changes = std::move(changes);
     if (start.kind == history::Kind::Start || start.kind == history::Kind::Gap)
-        call.members = surroundings_.members();
+        call.members = deps_.members();
     call.attempt = start.attempt;
-    call.journal = journaling_.journal_id();
+    call.journal_id = journal_.journal_id();
     const Duration timeout = start.spec->timeout;
     const std::optional<Error> error =
-        run(*start.spec, hooks::given_for(call, *start.spec, surroundings_.caller()), timeout,
-            [this, run = start.run, timeout](const Runs::Ended& end) {
-                ended(run, run_end(end, timeout));
+        run(*start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
+            [this, run = start.run, timeout](const ProcessPool::Completion& result) {
+                on_run_finished(run, to_run_result(result, timeout));
             });
     if (error)
-        ended(start.run, {.ran = false, .why = "cannot be started: " + error->text});
+        on_run_finished(start.run, {.ran = false, .why = "cannot be started: " + error->text});
 }
 
-void Hooking::ended(Desk::RunId run, const RunEnd& end) {
-    take(desk_.ended(moment(), run, end));
-    turn(clock_.now());
+void Dispatcher::on_run_finished(Scheduler::RunId run, const RunResult& result) {
+    apply(scheduler_.on_run_finished(timestamp(), run, result));
+    tick(clock_.now());
 }
 
-std::optional<Error> Hooking::run(const Spec& spec, hooks::Given given, Duration timeout,
-                                  Runs::Done done) {
-    const auto say_output = [this, name = spec.name,
-                             done = std::move(done)](const Runs::Ended& ended) {
-        if (!ended.end.output.empty()) {
-            surroundings_.say(Notice::Level::Debug, "hook " + name + " wrote: " + ended.end.output);
+std::optional<Error> Dispatcher::run(const Spec& spec, Invocation invocation, Duration timeout,
+                                     ProcessPool::Done done) {
+    const auto log_output = [this, name = spec.name,
+                             done = std::move(done)](const ProcessPool::Completion& completion) {
+        if (!completion.end.output.empty()) {
+            deps_.log(Notice::Level::Debug, "hook " + name + " wrote: " + completion.end.output);
         }
-        done(ended);
+        done(completion);
     };
-    return runs_.start(hooks::command_for(spec, std::move(given)), clock_.now(), timeout,
-                       say_output);
+    return processes_.start(make_command(spec, std::move(invocation)), clock_.now(), timeout,
+                            log_output);
 }
 
-void Hooking::hurry() {
-    desk_.hurry();
-    turn(clock_.now());
+void Dispatcher::stop_batching() {
+    scheduler_.stop_batching();
+    tick(clock_.now());
 }
 
-bool Hooking::is_busy() const {
-    return !hooks_.empty() && (!journaling_.is_idle() || runs_.count() > 0 ||
-                               (journaling_.trouble().empty() && desk_.is_busy()));
+bool Dispatcher::is_busy() const {
+    return !hooks_.empty() && (!journal_.is_idle() || processes_.count() > 0 ||
+                               (journal_.last_error().empty() && scheduler_.is_busy()));
 }
 
-void Hooking::finish() {
+void Dispatcher::finish() {
     finished_ = true;
 }
 
 // ---- queries ----
 
-void Hooking::hear(const cluster::HeardQuery& query) {
+void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
     if (finished_)
         return;
     for (auto& [name, hook] : hooks_) {
-        if (!hook.filter.wants_query(query.name))
+        if (!hook.filter.matches_query(query.name))
             continue;
         const Spec::Only only = hook.spec->only;
-        if (only != Spec::Only::Always && !hooks::may_run(only, surroundings_.conditions()))
+        if (only != Spec::Only::Always && !may_run(only, deps_.conditions()))
             continue;
         const TimePoint now = clock_.now();
-        const Duration left = query.deadline - now;
-        if (left <= Duration::zero())
+        const Duration time_left = query.deadline - now;
+        if (time_left <= Duration::zero())
             continue;
-        if (hook.answering >= std::max<std::size_t>(hook.spec->concurrency, queries_beside)) {
-            surroundings_.say(Notice::Level::Warning,
-                              "hook " + name + " does not answer the query " + query.name +
-                                  ": it answers " + std::to_string(hook.answering) + " already");
+        if (hook.running_queries >=
+            std::max<std::size_t>(hook.spec->concurrency, min_query_concurrency)) {
+            deps_.log(Notice::Level::Warning,
+                      "hook " + name + " does not answer the query " + query.name +
+                          ": it answers " + std::to_string(hook.running_queries) + " already");
             continue;
         }
-        const hooks::QueryCall call{query.name, query.payload, query.source, query.ltime, left};
-        const Duration timeout = std::min(left, hook.spec->timeout);
+        const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
+        const Duration timeout = std::min(time_left, hook.spec->timeout);
         const std::optional<Error> error =
-            run(*hook.spec, hooks::given_for(call, *hook.spec, surroundings_.caller()), timeout,
+            run(*hook.spec, make_invocation(call, *hook.spec, deps_.caller()), timeout,
                 [this, hook_name = name, handle = query.handle, query_name = query.name,
-                 timeout](const Runs::Ended& ended) {
+                 timeout](const ProcessPool::Completion& completion) {
                     const auto found = hooks_.find(hook_name);
-                    if (found != hooks_.end() && found->second.answering > 0)
-                        --found->second.answering;
-                    std::string why = why_of(ended, timeout);
-                    if (why.empty() && !ended.end.output.empty()) {
-                        if (const auto refused = surroundings_.respond(handle, ended.end.output))
-                            why = plainly(refused->text);
+                    if (found != hooks_.end() && found->second.running_queries > 0)
+                        --found->second.running_queries;
+                    std::string why = failure_reason(completion, timeout);
+                    if (why.empty() && !completion.end.output.empty()) {
+                        if (const auto send_error = deps_.respond(handle, completion.end.output))
+                            why = strip_serf_prefix(send_error->text);
                     }
                     if (!why.empty()) {
                         std::string text = "hook ";
                         text.append(hook_name).append(" did not answer the query ");
                         text.append(query_name).append(": ").append(why);
-                        surroundings_.say(Notice::Level::Warning, text);
+                        deps_.log(Notice::Level::Warning, text);
                     }
                 });
         if (error) {
-            surroundings_.say(Notice::Level::Warning,
-                              "hook " + name + " cannot be started: " + error->text);
+            deps_.log(Notice::Level::Warning,
+                      "hook " + name + " cannot be started: " + error->text);
         } else {
-            ++hook.answering;
+            ++hook.running_queries;
         }
     }
-    surroundings_.changed();
+    deps_.on_deadline_changed();
 }
 
 // ---- operator commands ----
 
-std::vector<hooks::HookStatus> Hooking::status() const {
-    std::vector<hooks::HookStatus> all = desk_.status(clock_.now());
-    for (hooks::HookStatus& hook : all)
-        hook.dead = journaling_.dead_letters(hook.name);
+std::vector<HookStatus> Dispatcher::status() const {
+    std::vector<HookStatus> all = scheduler_.status(clock_.now());
+    for (HookStatus& hook : all)
+        hook.dead = journal_.dead_letters(hook.name);
     return all;
 }
 
 // Builds the input for a test run: an event that the hook subscribes to, about this agent.
-hooks::Given Hooking::made_up(const Spec& spec, const hooks::Caller& caller) const {
-    constexpr BytesView any = "test";
-    hooks::Call call;
+Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& caller) const {
+    constexpr BytesView test_name = "test";
+    Call call;
     history::Change& change = call.changes.emplace_back();
-    change.wall_ns = moment().wall_ns;
+    change.wall_ns = timestamp().wall_ns;
     change.cause = "test";
-    call.journal = "test";
-    const std::optional<history::Kind> kind = spec.on.a_kind();
+    call.journal_id = "test";
+    const std::optional<history::Kind> kind = spec.on.sample_kind();
     if (!kind) {
-        if (const std::optional<Bytes> name = spec.on.a_query(any))
-            return hooks::given_for(hooks::QueryCall{*name, {}, caller.name, 0, test_patience},
-                                    spec, caller);
+        if (const std::optional<Bytes> name = spec.on.sample_query(test_name))
+            return make_invocation(QueryCall{*name, {}, caller.name, 0, max_test_timeout}, spec,
+                                   caller);
         change.kind = history::Kind::UserEvent;
-        change.subject = spec.on.a_user_event(any).value_or(Bytes(any));
-        return hooks::given_for(call, spec, caller);
+        change.subject = spec.on.sample_user_event(test_name).value_or(Bytes(test_name));
+        return make_invocation(call, spec, caller);
     }
     change.kind = *kind;
-    const history::View members = surroundings_.members();
+    const history::MemberSnapshot members = deps_.members();
     change.subject = caller.name;
     if (const auto self = members.find(caller.name); self != members.end()) {
         change.endpoint = self->second.endpoint;
         change.tags = self->second.tags;
         change.incarnation = self->second.incarnation;
     }
-    change.from = change.to = history::Standing::Alive;
+    change.from = change.to = history::MemberState::Alive;
     if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap)
         call.members = members;
-    return hooks::given_for(call, spec, caller);
+    return make_invocation(call, spec, caller);
 }
 
-void Hooking::test(const std::string& name,
-                   const std::function<void(const Result<hooks::HookTest>&)>& done) {
+void Dispatcher::test(const std::string& name,
+                      const std::function<void(const Result<HookTest>&)>& done) {
     const auto found = hooks_.find(name);
     if (found == hooks_.end())
         return done(Error{"there is no hook " + name + " (see `muster hooks list`)"});
     const Spec& spec = *found->second.spec;
-    const hooks::Caller caller = surroundings_.caller();
-    const Duration timeout = std::min(spec.timeout, test_patience);
-    const auto ended = [done, timeout](const Runs::Ended& end) {
-        done(hooks::HookTest{end.end.status, why_of(end, timeout), end.end.output});
+    const Caller caller = deps_.caller();
+    const Duration timeout = std::min(spec.timeout, max_test_timeout);
+    const auto on_done = [done, timeout](const ProcessPool::Completion& result) {
+        done(HookTest{result.end.status, failure_reason(result, timeout), result.end.output});
     };
-    if (const auto error = run(spec, made_up(spec, caller), timeout, ended))
+    if (const auto error = run(spec, make_test_invocation(spec, caller), timeout, on_done))
         done(Error{"hook " + name + " cannot be started: " + error->text});
-    surroundings_.changed();
+    deps_.on_deadline_changed();
 }
 
-void Hooking::replay(const std::string& hook, std::uint64_t seq) {
-    journaling_.conclude({.hook = hook,
-                          .seq = seq,
-                          .what = journal::Outcome::What::Revived,
-                          .at_ns = moment().wall_ns});
-    journaling_.flush(clock_.now());
-    surroundings_.changed();
+void Dispatcher::replay(const std::string& hook, std::uint64_t seq) {
+    journal_.record_outcome({.hook = hook,
+                             .seq = seq,
+                             .type = history::DeliveryOutcome::Type::Replayed,
+                             .at_ns = timestamp().wall_ns});
+    journal_.flush(clock_.now());
+    deps_.on_deadline_changed();
 }
 
-void Hooking::drop(const std::string& hook, std::uint64_t seq) {
-    desk_.drop(hook, seq);
-    journaling_.conclude({.hook = hook,
-                          .seq = seq,
-                          .what = journal::Outcome::What::Dropped,
-                          .at_ns = moment().wall_ns});
-    journaling_.flush(clock_.now());
-    surroundings_.changed();
+void Dispatcher::drop(const std::string& hook, std::uint64_t seq) {
+    scheduler_.drop(hook, seq);
+    journal_.record_outcome({.hook = hook,
+                             .seq = seq,
+                             .type = history::DeliveryOutcome::Type::Dropped,
+                             .at_ns = timestamp().wall_ns});
+    journal_.flush(clock_.now());
+    deps_.on_deadline_changed();
 }
 
-}  // namespace muster
+}  // namespace muster::hooks

@@ -23,97 +23,95 @@
 #include "agent/hooks/runner/process_pool.h"
 #include "agent/hooks/scheduler.h"
 #include "agent/hooks/spec.h"
+#include "agent/journal/journal.h"
 #include "agent/os/clock.h"
 #include "swim/base/notice.h"
 #include "swim/base/result.h"
-#include "agent/journal/journal.h"
 
-namespace muster {
+namespace muster::hooks {
 
-class Hooking {
+class Dispatcher {
 public:
     // Callbacks into the agent.
-    struct Surroundings {
-        std::function<hooks::Caller()> caller;
-        std::function<hooks::Conditions()> conditions;
-        std::function<history::View()> members;
+    struct Dependencies {
+        std::function<Caller()> caller;
+        std::function<Conditions()> conditions;
+        std::function<history::MemberSnapshot()> members;
         std::function<std::optional<Error>(cluster::QueryHandle, const Bytes&)> respond;
-        std::function<void(Notice::Level level, const std::string& text)> say;
-        std::function<void()> changed;  // next_deadline() may have changed
+        std::function<void(Notice::Level level, const std::string& text)> log;
+        std::function<void()> on_deadline_changed;  // next_deadline() may have changed
     };
-    Hooking(net::Clock& clock, Journaling& journaling, Surroundings surroundings,
-            std::uint64_t seed);
-    ~Hooking();
+    Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);
+    ~Dispatcher();
 
     // Configures the hooks and loads their pending deliveries. An error is fatal to startup. Call
     // once, after the journal is open.
-    std::optional<Error> open(const std::vector<hooks::Spec>& specs);
+    std::optional<Error> open(const std::vector<Spec>& specs);
     // Replaces the set of hooks. Nothing is run again, and the pending deliveries of removed hooks
     // are discarded. If a regex is invalid, returns an error and changes nothing.
-    std::optional<Error> configure(const std::vector<hooks::Spec>& specs);
+    std::optional<Error> configure(const std::vector<Spec>& specs);
     // Returns a human-readable description of each change that configure() would make.
-    std::vector<std::string> changes(const std::vector<hooks::Spec>& specs) const;
+    std::vector<std::string> describe_changes(const std::vector<Spec>& specs) const;
     // Call on_readable() when this descriptor is readable.
-    int descriptor() const { return runs_.descriptor(); }
-    void serve();
-    void turn(TimePoint now);
+    int descriptor() const { return processes_.descriptor(); }
+    void on_readable();
+    void tick(TimePoint now);
     TimePoint next_deadline() const;
     // Returns true if a hook is running or about to run.
     bool is_busy() const;
     // Stops waiting for batches to fill. Call when the agent is shutting down.
-    void hurry();
+    void stop_batching();
     // Stops starting hooks. The destructor kills those still running, and they run again after the
     // next start.
     void finish();
 
     // Runs the hooks that match `query` and sends their output as the response.
-    void hear(const cluster::HeardQuery& query);
+    void handle_query(const cluster::IncomingQuery& query);
 
     // ---- operator commands ----
-    std::vector<hooks::HookStatus> status() const;
-    const std::vector<hooks::Spec>& specs() const { return specs_; }
+    std::vector<HookStatus> status() const;
+    const std::vector<Spec>& specs() const { return specs_; }
     // Runs a hook once with a synthetic event, ignoring its filters and limits.
-    void test(const std::string& name,
-              const std::function<void(const Result<hooks::HookTest>&)>& done);
+    void test(const std::string& name, const std::function<void(const Result<HookTest>&)>& done);
     // replay() queues a dead letter again. drop() discards a dead letter or a pending delivery.
     void replay(const std::string& hook, std::uint64_t seq);
     void drop(const std::string& hook, std::uint64_t seq);
 
 private:
     struct Hook {
-        std::shared_ptr<const hooks::Spec> spec;
-        hooks::Filter filter;
-        std::size_t answering = 0;
-        bool has_said_unwanted = false;
+        std::shared_ptr<const Spec> spec;
+        Filter filter;
+        std::size_t running_queries = 0;
+        bool logged_unmatched = false;
     };
     void load();
-    void loaded(const std::vector<journal::Delivery>& waiting);
-    void put(const journal::Put& what);
-    void take(hooks::Desk::Turn turn);
-    void begin_next();
-    std::vector<history::Change> still_wanted(const hooks::Desk::Start& start,
-                                              std::vector<history::Change> changes);
-    void call(const hooks::Desk::Start& start, std::vector<history::Change> changes);
-    void ended(hooks::Desk::RunId run, const hooks::RunEnd& end);
-    hooks::Given made_up(const hooks::Spec& spec, const hooks::Caller& caller) const;
-    std::optional<Error> run(const hooks::Spec& spec, hooks::Given given, Duration timeout,
-                             hooks::Runs::Done done);
-    hooks::Desk::Moment moment() const;
+    void on_loaded(const std::vector<history::Delivery>& waiting);
+    void on_journal_write(const history::AppendResult& written);
+    void apply(Scheduler::Actions actions);
+    void start_pending();
+    std::vector<history::Change> filter_changes(const Scheduler::Start& start,
+                                                std::vector<history::Change> changes);
+    void invoke(const Scheduler::Start& start, std::vector<history::Change> changes);
+    void on_run_finished(Scheduler::RunId run, const RunResult& result);
+    Invocation make_test_invocation(const Spec& spec, const Caller& caller) const;
+    std::optional<Error> run(const Spec& spec, Invocation invocation, Duration timeout,
+                             ProcessPool::Done done);
+    Scheduler::Timestamp timestamp() const;
 
-    net::Clock& clock_;
-    Journaling& journaling_;
-    const Surroundings surroundings_;
-    hooks::Desk desk_;
-    hooks::Runs runs_;
-    std::deque<hooks::Desk::Start> starts_;  // runs whose changes are not yet read
-    std::size_t reading_ = 0;
-    bool beginning_ = false;
-    std::vector<hooks::Spec> specs_;
+    os::Clock& clock_;
+    journal::Journal& journal_;
+    const Dependencies deps_;
+    Scheduler scheduler_;
+    ProcessPool processes_;
+    std::deque<Scheduler::Start> starts_;  // runs whose changes are not yet read
+    std::size_t pending_reads_ = 0;
+    bool starting_ = false;
+    std::vector<Spec> specs_;
     std::map<std::string, Hook> hooks_;
-    enum class Loading : std::uint8_t { Wanted, Asked, Done } loading_ = Loading::Wanted;
-    std::vector<journal::Delivery> early_;
+    enum class Loading : std::uint8_t { Needed, InProgress, Done } loading_ = Loading::Needed;
+    std::vector<history::Delivery> written_while_loading_;
     std::string journal_id_;
     bool finished_ = false;
 };
 
-}  // namespace muster
+}  // namespace muster::hooks

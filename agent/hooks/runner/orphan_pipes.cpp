@@ -14,19 +14,19 @@ namespace muster::hooks {
 
 namespace {
 
-constexpr std::size_t a_full_pipe = std::size_t{64} * 1024;
-constexpr Duration rest = std::chrono::milliseconds(100);
+constexpr std::size_t pipe_capacity = std::size_t{64} * 1024;
+constexpr Duration read_interval = std::chrono::milliseconds(100);
 
 }  // namespace
 
-std::optional<Error> Leftovers::open() {
-    epoll_ = process::Descriptor(epoll_create1(EPOLL_CLOEXEC));
+std::optional<Error> OrphanPipes::open() {
+    epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC));
     if (!epoll_)
         return Error{"cannot wait for what hooks leave behind: " + errno_text(errno)};
     return std::nullopt;
 }
 
-void Leftovers::watch(const Output& output, bool watched) const {
+void OrphanPipes::watch(const Output& output, bool watched) const {
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.fd = output.pipe.get();
@@ -34,14 +34,14 @@ void Leftovers::watch(const Output& output, bool watched) const {
                     &event);
 }
 
-void Leftovers::add(process::Descriptor output) {
-    if (outputs_.size() == most)
+void OrphanPipes::add(os::Descriptor output) {
+    if (outputs_.size() == max_pipes)
         outputs_.pop_front();  // closing also removes it from the epoll set
     outputs_.push_back({std::move(output)});
     watch(outputs_.back(), true);
 }
 
-void Leftovers::serve(TimePoint now) {
+void OrphanPipes::on_readable(TimePoint now) {
     epoll_event events[16];
     const int count = epoll_wait(epoll_.get(), events, 16, 0);
     for (int i = 0; i < count; ++i) {
@@ -51,24 +51,24 @@ void Leftovers::serve(TimePoint now) {
                          [ready](const Output& each) { return each.pipe.get() == ready; });
         if (output == outputs_.end())
             continue;
-        char unwanted[a_full_pipe];
-        const ssize_t size = read(ready, unwanted, sizeof unwanted);
+        char discarded[pipe_capacity];
+        const ssize_t size = read(ready, discarded, sizeof discarded);
         if (size == 0) {
             outputs_.erase(output);
         } else if (size > 0) {
             watch(*output, false);
-            output->rests = true;
-            rests_until_ = std::min(rests_until_, now + rest);
+            output->paused = true;
+            resume_at_ = std::min(resume_at_, now + read_interval);
         }
     }
 }
 
-void Leftovers::turn(TimePoint now) {
-    if (now < rests_until_)
+void OrphanPipes::tick(TimePoint now) {
+    if (now < resume_at_)
         return;
-    rests_until_ = never;
+    resume_at_ = never;
     for (Output& output : outputs_) {
-        if (std::exchange(output.rests, false))
+        if (std::exchange(output.paused, false))
             watch(output, true);
     }
 }

@@ -15,7 +15,7 @@
 
 namespace muster::hooks {
 
-class Leftovers {
+class OrphanPipes {
 public:
     // Call once, before any other method.
     std::optional<Error> open();
@@ -23,24 +23,24 @@ public:
     int descriptor() const { return epoll_.get(); }
 
     // Takes the non-blocking read end of a pipe. At max_pipes, the oldest pipe is closed.
-    void add(process::Descriptor output);
-    void serve(TimePoint now);
-    void turn(TimePoint now);
+    void add(os::Descriptor output);
+    void on_readable(TimePoint now);
+    void tick(TimePoint now);
     // Returns when paused pipes are watched again.
-    TimePoint next_deadline() const { return rests_until_; }
+    TimePoint next_deadline() const { return resume_at_; }
 
-    static constexpr std::size_t most = 64;
+    static constexpr std::size_t max_pipes = 64;
 
 private:
     struct Output {
-        process::Descriptor pipe;
-        bool rests = false;
+        os::Descriptor pipe;
+        bool paused = false;
     };
     void watch(const Output& output, bool watched) const;
 
-    process::Descriptor epoll_;
+    os::Descriptor epoll_;
     std::deque<Output> outputs_;
-    TimePoint rests_until_ = never;
+    TimePoint resume_at_ = never;
 };
 
 }  // namespace muster::hooks

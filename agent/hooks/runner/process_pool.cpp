@@ -16,11 +16,11 @@ namespace muster::hooks {
 
 namespace {
 
-constexpr std::uint64_t of_leftovers = 0;  // run ids start at 1
+constexpr std::uint64_t orphan_pipes_id = 0;  // run ids start at 1
 
 }  // namespace
 
-Runs::~Runs() {
+ProcessPool::~ProcessPool() {
     // Child does not kill a group whose leader has already exited, so do it here.
     for (const auto& [id, run] : running_) {
         if (run.end)
@@ -31,35 +31,35 @@ Runs::~Runs() {
         close(epoll_);
 }
 
-std::optional<Error> Runs::open() {
+std::optional<Error> ProcessPool::open() {
     epoll_ = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_ < 0)
         return Error{"cannot wait for hooks: " + errno_text(errno)};
-    if (std::optional<Error> error = leftovers_.open())
+    if (std::optional<Error> error = orphan_pipes_.open())
         return error;
     epoll_event event{};
     event.events = EPOLLIN;
-    event.data.u64 = of_leftovers;
-    (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, leftovers_.descriptor(), &event);
+    event.data.u64 = orphan_pipes_id;
+    (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, orphan_pipes_.descriptor(), &event);
     return std::nullopt;
 }
 
-void Runs::watch(std::uint64_t id, const Run& run) const {
-    for (const int wanted : run.child.descriptors()) {
+void ProcessPool::watch(std::uint64_t id, const Run& run) const {
+    for (const int fd : run.child.descriptors()) {
         epoll_event event{};
         event.events = EPOLLIN;
         event.data.u64 = id;
-        (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, wanted, &event);
+        (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event);
     }
 }
 
-void Runs::forget(const Run& run) const {
-    for (const int wanted : run.child.descriptors())
-        (void)epoll_ctl(epoll_, EPOLL_CTL_DEL, wanted, nullptr);
+void ProcessPool::unwatch(const Run& run) const {
+    for (const int fd : run.child.descriptors())
+        (void)epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
 }
 
-std::optional<Error> Runs::start(const process::Command& command, TimePoint now, Duration timeout,
-                                 Done done) {
+std::optional<Error> ProcessPool::start(const process::Command& command, TimePoint now,
+                                        Duration timeout, Done done) {
     Result<process::Child> child = process::Child::start(command);
     if (!child)
         return child.error();
@@ -72,7 +72,7 @@ std::optional<Error> Runs::start(const process::Command& command, TimePoint now,
     return std::nullopt;
 }
 
-void Runs::serve(TimePoint now) {
+void ProcessPool::on_readable(TimePoint now) {
     epoll_event events[16];
     const int count = epoll_wait(epoll_, events, 16, 0);
     std::set<std::uint64_t> ready;
@@ -80,35 +80,35 @@ void Runs::serve(TimePoint now) {
         const std::uint64_t id = events[i].data.u64;  // copied because the field is unaligned
         ready.insert(id);
     }
-    if (ready.count(of_leftovers) != 0)
-        leftovers_.serve(now);
+    if (ready.count(orphan_pipes_id) != 0)
+        orphan_pipes_.on_readable(now);
     for (const std::uint64_t id : ready) {
         const auto found = running_.find(id);
         if (found == running_.end())
             continue;
         Run& run = found->second;
-        forget(run);
-        run.end = run.child.serve();
+        unwatch(run);
+        run.end = run.child.process_events();
         if (!run.end)
             watch(id, run);
-        else if (!run.timed_out || run.killed || !run.child.has_left_others())
+        else if (!run.timed_out || run.killed || !run.child.has_orphans())
             finish(found);
     }
 }
 
-void Runs::finish(std::map<std::uint64_t, Run>::iterator run) {
-    Run ended = std::move(run->second);
+void ProcessPool::finish(std::map<std::uint64_t, Run>::iterator run) {
+    Run finished = std::move(run->second);
     running_.erase(run);
     // After a timeout, no process of the group may survive.
-    if (ended.timed_out)
-        ended.child.signal(SIGKILL);
-    else if (process::Descriptor output = ended.child.take_output())
-        leftovers_.add(std::move(output));
-    ended.done({*ended.end, ended.timed_out});
+    if (finished.timed_out)
+        finished.child.signal(SIGKILL);
+    else if (os::Descriptor output = finished.child.take_output())
+        orphan_pipes_.add(std::move(output));
+    finished.done({*finished.end, finished.timed_out});
 }
 
-void Runs::turn(TimePoint now) {
-    leftovers_.turn(now);
+void ProcessPool::tick(TimePoint now) {
+    orphan_pipes_.tick(now);
     std::vector<std::uint64_t> due;
     for (const auto& [id, run] : running_) {
         if (now >= run.deadline)
@@ -130,12 +130,12 @@ void Runs::turn(TimePoint now) {
         if (!run.timed_out)
             run.child.signal(SIGCONT);
         run.timed_out = true;
-        run.deadline = now + grace;
+        run.deadline = now + grace_period;
     }
 }
 
-TimePoint Runs::next_deadline() const {
-    TimePoint next = leftovers_.next_deadline();
+TimePoint ProcessPool::next_deadline() const {
+    TimePoint next = orphan_pipes_.next_deadline();
     for (const auto& [id, run] : running_)
         next = std::min(next, run.deadline);
     return next;

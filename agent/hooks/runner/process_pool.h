@@ -18,19 +18,19 @@
 
 namespace muster::hooks {
 
-class Runs {
+class ProcessPool {
 public:
-    struct Ended {
-        process::End end;
+    struct Completion {
+        process::ExitResult end;
         bool timed_out = false;
     };
-    using Done = std::function<void(const Ended&)>;
+    using Done = std::function<void(const Completion&)>;
 
-    Runs() = default;
+    ProcessPool() = default;
     // Kills the running processes without calling their `done` callbacks.
-    ~Runs();
-    Runs(const Runs&) = delete;
-    Runs& operator=(const Runs&) = delete;
+    ~ProcessPool();
+    ProcessPool(const ProcessPool&) = delete;
+    ProcessPool& operator=(const ProcessPool&) = delete;
 
     // Call once, before start().
     std::optional<Error> open();
@@ -40,14 +40,14 @@ public:
     // tick().
     std::optional<Error> start(const process::Command& command, TimePoint now, Duration timeout,
                                Done done);
-    void serve(TimePoint now);
+    void on_readable(TimePoint now);
     // Sends SIGTERM to each process group that has timed out, and SIGKILL after the grace period.
     // The whole group gets the grace period, even if its leader exits at once.
-    void turn(TimePoint now);
+    void tick(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t count() const { return running_.size(); }
 
-    static constexpr Duration grace = std::chrono::seconds(2);
+    static constexpr Duration grace_period = std::chrono::seconds(2);
 
 private:
     struct Run {
@@ -57,16 +57,16 @@ private:
         bool timed_out = false;
         bool killed = false;
         // Set when the leader has exited but the rest of its group has not.
-        std::optional<process::End> end = {};
+        std::optional<process::ExitResult> end = {};
     };
     void finish(std::map<std::uint64_t, Run>::iterator run);
     void watch(std::uint64_t id, const Run& run) const;
-    void forget(const Run& run) const;
+    void unwatch(const Run& run) const;
 
     int epoll_ = -1;
     std::map<std::uint64_t, Run> running_;
     std::uint64_t last_id_ = 0;
-    Leftovers leftovers_;
+    OrphanPipes orphan_pipes_;
 };
 
 }  // namespace muster::hooks

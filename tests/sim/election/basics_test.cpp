@@ -28,10 +28,10 @@ TEST_CASE("voters elect one leader, and keep it while nothing happens") {
     cluster.world.run_for(5s);
     REQUIRE(cluster.world.leader().has_value());
     const HostId leader = *cluster.world.leader();
-    const Term term = cluster.world[leader].election->tenure_term();
+    const Term term = cluster.world[leader].election->lease_term();
     cluster.world.run_for(60s);
     CHECK(cluster.world.leader() == leader);
-    CHECK(cluster.world[leader].election->tenure_term() == term);
+    CHECK(cluster.world[leader].election->lease_term() == term);
     CHECK_THAT(cluster.invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 

@@ -71,7 +71,7 @@ public:
             record.voters.push_back({std::string(1, static_cast<char>('a' + i)), VoterId{i + 1}});
         }
         for (const Voter& voter : record.voters) {
-            State state;
+            HardState state;
             state.name = voter.name;
             state.id = voter.id;
             state.term = 1;
@@ -125,7 +125,7 @@ private:
         config.name = std::string(1, static_cast<char>('a' + who));
         config.candidate = true;
         config.timing = {lease_ms, 0, 0};
-        const Found found = choose(seat.slots[0], seat.slots[1], config.name);
+        const LoadedState found = choose_slot(seat.slots[0], seat.slots[1], config.name);
         seat.election.emplace(config, found, clock(scene), Random(1));
         give(scene, who,
              [](Election& election, TimePoint now, Output& out) { election.start(now, out); });
@@ -147,7 +147,7 @@ private:
             if (seat.election) {
                 digest.add(seat.election->digest(clock(scene)));
             } else {
-                digest.add(choose(seat.slots[0], seat.slots[1], "").complaint);
+                digest.add(choose_slot(seat.slots[0], seat.slots[1], "").problem);
                 digest.add(decode_slot(seat.slots[0])->state);
             }
         }
@@ -183,18 +183,18 @@ private:
             }
             const Election& election = *seat.election;
             acting += election.is_leader(clock(scene)) ? 1U : 0U;
-            if (const Term term = election.tenure_term(); term != 0) {
+            if (const Term term = election.lease_term(); term != 0) {
                 const auto [leader, first] = scene.leaders.emplace(term, election.state().id);
                 tenures_ += first ? 1U : 0U;
                 if (leader->second != election.state().id) {
                     broken_ = "I1: two leaders of term " + std::to_string(term);
                 }
-                const Key committed = election.tenure()->committed;
+                const Key committed = election.lease()->committed;
                 if (committed != Key{} && committed.term != term) {
                     broken_ = "I2: a record of an older term was committed by counting";
                 }
             }
-            const State& disk = election.stored_state();
+            const HardState& disk = election.stored_state();
             if (election.state().term < disk.term || election.state().key() < disk.key()) {
                 broken_ = "I3: a voter went back";
             }
@@ -248,7 +248,7 @@ private:
         }
         if (seat.election->next_deadline() <= clock(scene)) {
             Scene next = scene;
-            const bool stands = seat.election->tenure_term() == 0;
+            const bool stands = seat.election->lease_term() == 0;
             next.campaigns += stands ? 1U : 0U;
             give(next, who,
                  [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });

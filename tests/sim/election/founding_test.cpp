@@ -101,7 +101,7 @@ TEST_CASE("I6: a majority that hears its leader keeps it, whatever the others do
             world.run_for(100ms);
         }
         const HostId leader = *world.leader();
-        const Term term = world[leader].election->tenure_term();
+        const Term term = world[leader].election->lease_term();
         const HostId outer[] = {(leader + 1) % 5, (leader + 2) % 5};
         for (unsigned turn = 0; turn < 100; ++turn) {
             const HostId victim = outer[random.below(std::uint64_t{2})];
@@ -127,7 +127,7 @@ TEST_CASE("I6: a majority that hears its leader keeps it, whatever the others do
             world.run_for(random.below(Duration(2s)));
         }
         CHECK(world.leads(leader));
-        CHECK(world[leader].election->tenure_term() == term);
+        CHECK(world[leader].election->lease_term() == term);
         CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
     }
 }

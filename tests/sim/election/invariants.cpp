@@ -15,7 +15,8 @@ Invariants::Invariants(World& world) : world_(world) {
     };
     world_.delivering = [this](HostId host, const Message& message) {
         if (const auto* append = std::get_if<Append>(&message.body)) {
-            asked_[{host, message.head.from, message.head.term, append->seq}] = append->promise_ms;
+            asked_[{host, message.header.from, message.header.term, append->seq}] =
+                append->promise_ms;
         }
     };
     world_.holding = [this](HostId host, const Runner& runner) { look_at_holder(host, runner); };
@@ -43,9 +44,9 @@ void Invariants::look(HostId host) {
 
 // I3
 void Invariants::look_at_state(HostId host, const Election& election) {
-    const State& state = election.state();
+    const HardState& state = election.state();
     Known& known = known_[state.id];
-    const State& floor = known.life == world_[host].life ? known.memory : known.acknowledged;
+    const HardState& floor = known.life == world_[host].life ? known.memory : known.acknowledged;
     if (state.term < floor.term || state.key() < floor.key() ||
         state.longest_promise_ms < floor.longest_promise_ms ||
         (state.term == floor.term && floor.voted_for != no_voter &&
@@ -61,7 +62,7 @@ void Invariants::look_at_state(HostId host, const Election& election) {
     }
     known.life = world_[host].life;
     keys_.resize(std::max(keys_.size(), host + 1));
-    if (state.record && election.tenure_term() != 0 && state.key().term == state.term &&
+    if (state.record && election.lease_term() != 0 && state.key().term == state.term &&
         state.key() != keys_[host]) {
         clusters_[state.record->cluster].parents[state.key()] = keys_[host];
     }
@@ -70,18 +71,18 @@ void Invariants::look_at_state(HostId host, const Election& election) {
 
 // I1, and what leaders report as committed
 void Invariants::look_at_leader(HostId host, const Election& election) {
-    if (election.tenure_term() == 0) {
+    if (election.lease_term() == 0) {
         return;
     }
-    const State& state = election.state();
+    const HardState& state = election.state();
     History& history = clusters_[state.record->cluster];
-    const auto [leader, first] = history.leaders.emplace(election.tenure_term(), state.id);
+    const auto [leader, first] = history.leaders.emplace(election.lease_term(), state.id);
     tenures_ += first ? 1 : 0;
     if (leader->second != state.id) {
-        complain("I1", "two leaders of term " + std::to_string(election.tenure_term()) + ", " +
+        complain("I1", "two leaders of term " + std::to_string(election.lease_term()) + ", " +
                            world_[host].name + " is one");
     }
-    const Key committed = election.tenure()->committed;
+    const Key committed = election.lease()->committed;
     if (committed != Key{} && committed == state.key() && history.committed.count(committed) == 0) {
         look_at_commit(history, *state.record);
     }
@@ -134,7 +135,7 @@ void Invariants::look_for_overlap() {
         const Host& host = world_[id];
         const TimePoint now = host.clock.at(world_.now());
         if (host.election && host.election->is_leader(now)) {
-            act(id, host.election->state().record->cluster, host.election->tenure_term(), "lease");
+            act(id, host.election->state().record->cluster, host.election->lease_term(), "lease");
         }
         if (host.runner && host.runner->term != 0 && now < host.runner->end) {
             act(id, host.runner->cluster, host.runner->term, "holder");
@@ -162,24 +163,24 @@ void Invariants::look_at_holder(HostId host, const Runner& runner) {
 
 // I7
 void Invariants::look_at_message(HostId host, const Message& message) {
-    const State& disk = world_.on_disk(host);
+    const HardState& disk = world_.on_disk(host);
     const auto late = [&](const char* what) {
         complain("I7", world_[host].name + " sent " + what + " that is not on its disk");
     };
     if (const auto* vote = std::get_if<VoteAnswer>(&message.body);
         vote != nullptr && vote->granted) {
-        if (disk.term != message.head.term || disk.voted_for != message.head.to) {
+        if (disk.term != message.header.term || disk.voted_for != message.header.to) {
             late("a vote");
         }
     } else if (std::get_if<Vote>(&message.body) != nullptr) {
-        if (disk.term != message.head.term || disk.voted_for != message.head.from) {
+        if (disk.term != message.header.term || disk.voted_for != message.header.from) {
             late("a candidacy");
         }
     } else if (const auto* answer = std::get_if<AppendAnswer>(&message.body); answer != nullptr) {
-        const auto asked = asked_.find({host, message.head.to, message.head.term, answer->seq});
+        const auto asked = asked_.find({host, message.header.to, message.header.term, answer->seq});
         const std::uint32_t promised =
             answer->promised && asked != asked_.end() ? asked->second : 0;
-        if (disk.term != message.head.term || disk.key() < answer->key ||
+        if (disk.term != message.header.term || disk.key() < answer->key ||
             disk.longest_promise_ms < promised) {
             late("an acceptance");
         }

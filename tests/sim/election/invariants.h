@@ -36,8 +36,8 @@ public:
 
 private:
     struct Known {  // of one voter id
-        State memory;
-        State acknowledged;
+        HardState memory;
+        HardState acknowledged;
         unsigned life = 0;
     };
     struct History {  // of one cluster

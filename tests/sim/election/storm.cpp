@@ -148,9 +148,9 @@ void Storm::aim(HostId host) {
         return;
     }
     const Election& election = *world_[host].election;
-    const bool busy = election.tenure_term() != 0 ||
+    const bool busy = election.lease_term() != 0 ||
                       election.campaign().phase() == Campaign::Phase::Voting ||
-                      election.campaign().phase() == Campaign::Phase::Standing;
+                      election.campaign().phase() == Campaign::Phase::StoringVote;
     const Key mark{election.state().term, election.state().key().index};
     if (!busy || seen_[host] == mark) {
         return;
@@ -192,7 +192,7 @@ void Storm::calm() {
         const auto rho = static_cast<std::int64_t>(weather_.world.timing.drift_ppm);
         host.clock.set_rate(world_.now(), random_.chance(0.5) ? rho : -rho);
         world_.resume(id);
-        if (world_.up(id) && world_[id].election->mute()) {
+        if (world_.up(id) && world_[id].election->write_failed()) {
             world_.crash(id);
         }
         if (!world_.up(id)) {
@@ -331,13 +331,13 @@ void Storm::give_up() {
     if (!leader) {
         return;
     }
-    Departure departure;
+    Resignation departure;
     if (random_.chance(0.7)) {
         const Record& record = *world_[*leader].election->state().record;
         departure.target = record.voters[random_.below(record.voters.size())].id;
     }
     world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
-        election.give_up(now, departure, out);
+        election.resign(now, departure, out);
     });
 }
 
@@ -368,7 +368,7 @@ bool Storm::can_lose_a_disk() const {
         }
         return whole > set.size() / 2 + 1;
     };
-    return spared(record->voters) && spared(record->before());
+    return spared(record->voters) && spared(record->previous_voters());
 }
 
 void Storm::wipe() {
@@ -388,7 +388,7 @@ void Storm::change_voters() {
     const Record& record = *world_[*leader].election->state().record;
     Change change;
     const Host& other = world_[random_.below(world_.hosts().size())];
-    const State& state = other.disk.held;
+    const HardState& state = other.disk.held;
     if (random_.chance(0.2)) {
         const std::uint32_t lease = weather_.world.timing.lease_ms;
         change.lease_ms = random_.chance(0.5) ? lease : lease * 2;

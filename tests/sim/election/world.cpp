@@ -63,7 +63,7 @@ void World::found(const std::vector<HostId>& members, std::uint8_t target) {
             {hosts_[member].name, VoterId{random_.next() | 1U}, hosts_[member].config.priority});
     }
     for (std::size_t i = 0; i < members.size(); ++i) {
-        State state;
+        HardState state;
         state.name = record.voters[i].name;
         state.id = record.voters[i].id;
         state.term = 1;
@@ -82,16 +82,17 @@ void World::boot(HostId id) {
     host.backlog.clear();
     host.disk.running.reset();
     const TimePoint start = local(id);
-    host.election.emplace(host.config, choose(host.disk.slots[0], host.disk.slots[1], host.name),
-                          start, random_.split());
+    host.election.emplace(host.config,
+                          choose_slot(host.disk.slots[0], host.disk.slots[1], host.name), start,
+                          random_.split());
     host.election->start(start, host.out);
     perform(id);
 }
 
 void World::reread(HostId id) {
     Disk& disk = hosts_[id].disk;
-    Found found = choose(disk.slots[0], disk.slots[1], hosts_[id].name);
-    disk.held = found.slot ? std::move(found.slot->state) : State{};
+    LoadedState found = choose_slot(disk.slots[0], disk.slots[1], hosts_[id].name);
+    disk.held = found.slot ? std::move(found.slot->state) : HardState{};
 }
 
 // ---- faults ----
@@ -158,7 +159,7 @@ void World::wipe(HostId id) {
     disk.slots[0].assign(slot_size, '\0');
     disk.slots[1].assign(slot_size, '\0');
     disk.acknowledged.clear();
-    disk.held = State{};
+    disk.held = HardState{};
 }
 
 // ---- time ----
@@ -357,7 +358,7 @@ void World::gossip() {
         Host& host = hosts_[id];
         if (host.election) {
             host.seen.name = host.name;
-            host.seen.mark = host.election->mark();
+            host.seen.tag = host.election->candidate_tag();
         }
         host.seen.alive = up(id);
     }
@@ -366,12 +367,12 @@ void World::gossip() {
             if (other.seen.name.empty()) {
                 continue;
             }
-            Seen seen = other.seen;
+            MemberHint seen = other.seen;
             seen.alive = seen.alive != random_.chance(options_.lies);
             input(id, [&](Election& election, TimePoint now, Output& out) {
-                election.set_wall(static_cast<std::uint64_t>(now_.count() / 1000000000));
-                election.saw(now, seen, out);
-                election.joined(now, out);
+                election.set_wall_clock(static_cast<std::uint64_t>(now_.count() / 1000000000));
+                election.update_member(now, seen, out);
+                election.set_joined(now, out);
             });
         }
     }
@@ -402,7 +403,7 @@ void World::run_runner(HostId id) {
         return;
     }
     Output out;
-    const Term term = host.election->tenure_term();
+    const Term term = host.election->lease_term();
     const auto lease = host.election->hold(local(id), runner.holder, runner.name, out);
     if (lease) {
         runner.term = term;
@@ -417,7 +418,8 @@ void World::run_runner(HostId id) {
     }
     perform(id);
     if (!over && host.election) {
-        at_host(id, now_ + renewal(options_.timing.lease_ms) / 2, [this, id] { run_runner(id); });
+        at_host(id, now_ + renewal_interval(options_.timing.lease_ms) / 2,
+                [this, id] { run_runner(id); });
     }
 }
 

@@ -58,7 +58,7 @@ struct Disk {
     Bytes slots[2];
     Duration latency = 2ms;
     bool failing = false;
-    State held;  // what would be found at a start: the slots, decoded
+    HardState held;  // what would be found at a start: the slots, decoded
     // The write that is running: which slots it has reached so far is drawn at a crash.
     std::optional<Write> running;
     Bytes acknowledged;  // the last slot whose ticket was reported
@@ -83,7 +83,7 @@ struct Host {
     Disk disk;
     std::optional<Election> election;  // none: down
     bool paused = false;
-    Seen seen;          // what gossip last heard of it
+    MemberHint seen;    // what gossip last heard of it
     unsigned life = 0;  // raised by each start: what was on its way to the former one is void
     std::vector<std::function<void()>> backlog;
     Moment tick_at = Moment::max();
@@ -141,7 +141,7 @@ public:
     TimePoint local(HostId host) const { return hosts_[host].clock.at(now_); }
     bool leads(HostId id) const;
     std::optional<HostId> leader() const;
-    const State& on_disk(HostId host) const { return hosts_[host].disk.held; }
+    const HardState& on_disk(HostId host) const { return hosts_[host].disk.held; }
     Random& random() { return random_; }
     Network& network() { return network_; }
     const WorldOptions& options() const { return options_; }

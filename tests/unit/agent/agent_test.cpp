@@ -219,9 +219,9 @@ TEST_CASE("a ping is answered, with the label on both ways") {
     f.agent->run();
     const Bytes answer = neighbour.receive();
     const swim::Opened opened = swim::open_label(answer, "blue");
-    REQUIRE_FALSE(opened.fault);
+    REQUIRE_FALSE(opened.reject_reason);
     swim::PacketReader reader;
-    reader.open(opened.content);
+    reader.decode(opened.content);
     bool acked = false;
     for (const swim::Message& message : reader.messages()) {
         if (const auto* ack = std::get_if<swim::Ack>(&message))
@@ -284,9 +284,9 @@ TEST_CASE("a ping is answered under the primary key, and one under another is co
     swim::Seal primary;
     primary.set_keys(test::ring_of("a"));
     const swim::Opened opened = primary.open_packet(answer);
-    REQUIRE_FALSE(opened.fault);
+    REQUIRE_FALSE(opened.reject_reason);
     swim::PacketReader reader;
-    reader.open(opened.content);
+    reader.decode(opened.content);
     std::vector<std::uint32_t> acked;
     for (const swim::Message& message : reader.messages()) {
         if (const auto* ack = std::get_if<swim::Ack>(&message))
@@ -347,7 +347,7 @@ TEST_CASE("info tells who we are, where, and what was refused") {
     CHECK(stats["address"]["advertise"] == own);
     CHECK(stats["address"]["advertise_is"] == "the bind address");
     CHECK(stats["serf"]["encrypted"] == "false");
-    CHECK(stats["rejected"].size() == swim::fault_count);
+    CHECK(stats["rejected"].size() == swim::reject_reason_count);
     CHECK(stats.count("event_handlers") == 1);
     CHECK(f.logged("musterd test is n1, bound to " + own + ", advertising " + own));
     f.run([&] { f.agent->stop(0); });

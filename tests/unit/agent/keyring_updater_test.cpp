@@ -32,15 +32,15 @@ struct Fixture {
 
     void start(bool with_file) {
         if (with_file)
-            REQUIRE_FALSE(save_keyring(file, ring));
+            REQUIRE_FALSE(store::save_keyring(file, ring));
         keys.emplace(loop.io, seal, ring, with_file ? file : "");
     }
 
     void ask(KeyAction action, const Bytes& key = {}) {
         keys->perform({++last, action, key},
-                      [this](const cluster::KeyAnswer& answer) { answers.push_back(answer); });
+                      [this](const cluster::KeyResult& answer) { answers.push_back(answer); });
     }
-    cluster::KeyAnswer answer(KeyAction action, const Bytes& key = {}) {
+    cluster::KeyResult answer(KeyAction action, const Bytes& key = {}) {
         const std::size_t before = answers.size();
         ask(action, key);
         // Never within the call.
@@ -49,7 +49,7 @@ struct Fixture {
         return answers.back();
     }
     std::string in_file() const {
-        const Result<swim::Keyring> ring_in_file = load_keyring(file);
+        const Result<swim::Keyring> ring_in_file = store::load_keyring(file);
         return ring_in_file ? order(*ring_in_file) : ring_in_file.error().text;
     }
     // The first byte of the key that packets are sealed with.
@@ -66,9 +66,9 @@ struct Fixture {
     swim::Keyring ring;
     std::string directory;
     std::string file;
-    std::optional<Keys> keys;
+    std::optional<KeyringUpdater> keys;
     std::uint64_t last = 0;
-    std::vector<cluster::KeyAnswer> answers;
+    std::vector<cluster::KeyResult> answers;
 };
 
 Bytes raw(char fill, std::size_t size = 16) {
@@ -96,9 +96,9 @@ TEST_CASE("each request, on a ring of a and b") {
     CAPTURE(after);
     Fixture f("ab");
     f.start(true);
-    const cluster::KeyAnswer answer = f.answer(action, key);
+    const cluster::KeyResult answer = f.answer(action, key);
     CHECK(answer.message == message);
-    CHECK(answer.done == message.empty());
+    CHECK(answer.ok == message.empty());
     CHECK(answer.keys.empty());
     CHECK(order(f.keys->ring()) == after);
     CHECK(f.seals_like(after.substr(0, 1)));
@@ -111,21 +111,21 @@ TEST_CASE("a change that could not outlive the process is none") {
     const auto [action, key] = GENERATE(table<KeyAction, Bytes>({{KeyAction::Install, raw('c')},
                                                                  {KeyAction::Use, raw('b')},
                                                                  {KeyAction::Remove, raw('b')}}));
-    const cluster::KeyAnswer answer = f.answer(action, key);
-    CHECK_FALSE(answer.done);
+    const cluster::KeyResult answer = f.answer(action, key);
+    CHECK_FALSE(answer.ok);
     CHECK_THAT(answer.message, Catch::Contains("this agent has no keyring file"));
     CHECK(order(f.keys->ring()) == "ab");
     CHECK(f.seals_like("a"));
     // What changes nothing is no lie.
-    CHECK(f.answer(KeyAction::Install, raw('b')).done);
-    CHECK(f.answer(KeyAction::Use, raw('a')).done);
+    CHECK(f.answer(KeyAction::Install, raw('b')).ok);
+    CHECK(f.answer(KeyAction::Use, raw('a')).ok);
 }
 
 TEST_CASE("the list is in base64, the primary first") {
     Fixture f("ba");
     f.start(true);
-    const cluster::KeyAnswer answer = f.answer(KeyAction::List);
-    CHECK(answer.done);
+    const cluster::KeyResult answer = f.answer(KeyAction::List);
+    CHECK(answer.ok);
     CHECK(answer.message.empty());
     CHECK(answer.keys ==
           std::vector<std::string>{"YmJiYmJiYmJiYmJiYmJiYg==", "YWFhYWFhYWFhYWFhYWFhYQ=="});
@@ -136,8 +136,8 @@ TEST_CASE("without encryption nothing is changed by request, and the reference's
     f.start(false);
     const KeyAction action =
         GENERATE(KeyAction::Install, KeyAction::Use, KeyAction::Remove, KeyAction::List);
-    const cluster::KeyAnswer answer = f.answer(action, action == KeyAction::List ? "" : raw('a'));
-    CHECK_FALSE(answer.done);
+    const cluster::KeyResult answer = f.answer(action, action == KeyAction::List ? "" : raw('a'));
+    CHECK_FALSE(answer.ok);
     CHECK(answer.message == (action == KeyAction::List
                                  ? "Keyring is empty (encryption not enabled)"
                                  : "No keyring to modify (encryption not enabled)"));
@@ -149,8 +149,8 @@ TEST_CASE("a change that the disk does not take is none") {
     Fixture f("a");
     f.start(true);
     std::filesystem::create_directory(f.file + ".new");
-    const cluster::KeyAnswer answer = f.answer(KeyAction::Install, raw('b'));
-    CHECK_FALSE(answer.done);
+    const cluster::KeyResult answer = f.answer(KeyAction::Install, raw('b'));
+    CHECK_FALSE(answer.ok);
     CHECK(answer.message ==
           "Failed to write keyring file: cannot create " + f.file + ".new: File exists");
     CHECK(order(f.keys->ring()) == "a");
@@ -158,7 +158,7 @@ TEST_CASE("a change that the disk does not take is none") {
 
     // And the next one finds nothing broken.
     std::filesystem::remove(f.file + ".new");
-    CHECK(f.answer(KeyAction::Install, raw('b')).done);
+    CHECK(f.answer(KeyAction::Install, raw('b')).ok);
     CHECK(f.in_file() == "ab");
 }
 
@@ -171,9 +171,9 @@ TEST_CASE("requests at once are done one after the other, and answered in their 
     f.ask(KeyAction::Remove, raw('b'));
     f.ask(KeyAction::List);
     REQUIRE(f.loop.run_until([&] { return f.answers.size() == 5; }));
-    CHECK(f.answers[0].done);
-    CHECK(f.answers[1].done);
-    CHECK(f.answers[2].done);
+    CHECK(f.answers[0].ok);
+    CHECK(f.answers[1].ok);
+    CHECK(f.answers[2].ok);
     CHECK(f.answers[3].message == "Removing the primary key is not allowed");
     CHECK(f.answers[4].keys == std::vector<std::string>{"YmJiYmJiYmJiYmJiYmJiYg=="});
     CHECK(f.in_file() == "b");
@@ -186,9 +186,9 @@ TEST_CASE("a flood of requests is answered, and not kept") {
         f.ask(KeyAction::List);
     REQUIRE(f.loop.run_until([&] { return f.answers.size() == 100; }));
     const auto refused = std::count_if(f.answers.begin(), f.answers.end(),
-                                       [](const auto& answer) { return !answer.done; });
+                                       [](const auto& answer) { return !answer.ok; });
     CHECK(refused == 36);
-    CHECK(f.answer(KeyAction::List).done);
+    CHECK(f.answer(KeyAction::List).ok);
 }
 
 TEST_CASE("an agent that ends in the middle of a change leaves a whole file") {

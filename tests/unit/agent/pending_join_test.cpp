@@ -24,19 +24,19 @@ std::string text(const api::JoinOutcome& outcome) {
 }  // namespace
 
 TEST_CASE("everybody is asked once, and we ourselves are not asked") {
-    const Joining joining({{"h1", {at("10.0.0.1")}, ""},
-                           {"h2", {at("10.0.0.2"), at("10.0.0.3")}, ""},
-                           {"10.0.0.3", {at("10.0.0.3")}, ""}},
-                          is_self);
+    const PendingJoin joining({{"h1", {at("10.0.0.1")}, ""},
+                               {"h2", {at("10.0.0.2"), at("10.0.0.3")}, ""},
+                               {"10.0.0.3", {at("10.0.0.3")}, ""}},
+                              is_self);
     CHECK(joining.peers() == std::vector{at("10.0.0.2"), at("10.0.0.3")});
 }
 
 TEST_CASE("a seed has failed when none of its addresses answered") {
-    const Joining joining({{"h2", {at("10.0.0.2"), at("10.0.0.3")}, ""},
-                           {"10.0.0.4:7946", {at("10.0.0.4")}, ""},
-                           {"h5", {at("10.0.0.5"), at("10.0.0.6")}, ""},
-                           {"h7", {}, "no such host"}},
-                          is_self);
+    const PendingJoin joining({{"h2", {at("10.0.0.2"), at("10.0.0.3")}, ""},
+                               {"10.0.0.4:7946", {at("10.0.0.4")}, ""},
+                               {"h5", {at("10.0.0.5"), at("10.0.0.6")}, ""},
+                               {"h7", {}, "no such host"}},
+                              is_self);
     RequestDone done;
     done.succeeded = 1;
     // The peer as its socket knows it may have another form than the seed's.
@@ -54,16 +54,16 @@ TEST_CASE("a seed has failed when none of its addresses answered") {
 TEST_CASE("that a host is on its own list is no failure, unless nobody else is on it") {
     RequestDone done;
     done.succeeded = 1;
-    const Joining both({{"h1", {at("10.0.0.1")}, ""}, {"h2", {at("10.0.0.2")}, ""}}, is_self);
+    const PendingJoin both({{"h1", {at("10.0.0.1")}, ""}, {"h2", {at("10.0.0.2")}, ""}}, is_self);
     CHECK(text(both.outcome(done)) == "1");
     done.succeeded = 0;
-    const Joining alone({{"h1", {at("10.0.0.1")}, ""}}, is_self);
+    const PendingJoin alone({{"h1", {at("10.0.0.1")}, ""}}, is_self);
     CHECK(alone.peers().empty());
     CHECK(text(alone.outcome(done)) == "0\nh1 -> that is this agent itself");
 }
 
 TEST_CASE("a join that was refused as a whole says so for each seed") {
-    const Joining joining({{"h2", {at("10.0.0.2")}, ""}, {"h7", {}, "no such host"}}, is_self);
+    const PendingJoin joining({{"h2", {at("10.0.0.2")}, ""}, {"h7", {}, "no such host"}}, is_self);
     RequestDone done;
     done.error = "this agent is leaving";
     CHECK(text(joining.outcome(done)) == "0\nh2 -> this agent is leaving\nh7 -> no such host");

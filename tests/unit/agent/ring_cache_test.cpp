@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-ring::SharedMembers set_of(std::size_t count, ring::Function function = {}) {
+ring::SharedMembers set_of(std::size_t count, ring::Placement function = {}) {
     std::vector<ring::Member> members(count);
     for (std::size_t i = 0; i < count; ++i)
         members[i].name = "n" + std::to_string(i);
@@ -45,7 +45,7 @@ struct World {
     std::vector<std::string> said;
     std::thread::id worked_on;
     ring::SharedRing last;
-    RingDesk desk{[this](std::function<void()> call) { asio::post(loop, std::move(call)); }};
+    RingCache desk{[this](std::function<void()> call) { asio::post(loop, std::move(call)); }};
     TimePoint now{1h};
 };
 
@@ -57,7 +57,7 @@ TEST_CASE(
     const ring::SharedMembers set = set_of(20);
     api::RingJob first = world.job(set, "first");
     first.is_quick = true;
-    world.desk.take(std::move(first), world.now);
+    world.desk.submit(std::move(first), world.now);
     CHECK(world.said.empty());
     CHECK(world.desk.memory() == 0);
     world.run_until(1);
@@ -66,12 +66,12 @@ TEST_CASE(
     const ring::SharedRing built = world.last;
     api::RingJob quick = world.job(set, "quick");
     quick.is_quick = true;
-    world.desk.take(std::move(quick), world.now);
+    world.desk.submit(std::move(quick), world.now);
     CHECK(world.said == std::vector<std::string>{"first", "quick"});
     CHECK(world.worked_on == std::this_thread::get_id());
     CHECK(world.last == built);
     // Work that is long has a thread also with its ring there.
-    world.desk.take(world.job(set, "long"), world.now);
+    world.desk.submit(world.job(set, "long"), world.now);
     CHECK(world.said.size() == 2);
     world.run_until(3);
     CHECK(world.last == built);
@@ -80,7 +80,7 @@ TEST_CASE(
 TEST_CASE("jobs are done one after the other, each with its own ring") {
     World world;
     for (std::size_t count = 1; count <= 5; ++count)
-        world.desk.take(world.job(set_of(count), std::to_string(count)), world.now);
+        world.desk.submit(world.job(set_of(count), std::to_string(count)), world.now);
     world.run_until(5);
     CHECK(world.said == std::vector<std::string>{"1", "2", "3", "4", "5"});
     CHECK(world.last->set().members().size() == 5);
@@ -93,7 +93,7 @@ TEST_CASE("what was asked by who has gone is not begun, and not kept") {
     const auto ask = [&world](const std::string& word, const std::shared_ptr<int>& asker) {
         api::RingJob job = world.job(set_of(2), word);
         job.client = asker;
-        world.desk.take(std::move(job), world.now);
+        world.desk.submit(std::move(job), world.now);
     };
     ask("first", client);
     ask("never", gone);
@@ -109,25 +109,25 @@ TEST_CASE("a job of two sets has both rings, and the one that it says is kept") 
     const ring::SharedMembers after = set_of(4);
     api::RingJob job = world.job(before, "both");
     job.sets = {before, after};
-    job.keeps = 1;
+    job.cached_index = 1;
     std::vector<ring::SharedRing> both;
     job.work = [&both](const std::vector<ring::SharedRing>& built) { both = built; };
-    world.desk.take(std::move(job), world.now);
+    world.desk.submit(std::move(job), world.now);
     world.run_until(1);
     REQUIRE(both.size() == 2);
     CHECK(both[0]->shared_set() == before);
     CHECK(both[1]->shared_set() == after);
     api::RingJob quick = world.job(after, "quick");
     quick.is_quick = true;
-    world.desk.take(std::move(quick), world.now);
+    world.desk.submit(std::move(quick), world.now);
     CHECK(world.said.back() == "quick");
 }
 
 TEST_CASE("a ring that cannot be built is an error, and the next job is done") {
     World world;
-    world.desk.take(world.job(set_of(600, {ring::Algorithm::Vnodes, ring::max_vnodes}), "large"),
-                    world.now);
-    world.desk.take(world.job(set_of(2), "small"), world.now);
+    world.desk.submit(world.job(set_of(600, {ring::Algorithm::Vnodes, ring::max_vnodes}), "large"),
+                      world.now);
+    world.desk.submit(world.job(set_of(2), "small"), world.now);
     world.run_until(2);
     CHECK_THAT(world.said[0], Catch::Matchers::StartsWith("large: the ring would have"));
     CHECK(world.said[1] == "small");
@@ -135,13 +135,13 @@ TEST_CASE("a ring that cannot be built is an error, and the next job is done") {
 
 TEST_CASE("points that nobody has asked for a while are given back with the next change") {
     World world;
-    world.desk.take(world.job(set_of(20), "first"), world.now);
+    world.desk.submit(world.job(set_of(20), "first"), world.now);
     world.run_until(1);
-    world.desk.adopted("default", world.now + RingDesk::kept_for);
+    world.desk.on_ring_changed("default", world.now + RingCache::idle_timeout);
     CHECK(world.desk.memory() > 0);
-    world.desk.adopted("other", world.now + 1h);
+    world.desk.on_ring_changed("other", world.now + 1h);
     CHECK(world.desk.memory() > 0);
-    world.desk.adopted("default", world.now + RingDesk::kept_for + 1ns);
+    world.desk.on_ring_changed("default", world.now + RingCache::idle_timeout + 1ns);
     CHECK(world.desk.memory() == 0);
 }
 
@@ -152,7 +152,7 @@ TEST_CASE("a desk that goes waits for its job, and tells nobody") {
     std::promise<void> go_on;
     asio::io_context loop;
     {
-        RingDesk desk([&loop](std::function<void()> call) { asio::post(loop, std::move(call)); });
+        RingCache desk([&loop](std::function<void()> call) { asio::post(loop, std::move(call)); });
         api::RingJob job;
         job.ring = "default";
         job.sets = {set_of(2)};
@@ -162,7 +162,7 @@ TEST_CASE("a desk that goes waits for its job, and tells nobody") {
             ended = true;
         };
         job.done = [&said](const std::string&) { said.emplace_back("done"); };
-        desk.take(std::move(job), TimePoint(1h));
+        desk.submit(std::move(job), TimePoint(1h));
         begun.get_future().wait();
         go_on.set_value();
     }

@@ -9,7 +9,7 @@
 using namespace muster;
 using namespace muster::api;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
 namespace {
 
@@ -23,11 +23,11 @@ history::Change change_of_kind(Kind kind) {
     change.number_before = 12;
     change.health = 2;
     change.payload = Bytes("p\0q", 3);
-    if (history::is_of_member(kind) || kind == Kind::Conflict)
+    if (history::is_member_event(kind) || kind == Kind::Conflict)
         change.endpoint = *Endpoint::parse("[fe80::1]:7946", 0);
-    if (history::is_of_member(kind)) {
-        change.from = Standing::Suspect;
-        change.to = Standing::Failed;
+    if (history::is_member_event(kind)) {
+        change.from = MemberState::Suspect;
+        change.to = MemberState::Failed;
         change.incarnation = 4'000'000'000;
         change.tags = *cluster::encode_tags({{"role", "web"}, {"\xfe", "x\ty"}});
         change.tags_before = *cluster::encode_tags({{"role", "db"}});
@@ -39,9 +39,9 @@ history::Change change_of_kind(Kind kind) {
 }
 
 // As a client reads it.
-ReadChange told(const history::Change& change) {
+history::ChangeRecord told(const history::Change& change) {
     FakeBackend backend;
-    journal::Page page;
+    history::Page page;
     page.changes = {change};
     page.newest = change.seq;
     backend.past = page;
@@ -61,20 +61,20 @@ TEST_CASE("every kind of change comes back as what a hook is given for it") {
         range(static_cast<unsigned>(Kind::Start), static_cast<unsigned>(history::last_kind) + 1));
     const history::Change change = change_of_kind(static_cast<Kind>(number));
     CAPTURE(history::to_string(change.kind));
-    const std::optional<history::Change> back = change_from(told(change));
+    const std::optional<history::Change> back = history::change_from(told(change));
     REQUIRE(back);
     hooks::Spec spec;
     spec.name = "hook";
-    spec.json = hooks::Json::Descriptor;
+    spec.json = hooks::Json::Fd3;
     const hooks::Caller caller{
         .name = "n1", .tags = {}, .term = {}, .leader = {}, .quorum = {}, .api = {}};
     const auto given = [&](const history::Change& each) {
-        return hooks::given_for({.changes = {each}, .members = {}, .attempt = 1, .journal = "id"},
-                                spec, caller);
+        return hooks::make_invocation(
+            {.changes = {each}, .members = {}, .attempt = 1, .journal_id = "id"}, spec, caller);
     };
     CHECK(given(*back).environment == given(change).environment);
     CHECK(given(*back).input == given(change).input);
-    CHECK(given(*back).second_input == given(change).second_input);
+    CHECK(given(*back).fd3_input == given(change).fd3_input);
     CHECK(back->tags == change.tags);
     CHECK(back->tags_before == change.tags_before);
     CHECK(back->endpoint == change.endpoint);
@@ -82,22 +82,22 @@ TEST_CASE("every kind of change comes back as what a hook is given for it") {
 }
 
 TEST_CASE("an event of a later version is none") {
-    ReadChange words;
+    history::ChangeRecord words;
     words.seq = 3;
     words.event = "member-pondered";
-    CHECK_FALSE(change_from(words));
+    CHECK_FALSE(history::change_from(words));
 }
 
 TEST_CASE("words that make no sense become nothing, and no crash") {
-    ReadChange words;
+    history::ChangeRecord words;
     words.event = "ring-changed";
     words.from = "asleep";
     words.addr = "not an address";
     words.port = 70'000;
     words.fingerprint = "xyz";
-    const auto change = change_from(words);
+    const auto change = history::change_from(words);
     REQUIRE(change);
-    CHECK(change->from == Standing::None);
+    CHECK(change->from == MemberState::None);
     CHECK(change->endpoint == Endpoint());
     CHECK(change->number == 0);
 }

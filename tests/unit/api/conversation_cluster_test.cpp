@@ -13,7 +13,7 @@ using namespace muster;
 using namespace muster::api;
 using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
-using Kind = cluster::QueryAnswer::Kind;
+using Kind = cluster::QueryReply::Kind;
 
 namespace {
 
@@ -22,8 +22,8 @@ constexpr char query_line[] =
     R"("FilterNodes":["n1"],"FilterTags":{"role":"we."},"RelayFactor":2,"RequestAck":true})"
     "\n";
 
-cluster::HeardQuery heard_query(cluster::QueryHandle handle) {
-    cluster::HeardQuery query;
+cluster::IncomingQuery heard_query(cluster::QueryHandle handle) {
+    cluster::IncomingQuery query;
     query.handle = handle;
     query.ltime = 12;
     query.name = "load";
@@ -39,7 +39,7 @@ cluster::QueryRequest named(const char* name) {
     return query;
 }
 
-void tell(Talk& talk, const cluster::HeardEvent& event) {
+void tell(Talk& talk, const cluster::IncomingEvent& event) {
     UserEventRecord record(event, 1234);
     talk.conversation->on_user_event(record);
 }
@@ -425,7 +425,7 @@ TEST_CASE("programs are shown how far each member is from the agent that answers
     there.vec[0] = 0.25;
     const auto self = GENERATE(as<Bytes>(), "n1", "n9");
     std::string bytes;
-    MsgpackEncoder encoder(bytes, /*extended=*/true);
+    format::MsgpackEncoder encoder(bytes, /*extended=*/true);
     write_coordinates(encoder, self, {{"n1", here}, {"n2", there}});
     const Result<Value> value = parse_msgpack(bytes, {});
     REQUIRE(value);
@@ -449,19 +449,19 @@ TEST_CASE("coordinates that are none are refused, with the field") {
          "coordinate: expected finite numbers"},
     }));
     std::string bytes;
-    MsgpackEncoder encoder(bytes, /*extended=*/true);
+    format::MsgpackEncoder encoder(bytes, /*extended=*/true);
     encoder.begin_map(2);
     encoder.key("Coordinates");
     encoder.begin_list(1);
     encoder.begin_map(5);
-    encoder.real_field("Adjustment", 0);
-    encoder.real_field("Error", 1);
-    encoder.real_field("Height", 1);
+    encoder.float64_field("Adjustment", 0);
+    encoder.float64_field("Error", 1);
+    encoder.float64_field("Height", 1);
     encoder.text_field("Name", "n2");
     encoder.key("Vec");
     encoder.begin_list(vec.size());
     for (const double part : vec)
-        encoder.real(part);
+        encoder.float64(part);
     encoder.text_field("Node", "n1");
     const Result<ReadCoordinates> read = read_coordinates(*parse_msgpack(bytes, {}));
     REQUIRE_FALSE(read);
@@ -499,9 +499,9 @@ TEST_CASE("requests of wrong types end Serf's conversations, and none of ours") 
     serf.say(handshake());
     std::string bytes;
     encode_header({.command = "query", .seq = 2}, bytes);
-    MsgpackEncoder encoder(bytes, /*extended=*/false);
+    format::MsgpackEncoder encoder(bytes, /*extended=*/false);
     encoder.begin_map(1);
-    encoder.natural_field("Name", 1);
+    encoder.uint_field("Name", 1);
     CHECK(serf.say(bytes).empty());
     CHECK(serf.link.finished);
 }

@@ -10,7 +10,7 @@ using namespace muster;
 using namespace muster::api;
 using Catch::Matchers::Contains;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
 namespace {
 
@@ -21,8 +21,8 @@ history::Change failure() {
     change.clock_ns = 17;
     change.kind = Kind::MemberFailed;
     change.subject = "n1";
-    change.from = Standing::Suspect;
-    change.to = Standing::Failed;
+    change.from = MemberState::Suspect;
+    change.to = MemberState::Failed;
     change.incarnation = 3;
     change.endpoint = *Endpoint::parse("10.0.0.1:7946", 0);
     change.tags = *cluster::encode_tags({{"role", "web"}});
@@ -44,8 +44,8 @@ history::Change adoption() {
     return change;
 }
 
-journal::Page page_of(std::vector<history::Change> changes) {
-    journal::Page page;
+history::Page page_of(std::vector<history::Change> changes) {
+    history::Page page;
     page.changes = std::move(changes);
     page.oldest = 5;
     page.newest = 20;
@@ -54,17 +54,17 @@ journal::Page page_of(std::vector<history::Change> changes) {
     return page;
 }
 
-journal::PastView two_members() {
-    journal::PastView past;
+history::PastSnapshot two_members() {
+    history::PastSnapshot past;
     past.seq = 9;
-    history::Entry entry;
-    entry.standing = Standing::Suspect;
+    history::MemberEntry entry;
+    entry.state = MemberState::Suspect;
     entry.endpoint = *Endpoint::parse("10.0.0.1:7946", 0);
     entry.tags = *cluster::encode_tags({{"role", "web"}});
     entry.incarnation = 3;
     entry.since_ns = 55;
     past.members["n1"] = entry;
-    entry.standing = Standing::Left;
+    entry.state = MemberState::Left;
     past.members["node-a"] = entry;  // this agent itself
     return past;
 }
@@ -100,7 +100,7 @@ TEST_CASE("a change comes with all that is known of it, in msgpack") {
     CHECK(reply->next == 9);
     CHECK(reply->more);
     REQUIRE(reply->changes.size() == 2);
-    const ReadChange& change = reply->changes[0];
+    const history::ChangeRecord& change = reply->changes[0];
     CHECK(change.seq == 7);
     CHECK(change.wall_ns == 1'000'000'007);
     CHECK(change.event == "member-failed");
@@ -114,9 +114,9 @@ TEST_CASE("a change comes with all that is known of it, in msgpack") {
     CHECK(change.by == "n2");
     CHECK(change.others == std::vector<Bytes>{"n3", "n4"});
     CHECK(change.health == 1);
-    CHECK(change.tags == TextMap{{"role", "web"}});
-    CHECK(change.tags_before == TextMap{{"role", "db"}});
-    const ReadChange& ring = reply->changes[1];
+    CHECK(change.tags == format::TextMap{{"role", "web"}});
+    CHECK(change.tags_before == format::TextMap{{"role", "db"}});
+    const history::ChangeRecord& ring = reply->changes[1];
     CHECK(ring.event == "ring-changed");
     CHECK(ring.fingerprint == "0000000000000022");
     CHECK(ring.fingerprint_before == "0000000000000011");
@@ -195,10 +195,10 @@ TEST_CASE("bytes that are no text come in base64 beside what can be shown") {
 
 TEST_CASE("what is asked reaches the journal, however it is asked") {
     FakeBackend backend;
-    std::vector<journal::Question> asked;
-    backend.when_past = [&](const journal::Question& question) {
+    std::vector<history::Query> asked;
+    backend.when_past = [&](const history::Query& question) {
         asked.push_back(question);
-        return journal::Page{};
+        return history::Page{};
     };
     SECTION("with everything") {
         const HistoryRequest wanted{.member = "n1", .from = 4, .since_ns = -5, .limit = 10};
@@ -207,7 +207,7 @@ TEST_CASE("what is asked reaches the journal, however it is asked") {
         talk.say(
             "{\"Command\":\"history\",\"Member\":\"n1\",\"From\":4,\"Since\":-5,\"Limit\":10}\n");
         REQUIRE(asked.size() == 2);
-        for (const journal::Question& question : asked) {
+        for (const history::Query& question : asked) {
             CHECK(question.member == "n1");
             CHECK(question.from == 4);
             CHECK(question.since_ns == -5);
@@ -221,11 +221,11 @@ TEST_CASE("what is asked reaches the journal, however it is asked") {
               "{\"Seq\":0,\"Error\":\"\",\"Changes\":[],\"More\":false,\"Newest\":0,\"Next\":1,"
               "\"Oldest\":1}\n");
         REQUIRE(asked.size() == 2);
-        for (const journal::Question& question : asked) {
+        for (const history::Query& question : asked) {
             CHECK(question.member.empty());
             CHECK(question.from == 0);
             CHECK_FALSE(question.since_ns);
-            CHECK(question.limit == journal::max_page);
+            CHECK(question.limit == history::max_page_size);
         }
     }
     SECTION("of a member whose name is no text") {
@@ -256,7 +256,7 @@ TEST_CASE("the members as they were come as the members do, numbered by the last
     CHECK(reply->members[0].status == "alive");
     CHECK(reply->members[0].suspect == true);
     CHECK(reply->members[0].incarnation == 3);
-    CHECK(reply->members[0].tags == TextMap{{"role", "web"}});
+    CHECK(reply->members[0].tags == format::TextMap{{"role", "web"}});
     CHECK(reply->members[0].self == false);
     CHECK(reply->members[1].status == "left");
     CHECK(reply->members[1].self == true);
@@ -270,10 +270,10 @@ TEST_CASE("the members as they were come as the members do, numbered by the last
 
 TEST_CASE("a moment reaches the journal as a number or as a time") {
     FakeBackend backend;
-    std::vector<journal::Moment> asked;
-    backend.when_past_view = [&](const journal::Moment& moment) {
+    std::vector<history::PointInTime> asked;
+    backend.when_past_view = [&](const history::PointInTime& moment) {
         asked.push_back(moment);
-        return journal::PastView{};
+        return history::PastSnapshot{};
     };
     Talk talk(backend);
     talk.say("{\"Command\":\"members-at\",\"At\":0}\n");
@@ -335,7 +335,7 @@ TEST_CASE("what the journal cannot answer is said in its words") {
     FakeBackend backend;
     const std::string words = "there is no change 9 yet: the newest one is 8";
     backend.past = Error{"the journal cannot be opened now"};
-    backend.past_view = journal::PastView{.seq = 0, .members = {}, .absence = words};
+    backend.past_view = history::PastSnapshot{.seq = 0, .members = {}, .unavailable_reason = words};
     CHECK(refusal_of(backend, request("history", 2, HistoryRequest{})) ==
           "the history cannot be read: the journal cannot be opened now");
     CHECK(refusal_of(backend, request("members-at", 2, MembersAtRequest{.seq = 9})) == words);

@@ -31,7 +31,7 @@ hooks::HookStatus status(const char* name) {
     status.dead = 2;
     status.skipped = 5;
     status.lost = 6;
-    status.breaker = hooks::Breaker::State::Open;
+    status.breaker = hooks::CircuitBreaker::State::Open;
     status.opens_in = 12'500ms;
     status.oldest = 61s;
     status.last_status = 3;
@@ -39,8 +39,8 @@ hooks::HookStatus status(const char* name) {
     return status;
 }
 
-journal::DeadLetter letter(const char* name, std::uint64_t seq) {
-    journal::DeadLetter letter;
+history::DeadLetter letter(const char* name, std::uint64_t seq) {
+    history::DeadLetter letter;
     letter.delivery.hook = name;
     letter.delivery.seq = seq;
     letter.delivery.kind = history::Kind::MemberFailed;
@@ -58,7 +58,7 @@ journal::DeadLetter letter(const char* name, std::uint64_t seq) {
 void arrange(FakeBackend& agent, const std::vector<std::uint64_t>& dead = {}) {
     agent.fake_hooks.specs = {hook("page"), hook("log")};
     agent.fake_hooks.statuses = {status("page"), hooks::HookStatus{}};
-    std::vector<journal::DeadLetter> letters;
+    std::vector<history::DeadLetter> letters;
     for (const std::uint64_t seq : dead)
         letters.push_back(letter("page", seq));
     agent.fake_hooks.letters = letters;

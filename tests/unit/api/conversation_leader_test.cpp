@@ -11,12 +11,12 @@ using namespace muster;
 using namespace muster::api;
 using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
-using election::LeaderView;
+using election::LeaderStatus;
 
 namespace {
 
-LeaderView led_by_n1() {
-    LeaderView view;
+LeaderStatus led_by_n1() {
+    LeaderStatus view;
     view.mode = election::Mode::Quorum;
     view.fenced = true;
     view.leader = "n1";
@@ -127,10 +127,10 @@ TEST_CASE("each command becomes the request that is meant") {
     Talk talk(backend);
     const std::string done = std::string(R"({"Seq":0,"Error":"",)") + nothing + "\n";
     CHECK(talk.say("{\"Command\":\"leader-resign\",\"HoldOff\":1000}\n") == done);
-    CHECK(last<election::GiveUp>(backend).target.empty());
-    CHECK(last<election::GiveUp>(backend).hold_off == Duration(1000));
+    CHECK(last<election::Resign>(backend).target.empty());
+    CHECK(last<election::Resign>(backend).hold_off == Duration(1000));
     CHECK(talk.say("{\"Command\":\"leader-transfer\",\"Node\":\"n2\"}\n") == done);
-    CHECK(last<election::GiveUp>(backend).target == "n2");
+    CHECK(last<election::Resign>(backend).target == "n2");
     CHECK(talk.say("{\"Command\":\"leader-check-token\",\"Term\":9}\n") == done);
     CHECK(last<election::CheckToken>(backend).token == 9);
     CHECK(talk.say("{\"Command\":\"leader-once\",\"Key\":\"k\",\"Expiry\":77}\n") == done);

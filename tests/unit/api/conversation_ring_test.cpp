@@ -24,10 +24,11 @@ struct World {
         use();
     }
     void put(BytesView name, const cluster::Tags& tags) {
-        backend.ring_views.put(TimePoint(1s), name, ring::Standing::Here, tags, false);
+        backend.ring_views.update_member(TimePoint(1s), name, ring::Eligibility::Eligible, tags,
+                                         false);
     }
     void use() {
-        std::vector<ring::Adoption> adoptions;
+        std::vector<ring::Change> adoptions;
         backend.ring_views.tick(TimePoint(1s), adoptions);
     }
     std::string fingerprint() const {
@@ -140,7 +141,8 @@ TEST_CASE("a ring is shown with weight, zone and share of each") {
 
 TEST_CASE("a change that is pending is told with the ring") {
     World world;
-    world.backend.ring_views.put(TimePoint(99s), "n4", ring::Standing::Here, {}, false);
+    world.backend.ring_views.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {},
+                                           false);
     const auto shown = world.ask<ReadRing>("ring", RingRequest{}, read_ring);
     REQUIRE(shown.pending);
     CHECK(shown.pending->fingerprint != shown.fingerprint);
@@ -151,9 +153,9 @@ TEST_CASE("a change that is pending is told with the ring") {
 TEST_CASE("who is to join and to leave a ring is told, and how much that moves") {
     World world;
     ring::Rings& rings = world.backend.ring_views;
-    rings.put(TimePoint(99s), "n4", ring::Standing::Here, {}, false);
-    rings.put(TimePoint(99s), "n2", ring::Standing::Gone, {}, false);
-    rings.put(TimePoint(99s), "n5", ring::Standing::Here, {}, /*drained=*/true);
+    rings.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {}, false);
+    rings.update_member(TimePoint(99s), "n2", ring::Eligibility::Unavailable, {}, false);
+    rings.update_member(TimePoint(99s), "n5", ring::Eligibility::Eligible, {}, /*drained=*/true);
     const auto shown = world.ask<ReadRing>("ring", RingRequest{}, read_ring);
     CHECK(shown.joining == std::vector<Bytes>{"n4"});
     CHECK(shown.leaving == std::vector<Bytes>{"n2"});
@@ -201,21 +203,21 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
     World world({ring::RingSettings{}, web});
     world.put("w1", {{"role", "web"}});
     world.put("w2", {{"role", "web"}});
-    std::vector<ring::Adoption> adoptions;
+    std::vector<ring::Change> adoptions;
     world.backend.ring_views.tick(TimePoint(60s), adoptions);
-    journal::PastView past;
-    const auto was = [&](BytesView name, history::Standing standing, const cluster::Tags& tags) {
-        history::Entry entry;
-        entry.standing = standing;
+    history::PastSnapshot past;
+    const auto was = [&](BytesView name, history::MemberState standing, const cluster::Tags& tags) {
+        history::MemberEntry entry;
+        entry.state = standing;
         entry.tags = *cluster::encode_tags(tags);
         past.members.emplace(name, entry);
     };
-    was("w1", history::Standing::Alive, {{"role", "web"}});
-    was("old", history::Standing::Suspect, {{"role", "web"}});
-    was("drained", history::Standing::Alive, {{"role", "web"}, {"muster", "1d"}});
-    was("failed", history::Standing::Failed, {{"role", "web"}});
-    was("left", history::Standing::Left, {{"role", "web"}});
-    was("db", history::Standing::Alive, {{"role", "db"}});
+    was("w1", history::MemberState::Alive, {{"role", "web"}});
+    was("old", history::MemberState::Suspect, {{"role", "web"}});
+    was("drained", history::MemberState::Alive, {{"role", "web"}, {"muster", "1d"}});
+    was("failed", history::MemberState::Failed, {{"role", "web"}});
+    was("left", history::MemberState::Left, {{"role", "web"}});
+    was("db", history::MemberState::Alive, {{"role", "db"}});
     world.backend.past_view = past;
     const auto moved = world.ask<ReadRingDiff>(
         "ring-diff", RingDiffRequest{.ring = "web", .seq = 9}, read_ring_diff);
@@ -237,8 +239,8 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
     Talk talk(world.backend);
     CHECK_THAT(talk.say("{\"Command\":\"ring-diff\",\"Ring\":\"web\",\"Time\":7}\n"),
                Contains("\"Fingerprint\":\"" + std::string(moved.fingerprint) + "\""));
-    world.backend.past_view =
-        journal::PastView{.seq = 0, .members = {}, .absence = "change 9 is before what is kept"};
+    world.backend.past_view = history::PastSnapshot{
+        .seq = 0, .members = {}, .unavailable_reason = "change 9 is before what is kept"};
     CHECK(talk.say("{\"Command\":\"ring-diff\",\"At\":9}\n") ==
           "{\"Seq\":0,\"Error\":\"change 9 is before what is kept\"}\n");
 }
@@ -286,14 +288,14 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
     CHECK(world.backend.queries[0].wanted.name == "muster:ring");
     CHECK(world.backend.queries[0].wanted.payload == "default");
     const Bytes same = ring::encode_status(
-        ring::answer_status(TimePoint(100s), world.backend.ring_views, "", {}), 1000);
-    world.backend.answer(0, cluster::QueryAnswer::Kind::Response, "n2", same);
+        ring::make_status_response(TimePoint(100s), world.backend.ring_views, "", {}), 1000);
+    world.backend.answer(0, cluster::QueryReply::Kind::Response, "n2", same);
     CHECK(talk.heard().empty());
     SECTION("all have answered") {
-        ring::StatusAnswer other;
-        other.rings["default"] = {.in_use = 17, .pending = 18, .until = 5ms};
+        ring::StatusResponse other;
+        other.rings["default"] = {.in_use = 17, .pending = 18, .pending_in = 5ms};
         other.held = {"n3"};
-        world.backend.answer(0, cluster::QueryAnswer::Kind::Response, "n1",
+        world.backend.answer(0, cluster::QueryReply::Kind::Response, "n1",
                              ring::encode_status(other, 1000));
         CHECK(talk.heard() ==
               "{\"Seq\":0,\"Error\":\"\",\"Agree\":[\"n2\"],\"Differ\":[{\"Error\":\"\","
@@ -303,22 +305,22 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
                   world.fingerprint() +
                   "\",\"Pending\":null,\"PendingIn\":null,\"Ring\":\"default\",\"Silent\":[]}\n");
         // What comes after is nobody's.
-        world.backend.answer(0, cluster::QueryAnswer::Kind::Done);
+        world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
     }
     SECTION("one is silent, and is asked once more") {
-        world.backend.answer(0, cluster::QueryAnswer::Kind::Done);
+        world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
         REQUIRE(world.backend.queries.size() == 2);
         CHECK(world.backend.queries[1].wanted.name == "muster:ring");
         CHECK(world.backend.queries[1].wanted.filter_nodes == std::vector<Bytes>{"n1"});
         SECTION("and answers") {
-            world.backend.answer(1, cluster::QueryAnswer::Kind::Response, "n1", same);
+            world.backend.answer(1, cluster::QueryReply::Kind::Response, "n1", same);
             CHECK_THAT(talk.heard(),
                        Contains("\"Agree\":[\"n1\",\"n2\"]") && Contains("\"Silent\":[]"));
         }
         SECTION("and stays so") {
-            world.backend.answer(1, cluster::QueryAnswer::Kind::Done);
+            world.backend.answer(1, cluster::QueryReply::Kind::Done);
             CHECK_THAT(talk.heard(), Contains("\"Agree\":[\"n2\"],\"Differ\":[]") &&
                                          Contains("\"Silent\":[\"n1\"]"));
             CHECK(world.backend.queries.size() == 2);
@@ -326,13 +328,13 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
     }
     SECTION("one is silent, and nothing more can be asked") {
         world.backend.error = "the query is too large";
-        world.backend.answer(0, cluster::QueryAnswer::Kind::Done);
+        world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK_THAT(talk.heard(),
                    Contains("\"Agree\":[\"n2\"],\"Differ\":[]") && Contains("\"Silent\":[\"n1\"]"));
     }
     SECTION("the client has gone") {
         talk.conversation.reset();
-        world.backend.answer(0, cluster::QueryAnswer::Kind::Done);
+        world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
         CHECK(world.backend.queries.size() == 1);
     }
@@ -395,11 +397,11 @@ TEST_CASE("what cannot be answered is refused in words, with an empty body") {
 
 TEST_CASE("a ring that is too large is an error of the one who asks") {
     ring::RingSettings settings;
-    settings.function.vnodes = ring::max_vnodes;
+    settings.placement.vnodes = ring::max_vnodes;
     World world({settings});
     for (int i = 0; i < 600; ++i)
         world.put("m" + std::to_string(i), {});
-    std::vector<ring::Adoption> adoptions;
+    std::vector<ring::Change> adoptions;
     world.backend.ring_views.tick(TimePoint(1h), adoptions);
     Talk talk(world.backend);
     CHECK_THAT(talk.say("{\"Command\":\"ring\"}\n"), Contains("points, more than"));
@@ -409,7 +411,7 @@ TEST_CASE("more owners than fit an answer are refused before anybody looks for t
     World world;
     for (int i = 0; i < 100; ++i)
         world.put("m" + std::to_string(i), {});
-    std::vector<ring::Adoption> adoptions;
+    std::vector<ring::Change> adoptions;
     world.backend.ring_views.tick(TimePoint(1h), adoptions);
     Talk talk(world.backend);
     talk.say(handshake(true));

@@ -7,11 +7,11 @@ using namespace muster;
 using namespace muster::api;
 using Catch::Matchers::Contains;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
 namespace {
 
-history::Change step(std::uint64_t seq, Kind kind, Standing from, Standing to) {
+history::Change step(std::uint64_t seq, Kind kind, MemberState from, MemberState to) {
     history::Change change;
     change.seq = seq;
     change.kind = kind;
@@ -24,16 +24,16 @@ history::Change step(std::uint64_t seq, Kind kind, Standing from, Standing to) {
     return change;
 }
 
-journal::Page two_steps() {
-    journal::Page page;
-    page.changes = {step(7, Kind::MemberSuspect, Standing::Alive, Standing::Suspect),
-                    step(8, Kind::MemberFailed, Standing::Suspect, Standing::Failed)};
+history::Page two_steps() {
+    history::Page page;
+    page.changes = {step(7, Kind::MemberSuspect, MemberState::Alive, MemberState::Suspect),
+                    step(8, Kind::MemberFailed, MemberState::Suspect, MemberState::Failed)};
     return page;
 }
 
-history::Live live_member() {
-    history::Live live;
-    live.standing = Standing::Failed;
+history::LiveStatus live_member() {
+    history::LiveStatus live;
+    live.state = MemberState::Failed;
     live.endpoint = *Endpoint::parse("10.0.0.3:7946", 0);
     return live;
 }
@@ -84,13 +84,14 @@ TEST_CASE("a story is one JSON object") {
 
 TEST_CASE("of a member with many rows the newest are asked for, and told") {
     FakeBackend backend;
-    backend.when_past = [](const journal::Question& question) {
+    backend.when_past = [](const history::Query& question) {
         CHECK(question.member == "n3");
         CHECK(question.newest);
-        CHECK(question.limit == history::most_changes);
-        journal::Page page;
+        CHECK(question.limit == history::max_explained_changes);
+        history::Page page;
         for (std::uint64_t seq = 1001; seq < 1001 + question.limit; ++seq)
-            page.changes.push_back(step(seq, Kind::MemberUpdate, Standing::Alive, Standing::Alive));
+            page.changes.push_back(
+                step(seq, Kind::MemberUpdate, MemberState::Alive, MemberState::Alive));
         page.next = 1001 + question.limit;
         return page;
     };
@@ -98,8 +99,8 @@ TEST_CASE("of a member with many rows the newest are asked for, and told") {
     const auto story = read_story(said[1]);
     REQUIRE(story);
     CHECK(backend.calls.size() == 1);
-    CHECK(story->evidence.size() == history::most_evidence);
-    CHECK(story->evidence.back().seq == 1000 + history::most_changes);
+    CHECK(story->evidence.size() == history::max_evidence);
+    CHECK(story->evidence.back().seq == 1000 + history::max_explained_changes);
 }
 
 TEST_CASE("a name that nobody has had is an error in words") {
@@ -174,7 +175,7 @@ TEST_CASE("the missing are streamed to those who ask for them, and counted in th
     change.kind = Kind::MembersMissing;
     change.number = 3;
     change.number_before = 10;
-    journal::Page page;
+    history::Page page;
     page.changes = {change};
     backend.past = page;
     const auto past = read_history(asked(backend, request("history", 2, HistoryRequest{}))[1]);

@@ -9,7 +9,7 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-using Kind = cluster::QueryAnswer::Kind;
+using Kind = cluster::QueryReply::Kind;
 
 struct World {
     World() {
@@ -54,9 +54,10 @@ TEST_CASE("a trace is a query that no agent of Serf takes part in, and its answe
     Access reader = Talk::full_access();
     reader.may_change = false;
     reader.denial = "only root";
-    talk.conversation = std::make_shared<Conversation>(
-        Premises{world.backend.interfaces, talk.members, talk.stats, talk.config, talk.pages, talk.traces},
-        talk.link, reader);
+    talk.conversation =
+        std::make_shared<Conversation>(Premises{world.backend.interfaces, talk.members, talk.stats,
+                                                talk.config, talk.pages, talk.traces},
+                                       talk.link, reader);
     CHECK_THAT(talk.say("{\"Command\":\"traces\"}\n"),
                Contains("\"Traces\":[{\"Members\":[{\"After\":0,") && Contains("\"s1\""));
     CHECK(talk.say("{\"Command\":\"trace\"}\n") ==
@@ -104,13 +105,13 @@ TEST_CASE("who is alone asks nobody, and waits for nobody") {
 TEST_CASE("a few traces are kept, the newest first, and of large clusters fewer") {
     KeptTraces traces;
     for (std::int64_t i = 0; i < 20; ++i)
-        traces.add({i, std::vector<cluster::Traced>(10)});
+        traces.add({i, std::vector<cluster::TraceNode>(10)});
     CHECK(traces.all().size() == KeptTraces::most);
     CHECK(traces.all().front().wall_ns == 19);
     for (std::int64_t i = 0; i < 3; ++i)
-        traces.add({i, std::vector<cluster::Traced>(3000)});
+        traces.add({i, std::vector<cluster::TraceNode>(3000)});
     CHECK(traces.all().size() == 2);
-    traces.add({7, std::vector<cluster::Traced>(10000)});
-    traces.add({8, std::vector<cluster::Traced>(1)});
+    traces.add({7, std::vector<cluster::TraceNode>(10000)});
+    traces.add({8, std::vector<cluster::TraceNode>(1)});
     CHECK(traces.all().size() == 1);
 }

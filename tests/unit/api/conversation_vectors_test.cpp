@@ -12,7 +12,7 @@
 
 using namespace muster;
 using namespace muster::api;
-using Kind = cluster::QueryAnswer::Kind;
+using Kind = cluster::QueryReply::Kind;
 
 namespace {
 
@@ -217,7 +217,7 @@ void keys(Replay& replay) {
     const Bytes base64 = replay.conversation.client.size() > 1
                              ? text_of(decoded(replay.conversation.client[1]), "Key")
                              : Bytes();
-    CHECK(replay.backend.calls.front().ends_with(" " + decode_base64(base64).value()));
+    CHECK(replay.backend.calls.front().ends_with(" " + format::decode_base64(base64).value()));
 }
 
 // The first object is the reply, the others are records: what the cluster answered.
@@ -241,7 +241,7 @@ void query(Replay& replay) {
 
 void stream_user_event(Replay& replay) {
     replay.speak();
-    cluster::HeardEvent event{.ltime = 1, .name = "e2", .payload = {}, .coalesce = false};
+    cluster::IncomingEvent event{.ltime = 1, .name = "e2", .payload = {}, .coalesce = false};
     UserEventRecord record(event, 0);
     replay.talk.conversation->on_user_event(record);
     replay.check_bytes();
@@ -278,14 +278,14 @@ void stream_user_query_respond_stop(Replay& replay) {
     say(2);
     say(4);
     const Value user = captured_record(conversation, "Event", "user");
-    const cluster::HeardEvent event{.ltime = number_of(user, "LTime"),
-                                    .name = text_of(user, "Name"),
-                                    .payload = text_of(user, "Payload"),
-                                    .coalesce = false};
+    const cluster::IncomingEvent event{.ltime = number_of(user, "LTime"),
+                                       .name = text_of(user, "Name"),
+                                       .payload = text_of(user, "Payload"),
+                                       .coalesce = false};
     UserEventRecord event_record(event, 0);
     replay.talk.conversation->on_user_event(event_record);
     const Value asked = captured_record(conversation, "Event", "query");
-    cluster::HeardQuery heard;
+    cluster::IncomingQuery heard;
     heard.handle = 4711;
     heard.ltime = number_of(asked, "LTime");
     heard.name = text_of(asked, "Name");
@@ -364,9 +364,9 @@ Bytes with_printable_logs(const CapturedConversation& conversation) {
             all += object;
             continue;
         }
-        MsgpackEncoder encoder(all, /*extended=*/false);
+        format::MsgpackEncoder encoder(all, /*extended=*/false);
         encoder.begin_map(1);
-        encoder.text_field("Log", printable(line));
+        encoder.text_field("Log", format::printable(line));
     }
     return all;
 }

@@ -20,10 +20,10 @@ struct Kept {
     std::uint64_t newest = 0;
     std::string id = "j1";
 
-    journal::Page read(const journal::Question& question) const {
-        journal::Page page;
+    history::Page read(const history::Query& question) const {
+        history::Page page;
         page.journal = id;
-        page.oldest = page.begins = oldest;
+        page.oldest = page.oldest_under_id = oldest;
         page.newest = newest;
         std::uint64_t seq = std::min(std::max(question.from, oldest), newest + 1);
         for (; seq <= newest && page.changes.size() < question.limit; ++seq) {
@@ -41,7 +41,7 @@ struct Kept {
 
 struct Watched {
     Watched() {
-        backend.when_past = [this](const journal::Question& question) -> Result<journal::Page> {
+        backend.when_past = [this](const history::Query& question) -> Result<history::Page> {
             if (!trouble.empty())
                 return Error{trouble};
             return kept.read(question);
@@ -225,14 +225,15 @@ TEST_CASE("what is written while a page is read is in the next one") {
 TEST_CASE("many who watch are answered in turn, and none is refused") {
     FakeBackend backend;
     Kept kept;
-    backend.when_past = [&](const journal::Question& question) { return kept.read(question); };
+    backend.when_past = [&](const history::Query& question) { return kept.read(question); };
     Talk first(backend);
     Talk second(backend);
     std::vector<std::shared_ptr<Conversation>> all;
     for (int i = 0; i < 10; ++i) {
-        all.push_back(std::make_shared<Conversation>(
-            Premises{backend.interfaces, first.members, first.stats, first.config, first.pages, first.traces},
-            first.link, Talk::full_access()));
+        all.push_back(
+            std::make_shared<Conversation>(Premises{backend.interfaces, first.members, first.stats,
+                                                    first.config, first.pages, first.traces},
+                                           first.link, Talk::full_access()));
         all.back()->receive("{\"Command\":\"watch\",\"From\":1}\n");
     }
     first.heard();
@@ -315,7 +316,7 @@ TEST_CASE("what cannot be watched is refused in words") {
 TEST_CASE("in JSON a watch is lines: its reply, changes, gaps") {
     FakeBackend backend;
     Kept kept{.oldest = 3, .newest = 3};
-    backend.when_past = [&](const journal::Question& question) { return kept.read(question); };
+    backend.when_past = [&](const history::Query& question) { return kept.read(question); };
     Talk talk(backend);
     const std::string said = talk.say("{\"Command\":\"watch\",\"Seq\":4,\"From\":1,\"Limit\":1}\n");
     CHECK_THAT(said, StartsWith("{\"Seq\":4,\"Error\":\"\",\"From\":1,\"Journal\":\"j1\","
@@ -331,7 +332,7 @@ TEST_CASE("in JSON a watch is lines: its reply, changes, gaps") {
 TEST_CASE("who may only read may watch, and Serf's clients too") {
     FakeBackend backend;
     Kept kept{.oldest = 1, .newest = 1};
-    backend.when_past = [&](const journal::Question& question) { return kept.read(question); };
+    backend.when_past = [&](const history::Query& question) { return kept.read(question); };
     Talk talk(backend, Access{});
     talk.say(handshake());
     const auto said = objects_in(talk.say(request("watch", 2, WatchRequest{.from = 1, .on = {}})));

@@ -11,16 +11,16 @@ using namespace muster::api;
 
 namespace {
 
-std::string msgpack(void (*write)(Encoder&)) {
+std::string msgpack(void (*write)(format::Encoder&)) {
     std::string out;
-    MsgpackEncoder encoder(out, /*extended=*/false);
+    format::MsgpackEncoder encoder(out, /*extended=*/false);
     write(encoder);
     return to_hex(out);
 }
 
-std::string json(void (*write)(Encoder&)) {
+std::string json(void (*write)(format::Encoder&)) {
     std::string out;
-    JsonEncoder encoder(out);
+    format::JsonEncoder encoder(out);
     write(encoder);
     return out;
 }
@@ -28,30 +28,33 @@ std::string json(void (*write)(Encoder&)) {
 }  // namespace
 
 TEST_CASE("integers have their shortest form") {
-    CHECK(msgpack([](Encoder& e) { e.natural(0); }) == "00");
-    CHECK(msgpack([](Encoder& e) { e.natural(127); }) == "7f");
-    CHECK(msgpack([](Encoder& e) { e.natural(128); }) == "cc80");
-    CHECK(msgpack([](Encoder& e) { e.natural(7946); }) == "cd1f0a");
-    CHECK(msgpack([](Encoder& e) { e.natural(70000); }) == "ce00011170");
-    CHECK(msgpack([](Encoder& e) { e.natural(std::uint64_t{1} << 32); }) == "cf0000000100000000");
-    CHECK(msgpack([](Encoder& e) { e.integer(300); }) == "cd012c");
-    CHECK(msgpack([](Encoder& e) { e.integer(-1); }) == "ff");
+    CHECK(msgpack([](format::Encoder& e) { e.uint(0); }) == "00");
+    CHECK(msgpack([](format::Encoder& e) { e.uint(127); }) == "7f");
+    CHECK(msgpack([](format::Encoder& e) { e.uint(128); }) == "cc80");
+    CHECK(msgpack([](format::Encoder& e) { e.uint(7946); }) == "cd1f0a");
+    CHECK(msgpack([](format::Encoder& e) { e.uint(70000); }) == "ce00011170");
+    CHECK(msgpack([](format::Encoder& e) { e.uint(std::uint64_t{1} << 32); }) ==
+          "cf0000000100000000");
+    CHECK(msgpack([](format::Encoder& e) { e.integer(300); }) == "cd012c");
+    CHECK(msgpack([](format::Encoder& e) { e.integer(-1); }) == "ff");
 }
 
 TEST_CASE("strings may be str8, byte strings are bin") {
-    CHECK(msgpack([](Encoder& e) { e.text("abc"); }) == "a3616263");
-    CHECK(msgpack([](Encoder& e) { e.text(std::string(31, 'x')); }).substr(0, 2) == "bf");
-    CHECK(msgpack([](Encoder& e) { e.text(std::string(32, 'x')); }).substr(0, 4) == "d920");
-    CHECK(msgpack([](Encoder& e) { e.text(std::string(256, 'x')); }).substr(0, 6) == "da0100");
-    CHECK(msgpack([](Encoder& e) { e.bytes("\x7f"); }) == "c4017f");
-    CHECK(msgpack([](Encoder& e) { e.bytes(std::string(256, 'x')); }).substr(0, 6) == "c50100");
-    CHECK(msgpack([](Encoder& e) { e.boolean(true); }) == "c3");
-    CHECK(msgpack([](Encoder& e) { e.nil(); }) == "c0");
-    CHECK(msgpack([](Encoder& e) { e.real(1.0); }) == "cb3ff0000000000000");
+    CHECK(msgpack([](format::Encoder& e) { e.text("abc"); }) == "a3616263");
+    CHECK(msgpack([](format::Encoder& e) { e.text(std::string(31, 'x')); }).substr(0, 2) == "bf");
+    CHECK(msgpack([](format::Encoder& e) { e.text(std::string(32, 'x')); }).substr(0, 4) == "d920");
+    CHECK(msgpack([](format::Encoder& e) { e.text(std::string(256, 'x')); }).substr(0, 6) ==
+          "da0100");
+    CHECK(msgpack([](format::Encoder& e) { e.bytes("\x7f"); }) == "c4017f");
+    CHECK(msgpack([](format::Encoder& e) { e.bytes(std::string(256, 'x')); }).substr(0, 6) ==
+          "c50100");
+    CHECK(msgpack([](format::Encoder& e) { e.boolean(true); }) == "c3");
+    CHECK(msgpack([](format::Encoder& e) { e.nil(); }) == "c0");
+    CHECK(msgpack([](format::Encoder& e) { e.float64(1.0); }) == "cb3ff0000000000000");
 }
 
 TEST_CASE("an address is bytes in msgpack and text in JSON") {
-    const auto write = [](Encoder& e) {
+    const auto write = [](format::Encoder& e) {
         e.begin_list(2);
         e.address(Endpoint::parse("10.0.0.1:1", 0)->mapped());
         e.address(*Endpoint::parse("[::1]:1", 0));
@@ -64,11 +67,11 @@ TEST_CASE("an address is bytes in msgpack and text in JSON") {
 }
 
 TEST_CASE("JSON has its commas and brackets where they belong") {
-    CHECK(json([](Encoder& e) {
+    CHECK(json([](format::Encoder& e) {
               e.begin_map(4);
               e.key("A");
               e.begin_list(3);
-              e.natural(1);
+              e.uint(1);
               e.begin_list(0);
               e.end_list();
               e.begin_map(1);
@@ -86,18 +89,18 @@ TEST_CASE("JSON has its commas and brackets where they belong") {
 }
 
 TEST_CASE("JSON has the true bytes beside what had to be replaced") {
-    CHECK(json([](Encoder& e) {
+    CHECK(json([](format::Encoder& e) {
               e.begin_map(2);
               e.text_field("Name", "a\xff");
-              e.natural_field("Port", 1);
+              e.uint_field("Port", 1);
               e.end_map();
           }) == "{\"Name\":\"a\xef\xbf\xbd\",\"NameBase64\":\"Yf8=\",\"Port\":1}");
-    CHECK(json([](Encoder& e) {
-              const Pair pairs[] = {{"bad", "b\xff"}, {"good", "g"}};
+    CHECK(json([](format::Encoder& e) {
+              const format::TextPair pairs[] = {{"bad", "b\xff"}, {"good", "g"}};
               e.begin_map(2);
               e.key("Tags");
               e.text_map(pairs);
-              e.natural_field("Z", 1);
+              e.uint_field("Z", 1);
               e.end_map();
           }) ==
           "{\"Tags\":{\"bad\":\"b\xef\xbf\xbd\",\"good\":\"g\"},"
@@ -105,20 +108,23 @@ TEST_CASE("JSON has the true bytes beside what had to be replaced") {
 }
 
 TEST_CASE("what JSON has no word for is null") {
-    CHECK(json([](Encoder& e) { e.real(std::numeric_limits<double>::infinity()); }) == "null");
-    CHECK(json([](Encoder& e) { e.real(std::numeric_limits<double>::quiet_NaN()); }) == "null");
-    CHECK(json([](Encoder& e) { e.real(0.5); }) == "0.5");
-    CHECK(json([](Encoder& e) { e.integer(-9223372036854775807 - 1); }) == "-9223372036854775808");
+    CHECK(json([](format::Encoder& e) { e.float64(std::numeric_limits<double>::infinity()); }) ==
+          "null");
+    CHECK(json([](format::Encoder& e) { e.float64(std::numeric_limits<double>::quiet_NaN()); }) ==
+          "null");
+    CHECK(json([](format::Encoder& e) { e.float64(0.5); }) == "0.5");
+    CHECK(json([](format::Encoder& e) { e.integer(-9223372036854775807 - 1); }) ==
+          "-9223372036854775808");
 }
 
 TEST_CASE("header and body are two objects in msgpack, one line in JSON") {
-    const auto alone = [](Encoder& e) { e.header({.seq = 2, .error = "no"}, false); };
+    const auto alone = [](format::Encoder& e) { e.header({.seq = 2, .error = "no"}, false); };
     CHECK(msgpack(alone) == "82a54572726f72a26e6fa353657102");
     CHECK(json(alone) == "{\"Seq\":2,\"Error\":\"no\"}\n");
-    const auto with_body = [](Encoder& e) {
+    const auto with_body = [](format::Encoder& e) {
         e.header({.seq = 2}, true);
         e.begin_body(1);
-        e.natural_field("Num", 3);
+        e.uint_field("Num", 3);
         e.end_body();
     };
     CHECK(msgpack(with_body) == "82a54572726f72a0a35365710281a34e756d03");
@@ -130,7 +136,7 @@ TEST_CASE("a line of JSON is read back by a JSON parser") {
     for (int byte = 0; byte < 256; ++byte)
         all += static_cast<char>(byte);
     std::string out;
-    JsonEncoder encoder(out);
+    format::JsonEncoder encoder(out);
     encoder.begin_map(1);
     encoder.text_field("Name", all);
     encoder.end_map();

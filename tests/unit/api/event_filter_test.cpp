@@ -91,12 +91,12 @@ TEST_CASE("the missing pass for those who know them") {
     CAPTURE(type);
     const auto filter = EventFilter::parse(type, /*extended=*/true);
     REQUIRE(filter);
-    CHECK(filter->matches(Turnout{1, 3}) == missing);
-    CHECK(filter->matches(Turnout{2, 3}) == back);
+    CHECK(filter->matches(events::Reachability{1, 3}) == missing);
+    CHECK(filter->matches(events::Reachability{2, 3}) == back);
     const auto of_serf = EventFilter::parse(type, /*extended=*/false);
     REQUIRE(of_serf.has_value() == serf);
     if (of_serf) {
-        CHECK_FALSE(of_serf->matches(Turnout{1, 3}));
-        CHECK_FALSE(of_serf->matches(Turnout{2, 3}));
+        CHECK_FALSE(of_serf->matches(events::Reachability{1, 3}));
+        CHECK_FALSE(of_serf->matches(events::Reachability{2, 3}));
     }
 }

@@ -44,12 +44,12 @@ void FakeBackend::log(LogLevel level, std::int64_t wall_ns, const std::string& t
         subscriber->on_log(level, wall_ns, text);
 }
 
-void FakeBackend::hear(const cluster::HeardEvent& event) const {
+void FakeBackend::hear(const cluster::IncomingEvent& event) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_user_event(event);
 }
 
-void FakeBackend::hear(const cluster::HeardQuery& query) const {
+void FakeBackend::hear(const cluster::IncomingQuery& query) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_query(query);
 }
@@ -59,12 +59,12 @@ void FakeBackend::hear(const election::Event& event) const {
         subscriber->on_leadership(event);
 }
 
-void FakeBackend::hear(const Turnout& turnout) const {
+void FakeBackend::hear(const events::Reachability& turnout) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_reachability(turnout);
 }
 
-void FakeBackend::answer(std::size_t query, cluster::QueryAnswer::Kind kind, Bytes from,
+void FakeBackend::answer(std::size_t query, cluster::QueryReply::Kind kind, Bytes from,
                          Bytes payload) {
     queries.at(query).answered({query, kind, std::move(from), std::move(payload)});
 }
@@ -98,12 +98,12 @@ void FakeBackend::list(std::vector<MemberView>& out) const {
     }
 }
 
-election::LeaderView FakeBackend::leader() const {
+election::LeaderStatus FakeBackend::leader() const {
     return leader_view;
 }
 
 void FakeBackend::leader_request(const election::Request& wanted,
-                                 std::function<void(const election::Answer&)> done) {
+                                 std::function<void(const election::Reply&)> done) {
     calls.emplace_back("lead");
     leads.push_back(wanted);
     finish([this, done = std::move(done), wanted] { done(when_led ? when_led(wanted) : led); });
@@ -172,8 +172,7 @@ Result<cluster::LamportTime> FakeBackend::user_event(const Bytes& event, const B
 }
 
 Result<cluster::LamportTime> FakeBackend::query(
-    const cluster::QueryRequest& wanted,
-    std::function<void(const cluster::QueryAnswer&)> answered) {
+    const cluster::QueryRequest& wanted, std::function<void(const cluster::QueryReply&)> answered) {
     calls.push_back("query " + wanted.name + " " + wanted.payload);
     if (!error.empty())
         return Error{error};
@@ -209,24 +208,24 @@ std::vector<cluster::NamedCoordinate> FakeBackend::coordinates() const {
     return known;
 }
 
-void FakeBackend::changes(const journal::Question& question,
-                          std::function<void(const Result<journal::Page>&)> done) {
+void FakeBackend::changes(const history::Query& question,
+                          std::function<void(const Result<history::Page>&)> done) {
     calls.push_back("history " + question.member + " " + std::to_string(question.from));
     finish(
         [this, question, done = std::move(done)] { done(when_past ? when_past(question) : past); });
 }
 
-void FakeBackend::members_at(const journal::Moment& moment,
-                             std::function<void(const Result<journal::PastView>&)> done) {
+void FakeBackend::members_at(const history::PointInTime& moment,
+                             std::function<void(const Result<history::PastSnapshot>&)> done) {
     calls.push_back("members-at " + std::to_string(moment.seq.value_or(0)));
     finish([this, moment, done = std::move(done)] {
         done(when_past_view ? when_past_view(moment) : past_view);
     });
 }
 
-history::Live FakeBackend::live(const Bytes& member) const {
+history::LiveStatus FakeBackend::live(const Bytes& member) const {
     const auto known = lives.find(member);
-    return known != lives.end() ? known->second : history::Live{};
+    return known != lives.end() ? known->second : history::LiveStatus{};
 }
 
 std::vector<Finding> FakeBackend::findings() const {
@@ -322,7 +321,7 @@ std::string FakeHooks::outbox_error() const {
 
 void FakeHooks::dead_letters(
     const std::string& hook,
-    std::function<void(const Result<std::vector<journal::DeadLetter>>&)> done) {
+    std::function<void(const Result<std::vector<history::DeadLetter>>&)> done) {
     calls.push_back("dead " + hook);
     done(letters);
 }

@@ -65,20 +65,20 @@ public:
     TimePoint clock{std::chrono::seconds(100)};
     std::function<void(std::size_t query)> when_asked;  // called when a query was taken
     std::map<Bytes, cluster::Coordinate> places;
-    election::LeaderView leader_view;
-    election::Answer led;  // of the next requests about the leader
+    election::LeaderStatus leader_view;
+    election::Reply led;  // of the next requests about the leader
     // In place of `led`.
-    std::function<election::Answer(const election::Request&)> when_led;
+    std::function<election::Reply(const election::Request&)> when_led;
 
     ring::Rings ring_views{{}, TimePoint{}};
     DrainState drain_is;
-    Result<journal::Page> past = journal::Page{};
-    Result<journal::PastView> past_view = journal::PastView{};
-    std::map<Bytes, history::Live> lives;  // others are no members
+    Result<history::Page> past = history::Page{};
+    Result<history::PastSnapshot> past_view = history::PastSnapshot{};
+    std::map<Bytes, history::LiveStatus> lives;  // others are no members
     std::vector<Finding> found_wrong;
     // In place of the two.
-    std::function<Result<journal::Page>(const journal::Question&)> when_past;
-    std::function<Result<journal::PastView>(const journal::Moment&)> when_past_view;
+    std::function<Result<history::Page>(const history::Query&)> when_past;
+    std::function<Result<history::PastSnapshot>(const history::PointInTime&)> when_past_view;
 
     FakeHooks fake_hooks;
 
@@ -92,7 +92,7 @@ public:
     std::vector<events::Subscriber*> subscribers;
     struct AskedQuery {
         cluster::QueryRequest wanted;
-        std::function<void(const cluster::QueryAnswer&)> answered;
+        std::function<void(const cluster::QueryReply&)> answered;
     };
     std::vector<AskedQuery> queries;
     std::vector<election::Request> leads;
@@ -102,11 +102,11 @@ public:
     void tell(MemberEvent::Kind kind, const FakeMember& member);
     void raise(std::uint64_t index);
     void log(LogLevel level, std::int64_t wall_ns, const std::string& text) const;
-    void hear(const cluster::HeardEvent& event) const;
-    void hear(const cluster::HeardQuery& query) const;
+    void hear(const cluster::IncomingEvent& event) const;
+    void hear(const cluster::IncomingQuery& query) const;
     void hear(const election::Event& event) const;
-    void hear(const Turnout& turnout) const;
-    void answer(std::size_t query, cluster::QueryAnswer::Kind kind, Bytes from = {},
+    void hear(const events::Reachability& turnout) const;
+    void answer(std::size_t query, cluster::QueryReply::Kind kind, Bytes from = {},
                 Bytes payload = {});
     void complete_one();
 
@@ -114,9 +114,9 @@ public:
 
     std::uint64_t index() const override;
     void list(std::vector<MemberView>& out) const override;
-    election::LeaderView leader() const override;
+    election::LeaderStatus leader() const override;
     void leader_request(const election::Request& wanted,
-                        std::function<void(const election::Answer&)> done) override;
+                        std::function<void(const election::Reply&)> done) override;
     const Bytes& self() const override;
     std::int64_t wall_time(TimePoint at) const override;
     Stats stats() const override;
@@ -134,17 +134,17 @@ public:
                                             bool coalesce) override;
     Result<cluster::LamportTime> query(
         const cluster::QueryRequest& wanted,
-        std::function<void(const cluster::QueryAnswer&)> answered) override;
+        std::function<void(const cluster::QueryReply&)> answered) override;
     std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) override;
     void keys(cluster::KeyAction action, const Bytes& key,
               std::function<void(const cluster::KeyReport&)> done) override;
     std::optional<cluster::Coordinate> coordinate(const Bytes& member) const override;
     std::vector<cluster::NamedCoordinate> coordinates() const override;
-    void changes(const journal::Question& question,
-                 std::function<void(const Result<journal::Page>&)> done) override;
-    void members_at(const journal::Moment& moment,
-                    std::function<void(const Result<journal::PastView>&)> done) override;
-    history::Live live(const Bytes& member) const override;
+    void changes(const history::Query& question,
+                 std::function<void(const Result<history::Page>&)> done) override;
+    void members_at(const history::PointInTime& moment,
+                    std::function<void(const Result<history::PastSnapshot>&)> done) override;
+    history::LiveStatus live(const Bytes& member) const override;
     std::vector<Finding> findings() const override;
     const ring::Rings& rings() const override;
     // On the spot, or when the test likes.

@@ -18,7 +18,7 @@ public:
     // ---- what a test arranges ----
     std::vector<hooks::Spec> specs;
     std::vector<hooks::HookStatus> statuses;
-    Result<std::vector<journal::DeadLetter>> letters = std::vector<journal::DeadLetter>{};
+    Result<std::vector<history::DeadLetter>> letters = std::vector<history::DeadLetter>{};
     Result<hooks::HookTest> tested = hooks::HookTest{};
     std::string trouble;
     Result<Reloaded> reloaded = Reloaded{};
@@ -32,7 +32,7 @@ public:
     std::string outbox_error() const override;
     void dead_letters(
         const std::string& hook,
-        std::function<void(const Result<std::vector<journal::DeadLetter>>&)> done) override;
+        std::function<void(const Result<std::vector<history::DeadLetter>>&)> done) override;
     void replay_delivery(const std::string& hook, std::uint64_t seq) override;
     void drop_delivery(const std::string& hook, std::uint64_t seq) override;
     void test_hook(const std::string& hook,

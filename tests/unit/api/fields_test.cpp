@@ -36,7 +36,7 @@ TEST_CASE("a client without booleans says 0 and 1; nil among texts is an empty o
     CHECK_FALSE(fields.boolean("No"));
     CHECK(fields.boolean("Yes"));
     CHECK(fields.texts("List") == std::vector<Bytes>{"a", ""});
-    CHECK(fields.text_map("Map") == TextMap{{"k", ""}});
+    CHECK(fields.text_map("Map") == format::TextMap{{"k", ""}});
     CHECK_FALSE(fields.failed());
     fields.boolean("Two");
     CHECK(fields.failed());
@@ -86,7 +86,7 @@ TEST_CASE("true bytes beside garbled text win") {
                R"("Tags":{"k":"plain","g":"b\ufffd"},"TagsBase64":{"Zw==":"Yv8="}})");
     Fields fields(value, "record");
     CHECK(fields.text("Node") == "a\xff");
-    CHECK(fields.text_map("Tags") == TextMap{{"g", "b\xff"}, {"k", "plain"}});
+    CHECK(fields.text_map("Tags") == format::TextMap{{"g", "b\xff"}, {"k", "plain"}});
     CHECK_FALSE(fields.failed());
 }
 

@@ -19,17 +19,17 @@ TEST_CASE("the margin and the grace follow from the lease") {
 }
 
 TEST_CASE("a grace that does not fit into the lease is refused") {
-    CHECK(lease_refusal(terms()) == "");
-    CHECK(lease_refusal(terms(150ms)) == "");
-    CHECK(lease_refusal({1s, 10s, 50ms}) ==
+    CHECK(validate_lease_terms(terms()) == "");
+    CHECK(validate_lease_terms(terms(150ms)) == "");
+    CHECK(validate_lease_terms({1s, 10s, 50ms}) ==
           "a lease of 1s has no room for --grace 10s: make that shorter, or raise [election] "
           "timing");
-    CHECK(lease_refusal({800ms, 559ms, 40ms}) == "");
-    CHECK(lease_refusal({800ms, 560ms, 40ms}) != "");
+    CHECK(validate_lease_terms({800ms, 559ms, 40ms}) == "");
+    CHECK(validate_lease_terms({800ms, 560ms, 40ms}) != "");
 }
 
 TEST_CASE("the end counts from before the question, and never moves back (F21)") {
-    Countdown until(terms());
+    LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start + 500ms, 780ms);  // the answer lay in the socket for half a second
     CHECK(until.kill_at() == start + 740ms);
@@ -41,33 +41,33 @@ TEST_CASE("the end counts from before the question, and never moves back (F21)")
 }
 
 TEST_CASE("once it was to end, nothing calls it off") {
-    Countdown until(terms());
+    LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start, 800ms);
     until.renewed(start + 639ms, start + 640ms, 800ms);  // its SIGTERM is due
     CHECK(until.kill_at() == start + 760ms);
-    CHECK(until.ending(start + 640ms));
+    CHECK(until.is_terminating(start + 640ms));
 }
 
 TEST_CASE("an end that is asked for keeps its grace, and stays before the lease's end") {
-    Countdown until(terms());
+    LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start, 800ms);
-    Countdown late = until;
-    until.end(start + 100ms);
-    CHECK(until.ending(start + 100ms));
+    LeaseCountdown late = until;
+    until.terminate_now(start + 100ms);
+    CHECK(until.is_terminating(start + 100ms));
     CHECK(until.kill_at() == start + 220ms);
-    late.end(start + 639ms);
+    late.terminate_now(start + 639ms);
     CHECK(late.kill_at() == start + 759ms);
 }
 
 TEST_CASE("it is asked again often, and more often as the end comes near") {
-    Countdown until(terms());
+    LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start, 800ms);
-    CHECK(until.ask_at(start) == start + 50ms);
-    CHECK(until.ask_at(start + 700ms) == start + 725ms);
-    CHECK(until.ask_at(start + 2s) == start + 2s);
+    CHECK(until.next_poll_at(start) == start + 50ms);
+    CHECK(until.next_poll_at(start + 700ms) == start + 725ms);
+    CHECK(until.next_poll_at(start + 2s) == start + 2s);
 }
 
 }  // namespace

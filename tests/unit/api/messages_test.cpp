@@ -84,10 +84,10 @@ TEST_CASE("requests say what they say") {
     REQUIRE(filter);
     CHECK(filter->name == "node-.*");
     CHECK(filter->status == "alive");
-    CHECK(filter->tags == TextMap{{"role", "web|db"}});
+    CHECK(filter->tags == format::TextMap{{"role", "web|db"}});
     const auto tags = decode_tags_request(object(captured("tags").client.at(1)));
     REQUIRE(tags);
-    CHECK(tags->set == TextMap{{"ver", "2"}});
+    CHECK(tags->set == format::TextMap{{"ver", "2"}});
     CHECK(tags->remove == std::vector<Bytes>{"dc"});
 }
 

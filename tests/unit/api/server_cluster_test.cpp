@@ -8,7 +8,7 @@ using namespace muster;
 using namespace muster::api;
 using Catch::Matchers::Contains;
 using Catch::Matchers::EndsWith;
-using Kind = cluster::QueryAnswer::Kind;
+using Kind = cluster::QueryReply::Kind;
 
 namespace {
 
@@ -31,7 +31,7 @@ TEST_CASE("user events and queries reach those who listen, and only they may ans
     listener.received.clear();
     world.backend.hear({.ltime = 1, .name = "other", .payload = {}, .coalesce = false});
     world.backend.hear({.ltime = 2, .name = "deploy", .payload = "v1", .coalesce = false});
-    cluster::HeardQuery query;
+    cluster::IncomingQuery query;
     query.handle = 77;
     query.name = "load";
     query.deadline = TimePoint(std::chrono::seconds(9));

@@ -18,9 +18,9 @@ constexpr std::uint64_t most = 5000;
 // A journal of so many user events.
 struct Journal {
     explicit Journal(World& world) {
-        world.backend.when_past = [this](const journal::Question& question) {
+        world.backend.when_past = [this](const history::Query& question) {
             ++pages;
-            journal::Page page;
+            history::Page page;
             page.journal = "j1";
             page.newest = newest;
             std::uint64_t seq = std::max<std::uint64_t>(question.from, 1);

@@ -62,7 +62,7 @@ TEST_CASE("members takes its filters") {
                                  "role=web=1", "--tag", "dc=", "--watch", "--detailed"});
     CHECK(options.status == "alive|failed");
     CHECK(options.name == "n.*");
-    CHECK(options.tags == api::TextMap{{"dc", ""}, {"role", "web=1"}});
+    CHECK(options.tags == format::TextMap{{"dc", ""}, {"role", "web=1"}});
     CHECK(options.watch);
     CHECK(options.detailed);
     CHECK_FALSE(command<MembersOptions>({"members"}).watch);
@@ -93,7 +93,7 @@ TEST_CASE("wait takes what it waits for, and for how long") {
 
 TEST_CASE("tags are set or deleted") {
     const auto set = command<TagsOptions>({"tags", "set", "role=web=1", "dc="});
-    CHECK(set.set == api::TextMap{{"dc", ""}, {"role", "web=1"}});
+    CHECK(set.set == format::TextMap{{"dc", ""}, {"role", "web=1"}});
     CHECK(set.remove.empty());
     CHECK(command<TagsOptions>({"tags", "delete", "role", "dc"}).remove == Arguments{"role", "dc"});
     CHECK(parsed({"tags", "set", "a=b", "--format", "json"}).json);
@@ -114,7 +114,7 @@ TEST_CASE("events and queries take a payload, or a dash for standard input") {
     CHECK(query.name == "load");
     CHECK(query.payload.text == "15m");
     CHECK(query.filter_nodes == Arguments{"n1", "n2"});
-    CHECK(query.filter_tags == api::TextMap{{"role", "a|b"}});
+    CHECK(query.filter_tags == format::TextMap{{"role", "a|b"}});
     CHECK(query.timeout == 90s);
     CHECK(query.no_ack);
     CHECK(query.relay_factor == 255);
@@ -232,7 +232,7 @@ TEST_CASE("brackets around an argument are part of it") {
     CHECK(
         command<RunOptions>({"run", "--as-leader", "--", "sh", "-c", "[ -e /etc/a,b ]"}).command ==
         std::vector<std::string>{"sh", "-c", "[ -e /etc/a,b ]"});
-    CHECK(command<TagsOptions>({"tags", "set", "[k]=[v]"}).set == api::TextMap{{"[k]", "[v]"}});
+    CHECK(command<TagsOptions>({"tags", "set", "[k]=[v]"}).set == format::TextMap{{"[k]", "[v]"}});
     CHECK(command<RingOwnersOptions>({"ring", "owners", "[user:42]", "[]"}).keys ==
           std::vector<std::string>{"[user:42]", "[]"});
     CHECK(command<MembersOptions>({"members", "--name", "[ab]", "--tag", "[k]=[v]"}).name ==

@@ -32,11 +32,11 @@ api::ReadKeys serf_keys(const char* conversation) {
 }  // namespace
 
 TEST_CASE("tags and events are told with what the agent tells") {
-    CHECK(tags_text({.index = 42, .tags = api::TextMap{{"dc", "e"}, {"role", "w\n"}}}) ==
+    CHECK(tags_text({.index = 42, .tags = format::TextMap{{"dc", "e"}, {"role", "w\n"}}}) ==
           "the tags are now: dc=e,role=w\\x0a\n");
-    CHECK(tags_text({.index = 42, .tags = api::TextMap()}) == "the tags are now: none\n");
+    CHECK(tags_text({.index = 42, .tags = format::TextMap()}) == "the tags are now: none\n");
     CHECK(tags_text({}) == "the tags are changed\n");
-    CHECK(tags_json({.index = 42, .tags = api::TextMap{{"dc", "e"}}}) ==
+    CHECK(tags_json({.index = 42, .tags = format::TextMap{{"dc", "e"}}}) ==
           "{\"tags\":{\"dc\":\"e\"},\"index\":42}\n");
     CHECK(tags_json({}) == "{\"tags\":null,\"index\":null}\n");
     CHECK(event_json({.ltime = 17}) == "{\"ltime\":17}\n");

@@ -9,8 +9,8 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-api::ReadChange change(const char* event, Bytes subject) {
-    api::ReadChange change;
+history::ChangeRecord change(const char* event, Bytes subject) {
+    history::ChangeRecord change;
     change.seq = 7;
     change.wall_ns = 120'000'000;
     change.event = event;
@@ -18,8 +18,8 @@ api::ReadChange change(const char* event, Bytes subject) {
     return change;
 }
 
-api::ReadChange of_member(const char* event, const char* from, const char* to) {
-    api::ReadChange it = change(event, "n1");
+history::ChangeRecord of_member(const char* event, const char* from, const char* to) {
+    history::ChangeRecord it = change(event, "n1");
     it.from = from;
     it.to = to;
     it.incarnation = 3;
@@ -43,7 +43,7 @@ bool is_harmless(const std::string& line) {
 }  // namespace
 
 TEST_CASE("what became of a member, and why") {
-    api::ReadChange failed = of_member("member-failed", "suspect", "failed");
+    history::ChangeRecord failed = of_member("member-failed", "suspect", "failed");
     CHECK(change_text(failed) ==
           at + std::string("member-failed n1 suspect -> failed (accused)\n"));
     failed.by = "n2";
@@ -66,9 +66,9 @@ TEST_CASE("what became of a member, and why") {
 }
 
 TEST_CASE("tags are shown before and after where they have changed") {
-    api::ReadChange update = of_member("member-update", "alive", "alive");
+    history::ChangeRecord update = of_member("member-update", "alive", "alive");
     CHECK(change_text(update) == at + std::string("member-update n1 alive -> alive (accused)\n"));
-    update.tags_before = api::TextMap{{"dc", "e"}, {"role", "db"}};
+    update.tags_before = format::TextMap{{"dc", "e"}, {"role", "db"}};
     CHECK(change_text(update) ==
           at + std::string("member-update n1 alive -> alive (accused), tags dc=e,role=db -> "
                            "role=web\n"));
@@ -79,7 +79,7 @@ TEST_CASE("tags are shown before and after where they have changed") {
 
 TEST_CASE("each other kind of change has its own words and fields") {
     SECTION("a start") {
-        api::ReadChange start = change("start", "n1");
+        history::ChangeRecord start = change("start", "n1");
         start.payload = "0.9";
         CHECK(change_text(start) == at + std::string("start n1 0.9\n"));
         CHECK(change_json(start) ==
@@ -87,7 +87,7 @@ TEST_CASE("each other kind of change has its own words and fields") {
                   std::string("start\",\"member\":\"n1\",\"version\":\"0.9\",\"health\":0}\n"));
     }
     SECTION("a conflict, with an address to connect to") {
-        api::ReadChange conflict = change("conflict", "n1");
+        history::ChangeRecord conflict = change("conflict", "n1");
         conflict.addr = "10.0.0.9";
         conflict.port = 7946;
         CHECK(change_text(conflict) ==
@@ -101,7 +101,7 @@ TEST_CASE("each other kind of change has its own words and fields") {
         CHECK_THAT(change_json(conflict), Contains("\"other\":\"[fd00::9]:7946\""));
     }
     SECTION("a user event") {
-        api::ReadChange event = change("user", "deploy");
+        history::ChangeRecord event = change("user", "deploy");
         event.number = 12;
         event.payload = "now!";
         CHECK(change_text(event) == at + std::string("user deploy (4 bytes)\n"));
@@ -115,7 +115,7 @@ TEST_CASE("each other kind of change has its own words and fields") {
     SECTION("a leader, or none") {
         const auto* const kind = GENERATE(values<const char*>(
             {"leader-acquired", "leader-lost", "new-leader", "quorum-lost", "quorum-regained"}));
-        api::ReadChange leader = change(kind, "n2");
+        history::ChangeRecord leader = change(kind, "n2");
         leader.number = 5;
         CHECK(change_text(leader) == std::string(at) + kind + " n2, term 5\n");
         CHECK(change_json(leader) ==
@@ -124,7 +124,7 @@ TEST_CASE("each other kind of change has its own words and fields") {
         CHECK(change_text(leader) == std::string(at) + kind + " term 5\n");
     }
     SECTION("a ring") {
-        api::ReadChange ring = change("ring-changed", "default");
+        history::ChangeRecord ring = change("ring-changed", "default");
         ring.fingerprint = "0000000000000022";
         ring.fingerprint_before = "0000000000000011";
         CHECK(change_text(ring) ==
@@ -135,14 +135,14 @@ TEST_CASE("each other kind of change has its own words and fields") {
                                     "\"health\":0}\n"));
     }
     SECTION("a gap") {
-        api::ReadChange gap = change("gap", "");
+        history::ChangeRecord gap = change("gap", "");
         gap.number = 41;
         CHECK(change_text(gap) ==
               at + std::string("gap 41 changes were not written down in time\n"));
         CHECK(change_json(gap) == json_at + std::string("gap\",\"lost\":41,\"health\":0}\n"));
     }
     SECTION("one that this muster does not know") {
-        api::ReadChange later = change("member", "n1");
+        history::ChangeRecord later = change("member", "n1");
         later.payload = "p";
         CHECK(change_text(later) == at + std::string("member n1 p\n"));
     }
@@ -150,12 +150,12 @@ TEST_CASE("each other kind of change has its own words and fields") {
 
 TEST_CASE("no name drives the terminal or ends the line") {
     const Bytes odd("\x1b[2J\n\xff", 6);
-    api::ReadChange member = of_member("member-failed", "alive", "failed");
+    history::ChangeRecord member = of_member("member-failed", "alive", "failed");
     member.subject = odd;
     member.cause = odd;
     member.by = odd;
     member.others = {odd};
-    member.tags_before = api::TextMap{{odd, odd}};
+    member.tags_before = format::TextMap{{odd, odd}};
     member.tags = {{odd, odd}};
     const std::string shown = R"(\x1b[2J\x0a\xff)";
     CHECK(change_text(member) == at + ("member-failed " + shown + " alive -> failed (" + shown +
@@ -163,7 +163,7 @@ TEST_CASE("no name drives the terminal or ends the line") {
                                        shown + "=" + shown + " -> " + shown + "=" + shown + "\n"));
     for (const char* const event : {"start", "conflict", "user", "new-leader", "ring-changed",
                                     "gap", "member-odd\x1b", "odd\n"}) {
-        api::ReadChange it = change(event, odd);
+        history::ChangeRecord it = change(event, odd);
         it.from = odd;
         it.to = odd;
         it.addr = odd;
@@ -179,11 +179,11 @@ TEST_CASE("no name drives the terminal or ends the line") {
 TEST_CASE("the true bytes of a name stand in base64 beside what can be shown of it") {
     const Bytes odd("\xff\0n", 3);
     CHECK_THAT(change_json(change("start", odd)), Contains("\"member_base64\":\"/wBu\""));
-    api::ReadChange event = change("user", odd);
+    history::ChangeRecord event = change("user", odd);
     event.payload = odd;
     CHECK_THAT(change_json(event),
                Contains("\"name_base64\":\"/wBu\"") && Contains("\"payload_base64\":\"/wBu\""));
-    api::ReadChange member = of_member("member-join", "none", "alive");
+    history::ChangeRecord member = of_member("member-join", "none", "alive");
     member.tags = {{"k", odd}};
     member.by = odd;
     CHECK_THAT(change_json(member), Contains("\"tags_base64\":{\"aw==\":\"/wBu\"}") &&
@@ -197,7 +197,7 @@ TEST_CASE("changes that are not kept any more are named") {
 }
 
 TEST_CASE("the missing, for people and for programs") {
-    api::ReadChange missing = change("members-missing", "");
+    history::ChangeRecord missing = change("members-missing", "");
     missing.number = 3;
     missing.number_before = 10;
     CHECK(change_text(missing) ==

@@ -16,7 +16,7 @@ namespace {
 // Keys by their letters.
 Bytes key(char letter) {
     std::string text;
-    api::append_base64(Bytes(32, letter), text);
+    format::append_base64(Bytes(32, letter), text);
     return text;
 }
 

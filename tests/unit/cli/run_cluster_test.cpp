@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
 using Catch::Matchers::EndsWith;
 using Catch::Matchers::StartsWith;
-using AnswerKind = cluster::QueryAnswer::Kind;
+using AnswerKind = cluster::QueryReply::Kind;
 
 namespace {
 
@@ -100,22 +100,22 @@ private:
 };
 
 // Answers every query with these, one after the other.
-void answer_all(Agent& agent, const std::vector<cluster::QueryAnswer>& answers) {
+void answer_all(Agent& agent, const std::vector<cluster::QueryReply>& answers) {
     agent.backend.when_asked = [&agent, answers](std::size_t query) {
         agent.later([&agent, answers, query] {
-            for (const cluster::QueryAnswer& answer : answers)
+            for (const cluster::QueryReply& answer : answers)
                 agent.backend.answer(query, answer.kind, answer.from, answer.payload);
         });
     };
 }
 
-cluster::QueryAnswer ack(const char* from) {
+cluster::QueryReply ack(const char* from) {
     return {0, AnswerKind::Ack, from, {}};
 }
-cluster::QueryAnswer response(const char* from, const char* payload) {
+cluster::QueryReply response(const char* from, const char* payload) {
     return {0, AnswerKind::Response, from, payload};
 }
-cluster::QueryAnswer done() {
+cluster::QueryReply done() {
     return {};
 }
 
@@ -432,7 +432,7 @@ TEST_CASE("a new key is printed, or put into a file that was not there") {
     RecordingTerminal printed;
     CHECK(run({"keygen"}, {}, printed) == ExitStatus::Done);
     REQUIRE(printed.output.size() == 45);
-    CHECK(api::decode_base64(printed.output.substr(0, 44))->size() == 32);
+    CHECK(format::decode_base64(printed.output.substr(0, 44))->size() == 32);
     char name[] = "/tmp/muster-keygen-XXXXXX";
     REQUIRE(::mkdtemp(name) != nullptr);
     const std::string path = std::string(name) + "/keyring";

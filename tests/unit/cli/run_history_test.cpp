@@ -17,8 +17,8 @@ struct Kept {
     std::uint64_t newest = 0;
     std::uint64_t page = 1000;
 
-    journal::Page read(std::uint64_t wanted) const {
-        journal::Page page_of;
+    history::Page read(std::uint64_t wanted) const {
+        history::Page page_of;
         page_of.oldest = oldest;
         page_of.newest = newest;
         std::uint64_t seq = std::max(wanted, oldest);
@@ -38,12 +38,12 @@ struct Kept {
 // What was asked, on the server's thread; to be looked at once it has answered.
 struct Asked {
     explicit Asked(Agent& agent) {
-        agent.backend.when_past = [this](const journal::Question& question) {
+        agent.backend.when_past = [this](const history::Query& question) {
             const std::lock_guard lock(mutex);
             questions.push_back(question);
             return answer ? answer(question) : kept.read(question.from);
         };
-        agent.backend.when_past_view = [this](const journal::Moment& moment) {
+        agent.backend.when_past_view = [this](const history::PointInTime& moment) {
             const std::lock_guard lock(mutex);
             moments.push_back(moment);
             return view;
@@ -52,17 +52,17 @@ struct Asked {
     std::vector<std::uint64_t> froms() {
         const std::lock_guard lock(mutex);
         std::vector<std::uint64_t> all;
-        for (const journal::Question& question : questions)
+        for (const history::Query& question : questions)
             all.push_back(question.from);
         return all;
     }
 
     Kept kept;
-    std::function<Result<journal::Page>(const journal::Question&)> answer;
-    Result<journal::PastView> view = journal::PastView{};
+    std::function<Result<history::Page>(const history::Query&)> answer;
+    Result<history::PastSnapshot> view = history::PastSnapshot{};
     std::mutex mutex;
-    std::vector<journal::Question> questions;
-    std::vector<journal::Moment> moments;
+    std::vector<history::Query> questions;
+    std::vector<history::PointInTime> moments;
 };
 
 std::string line(std::uint64_t seq) {
@@ -116,7 +116,7 @@ TEST_CASE("what is asked reaches the journal") {
     CHECK(muster_at(agent, {"history", "--member", "n1", "--from", "4"}).output ==
           line(4) + line(5) + line(6) + line(7));
     CHECK(asked.froms() == std::vector<std::uint64_t>{4, 6});
-    for (const journal::Question& question : asked.questions) {
+    for (const history::Query& question : asked.questions) {
         CHECK(question.member == "n1");
         CHECK_FALSE(question.since_ns);
     }
@@ -152,12 +152,12 @@ TEST_CASE("a follower is told of what happens, each change once and in order") {
     Agent agent;
     Asked asked(agent);
     asked.kept = {.oldest = 1, .newest = 2, .page = 1000};
-    asked.answer = [&](const journal::Question& question) -> Result<journal::Page> {
+    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
         // One more after each look, told of before it is written down.
         if (asked.questions.size() > 1)
             ++asked.kept.newest;
         agent.later([&agent] {
-            agent.backend.hear(cluster::HeardEvent{.ltime = 1, .name = "e", .payload = {}});
+            agent.backend.hear(cluster::IncomingEvent{.ltime = 1, .name = "e", .payload = {}});
         });
         return asked.kept.read(question.from);
     };
@@ -172,7 +172,7 @@ TEST_CASE("a follower looks again when nothing is heard: a change may be written
     Agent agent;
     Asked asked(agent);
     asked.kept = {.oldest = 1, .newest = 0, .page = 1000};
-    asked.answer = [&](const journal::Question& question) -> Result<journal::Page> {
+    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
         if (asked.questions.size() > 1)
             ++asked.kept.newest;
         return asked.kept.read(question.from);
@@ -185,7 +185,7 @@ TEST_CASE("a follower that is left behind is told what it has missed") {
     Agent agent;
     Asked asked(agent);
     asked.kept = {.oldest = 1, .newest = 2, .page = 1000};
-    asked.answer = [&](const journal::Question& question) -> Result<journal::Page> {
+    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
         if (asked.questions.size() > 1)
             asked.kept = {.oldest = 8, .newest = 8, .page = 1000};
         return asked.kept.read(question.from);
@@ -199,7 +199,7 @@ TEST_CASE("a follower ends with the agent's words when it cannot be answered") {
     Agent agent;
     Asked asked(agent);
     asked.kept = {.oldest = 1, .newest = 1, .page = 1000};
-    asked.answer = [&](const journal::Question& question) -> Result<journal::Page> {
+    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
         if (asked.questions.size() > 1)
             return Error{"cannot read journal.db: disk I/O error"};
         return asked.kept.read(question.from);
@@ -215,11 +215,11 @@ TEST_CASE("a follower ends with the agent's words when it cannot be answered") {
 TEST_CASE("the members are shown as they were, to people and to programs") {
     Agent agent;
     Asked asked(agent);
-    journal::PastView past;
+    history::PastSnapshot past;
     past.seq = 9;
     past.members["n7"].endpoint = *Endpoint::parse("10.0.0.7:7946", 0);
-    past.members["n7"].standing = history::Standing::Suspect;
-    past.members["n8"].standing = history::Standing::Failed;
+    past.members["n7"].state = history::MemberState::Suspect;
+    past.members["n8"].state = history::MemberState::Failed;
     past.members["n8"].endpoint = *Endpoint::parse("10.0.0.8:7946", 0);
     past.members["n8"].tags = *cluster::encode_tags({{"role", "web"}});
     asked.view = past;
@@ -240,7 +240,8 @@ TEST_CASE("the members are shown as they were, to people and to programs") {
 TEST_CASE("a moment that is none, or is not kept, is an error in words") {
     Agent agent;
     Asked asked(agent);
-    asked.view->absence = "change 1 is before what is kept: the oldest view is that after change 5";
+    asked.view->unavailable_reason =
+        "change 1 is before what is kept: the oldest view is that after change 5";
     agent.start();
     const Outcome odd = muster_at(agent, {"members", "--at", "yesterday"});
     CHECK(odd.status == ExitStatus::Usage);

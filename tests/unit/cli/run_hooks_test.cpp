@@ -26,8 +26,8 @@ void add_hook(Agent& agent, const char* name) {
     agent.backend.fake_hooks.statuses.emplace_back();
 }
 
-journal::DeadLetter letter(std::uint64_t seq) {
-    journal::DeadLetter letter;
+history::DeadLetter letter(std::uint64_t seq) {
+    history::DeadLetter letter;
     letter.delivery.hook = "page";
     letter.delivery.seq = seq;
     letter.delivery.kind = history::Kind::MemberFailed;
@@ -134,7 +134,7 @@ TEST_CASE("a hook that nobody knows is an error that names it") {
 TEST_CASE("what was given up is listed to its end, page by page") {
     Agent agent;
     add_hook(agent, "page");
-    std::vector<journal::DeadLetter> many;
+    std::vector<history::DeadLetter> many;
     for (std::uint64_t seq = 1; seq <= 600; ++seq)
         many.push_back(letter(seq));
     agent.backend.fake_hooks.letters = many;

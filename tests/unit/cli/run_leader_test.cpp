@@ -11,8 +11,8 @@ using Catch::Matchers::StartsWith;
 
 namespace {
 
-election::LeaderView led_by(const Bytes& name, bool self) {
-    election::LeaderView view;
+election::LeaderStatus led_by(const Bytes& name, bool self) {
+    election::LeaderStatus view;
     view.mode = election::Mode::Quorum;
     view.fenced = true;
     view.leader = name;
@@ -31,8 +31,8 @@ election::LeaderView led_by(const Bytes& name, bool self) {
     return view;
 }
 
-election::LeaderView nobody() {
-    election::LeaderView view = led_by("", false);
+election::LeaderStatus nobody() {
+    election::LeaderStatus view = led_by("", false);
     view.leader.reset();
     view.address.reset();
     view.term.reset();
@@ -98,7 +98,7 @@ TEST_CASE("--am-i is yes on the leader's own host alone") {
 
 TEST_CASE("--am-i refuses a leader that nothing fences, with the remedy") {
     Agent agent;
-    election::LeaderView view;
+    election::LeaderStatus view;
     view.mode = election::Mode::View;
     view.leader = "n1";
     view.self = true;
@@ -124,7 +124,7 @@ TEST_CASE("a wait for a leader ends when one is told of, or when its time is ove
                 agent.backend.leader_view = led_by("n2", false);
             agent.backend.hear(
                 election::Event{election::Event::Kind::NewLeader, election::ClusterId{5}, 8, "n2"});
-            return election::Answer{};
+            return election::Reply{};
         };
     });
     CHECK(muster_at(agent, {"leader", "--wait"}).status == ExitStatus::Done);
@@ -136,10 +136,10 @@ TEST_CASE("leadership is given up and handed over, and who does not lead says wh
     agent.start();
     CHECK(muster_at(agent, {"leader", "resign", "--hold-off", "5s"}).output ==
           "this host leads no longer, term 7 is over\n");
-    CHECK(std::get<election::GiveUp>(agent.backend.leads.back()).hold_off == 5s);
+    CHECK(std::get<election::Resign>(agent.backend.leads.back()).hold_off == 5s);
     CHECK(muster_at(agent, {"leader", "transfer", "n2", "--format", "json"}).output ==
           "{\"term\":7}\n");
-    CHECK(std::get<election::GiveUp>(agent.backend.leads.back()).target == "n2");
+    CHECK(std::get<election::Resign>(agent.backend.leads.back()).target == "n2");
     agent.later([&] {
         agent.backend.led.error = "this agent does not lead; n2 leads: ask there";
         agent.backend.led.not_leader = true;
@@ -250,7 +250,7 @@ TEST_CASE("who waits to lead goes on waiting while its agent is restarted, and s
     agent.backend.when_led = [&, asked = 0](const election::Request&) mutable {
         if (++asked == 1)
             agent.later([&] { agent.restart(); });
-        election::Answer answer;
+        election::Reply answer;
         answer.error = "n2 leads";
         answer.not_leader = true;
         return answer;
@@ -303,7 +303,7 @@ TEST_CASE("a key whose commit takes longer than the lease does not keep its comm
     Agent agent;
     agent.backend.when_led = [used = false](const election::Request& wanted) mutable {
         used = used || std::holds_alternative<election::UseOnce>(wanted);
-        election::Answer answer;
+        election::Reply answer;
         answer.term = 7;
         answer.full_ms = 60000;
         answer.lease_ms = used ? 60000 : 1;  // is over when the key is committed
@@ -319,7 +319,7 @@ TEST_CASE("a key whose commit takes longer than the lease does not keep its comm
 TEST_CASE("a key is used up for nothing only where another term has begun") {
     Agent agent;
     agent.backend.when_led = [term = election::Term{7}](const election::Request& wanted) mutable {
-        election::Answer answer;
+        election::Reply answer;
         answer.term = term;
         answer.full_ms = answer.lease_ms = 60000;
         term += std::holds_alternative<election::UseOnce>(wanted) ? 1U : 0U;
@@ -347,7 +347,7 @@ TEST_CASE("where no voters remember a key, a command that needs one is an error"
 TEST_CASE("a command whose key is used says so") {
     Agent agent;
     agent.backend.when_led = [](const election::Request& wanted) {
-        election::Answer answer;
+        election::Reply answer;
         answer.term = 7;
         answer.lease_ms = answer.full_ms = 60000;
         if (std::holds_alternative<election::UseOnce>(wanted))

@@ -14,8 +14,9 @@ namespace {
 
 void fill(Agent& agent, const std::vector<Bytes>& names) {
     for (const Bytes& name : names)
-        agent.backend.ring_views.put(TimePoint(1s), name, ring::Standing::Here, {}, false);
-    std::vector<ring::Adoption> adoptions;
+        agent.backend.ring_views.update_member(TimePoint(1s), name, ring::Eligibility::Eligible, {},
+                                               false);
+    std::vector<ring::Change> adoptions;
     agent.backend.ring_views.tick(TimePoint(1s), adoptions);
 }
 
@@ -93,10 +94,10 @@ TEST_CASE("what a change would move") {
 TEST_CASE("what has moved since a moment") {
     Agent agent;
     fill(agent, {"n1", "n2"});
-    journal::PastView past;
-    past.members["n1"].standing = history::Standing::Alive;
-    std::vector<journal::Moment> asked;
-    agent.backend.when_past_view = [&](const journal::Moment& moment) {
+    history::PastSnapshot past;
+    past.members["n1"].state = history::MemberState::Alive;
+    std::vector<history::PointInTime> asked;
+    agent.backend.when_past_view = [&](const history::PointInTime& moment) {
         asked.push_back(moment);
         return past;
     };
@@ -130,14 +131,14 @@ TEST_CASE("whether all agree decides the exit status") {
     }));
     agent.backend.when_asked = [&agent, answers = answers](std::size_t query) {
         agent.later([&agent, answers, query] {
-            ring::StatusAnswer answer =
-                ring::answer_status(TimePoint(1s), agent.backend.ring_views, "", {});
+            ring::StatusResponse answer =
+                ring::make_status_response(TimePoint(1s), agent.backend.ring_views, "", {});
             if (answers == 2)
                 answer.rings["default"].in_use = 7;
             if (answers > 0)
-                agent.backend.answer(query, cluster::QueryAnswer::Kind::Response, "n1",
+                agent.backend.answer(query, cluster::QueryReply::Kind::Response, "n1",
                                      ring::encode_status(answer, 1000));
-            agent.backend.answer(query, cluster::QueryAnswer::Kind::Done);
+            agent.backend.answer(query, cluster::QueryReply::Kind::Done);
         });
     };
     agent.start();

@@ -6,7 +6,7 @@ using namespace muster::cli;
 using Catch::Matchers::Contains;
 using Catch::Matchers::StartsWith;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
 namespace {
 
@@ -15,8 +15,8 @@ history::Change failure() {
     change.seq = 7;
     change.kind = Kind::MemberFailed;
     change.subject = "n3";
-    change.from = Standing::Suspect;
-    change.to = Standing::Failed;
+    change.from = MemberState::Suspect;
+    change.to = MemberState::Failed;
     change.cause = "timed-out";
     change.by = "n2";
     change.endpoint = *Endpoint::parse("10.0.0.3:7946", 0);
@@ -24,11 +24,11 @@ history::Change failure() {
 }
 
 void arrange(Agent& agent) {
-    journal::Page page;
+    history::Page page;
     page.changes = {failure()};
     agent.backend.past = page;
-    history::Live& live = agent.backend.lives["n3"];
-    live.standing = Standing::Failed;
+    history::LiveStatus& live = agent.backend.lives["n3"];
+    live.state = MemberState::Failed;
     live.endpoint = failure().endpoint;
 }
 

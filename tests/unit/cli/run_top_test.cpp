@@ -17,19 +17,19 @@ namespace {
 
 // The first of what is told for which `is_wanted` holds.
 template <class Predicate>
-std::shared_ptr<const Facts> wait_for(Asker& asker, Predicate is_wanted) {
+std::shared_ptr<const Model> wait_for(Poller& asker, Predicate is_wanted) {
     constexpr int patience_ms = 20'000;
     for (;;) {
         pollfd news{.fd = asker.descriptor(), .events = POLLIN, .revents = 0};
         REQUIRE(poll(&news, 1, patience_ms) == 1);
-        std::shared_ptr<const Facts> facts = asker.take();
+        std::shared_ptr<const Model> facts = asker.latest();
         if (is_wanted(*facts))
             return facts;
     }
 }
 
-bool is_answered(const Facts& facts) {
-    return facts.silence.empty();
+bool is_answered(const Model& facts) {
+    return facts.last_error.empty();
 }
 
 }  // namespace
@@ -50,26 +50,27 @@ TEST_CASE("one picture is what the agent tells") {
 TEST_CASE("an agent that is gone is told of, and followed again once it is back") {
     Agent agent;
     agent.start();
-    Asker asker(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
+    Poller asker(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
     const auto before = wait_for(asker, is_answered);
     CHECK(before->members.members.size() == 2);
     CHECK(before->node() == "n1");
     agent.later([&] { agent.stop(); });
-    const auto meanwhile = wait_for(asker, [](const Facts& facts) { return !is_answered(facts); });
-    CHECK_FALSE(meanwhile->silence.empty());
+    const auto meanwhile = wait_for(asker, [](const Model& facts) { return !is_answered(facts); });
+    CHECK_FALSE(meanwhile->last_error.empty());
     CHECK(meanwhile->members.members.size() == 2);
-    CHECK(meanwhile->answered_ns >= before->answered_ns);
+    CHECK(meanwhile->last_reply_ns >= before->last_reply_ns);
     agent.later([&] { agent.restart(); });
     wait_for(asker, is_answered);
 }
 
 TEST_CASE("the first picture stays if the agent is gone before it is asked again") {
-    Facts first;
-    first.answered_ns = 7;
+    Model first;
+    first.last_reply_ns = 7;
     first.members.members.resize(2);
-    Asker asker(Target{.sockets = {"/nowhere/muster.sock"}, .rpc_addr = {}, .rpc_auth = {}}, first);
-    const auto meanwhile = wait_for(asker, [](const Facts& facts) { return !is_answered(facts); });
-    CHECK(meanwhile->answered_ns == 7);
+    Poller asker(Target{.sockets = {"/nowhere/muster.sock"}, .rpc_addr = {}, .rpc_auth = {}},
+                 first);
+    const auto meanwhile = wait_for(asker, [](const Model& facts) { return !is_answered(facts); });
+    CHECK(meanwhile->last_reply_ns == 7);
     CHECK(meanwhile->members.members.size() == 2);
 }
 
@@ -88,7 +89,7 @@ TEST_CASE("who follows an agent that hangs ends at once, and before one who wait
         std::this_thread::yield();
     std::atomic<bool> answered = false;
     std::thread patient([&] { answered = static_cast<bool>(Client::connect(target)); });
-    { const Asker asker(target, {}); }
+    { const Poller asker(target, {}); }
     CHECK_FALSE(answered);
     goes_on = true;
     patient.join();

@@ -20,17 +20,17 @@ using Lines = std::vector<std::string>;
 struct Journal {
     explicit Journal(Agent& an_agent) : agent(an_agent) {
         agent.backend.sections = {{"agent", {{"name", "n1"}}}, {"tags", {{"role", "web"}}}};
-        agent.backend.when_past = [this](const journal::Question& question) {
+        agent.backend.when_past = [this](const history::Query& question) {
             ++questions;
             if (at_question)
                 at_question(question);
             return read(question);
         };
     }
-    Result<journal::Page> read(const journal::Question& question) const {
-        journal::Page page;
+    Result<history::Page> read(const history::Query& question) const {
+        history::Page page;
         page.journal = id;
-        page.oldest = page.begins = oldest;
+        page.oldest = page.oldest_under_id = oldest;
         page.newest = newest;
         std::uint64_t seq = std::min(std::max(question.from, oldest), newest + 1);
         for (; seq <= newest && page.changes.size() < question.limit; ++seq) {
@@ -51,7 +51,7 @@ struct Journal {
     std::uint64_t newest = 0;
     std::uint64_t start = 0;
     int questions = 0;
-    std::function<void(const journal::Question&)> at_question;
+    std::function<void(const history::Query&)> at_question;
 };
 
 std::string line(std::uint64_t seq) {
@@ -112,7 +112,7 @@ TEST_CASE("a watch prints what there is from a number on, page after page, and w
     Agent agent;
     Journal journal(agent);
     journal.newest = 200;
-    journal.at_question = [&](const journal::Question& question) {
+    journal.at_question = [&](const history::Query& question) {
         if (question.from == 201 && journal.newest == 200)
             journal.newest = 201;
         if (question.from > 150)
@@ -143,7 +143,7 @@ TEST_CASE(
     Journal journal(agent);
     journal.newest = 3;
     std::atomic<bool> restarted = false;
-    journal.at_question = [&](const journal::Question&) {
+    journal.at_question = [&](const history::Query&) {
         if (journal.questions == 2)  // the page after the reply
             agent.later([&] {
                 agent.restart();
@@ -185,7 +185,7 @@ TEST_CASE("a watch from now on has its cursor at once: what comes before its fir
     journal.newest = 9;
     agent.start();
     const Folder folder;
-    journal.at_question = [&](const journal::Question&) {
+    journal.at_question = [&](const history::Query&) {
         agent.later([&] { agent.backend.write_down(journal.newest = 10); });
     };
     CHECK(until_write(agent, 1, {"watch", "--cursor", folder / "c"}).output == line(10));
@@ -216,7 +216,7 @@ TEST_CASE("a cursor beyond the end of its journal goes on at the end, with a wor
     agent.start();
     const Folder folder;
     REQUIRE_FALSE(write_cursor(folder / "c", {.journal = "j1", .seq = 8}));
-    journal.at_question = [&](const journal::Question&) {
+    journal.at_question = [&](const history::Query&) {
         agent.later([&] { agent.backend.write_down(journal.newest = 6); });
     };
     const Outcome watched = until_write(agent, 1, {"watch", "--cursor", folder / "c"});

@@ -12,9 +12,9 @@ Line text(const char* words, Style style = Style::Plain) {
     return {{0, words, style}};
 }
 
-std::vector<Press> presses(std::string bytes) {
-    std::vector<Press> all;
-    while (const auto press = take_press(bytes))
+std::vector<KeyPress> presses(std::string bytes) {
+    std::vector<KeyPress> all;
+    while (const auto press = take_key_press(bytes))
         all.push_back(*press);
     return all;
 }
@@ -22,45 +22,47 @@ std::vector<Press> presses(std::string bytes) {
 }  // namespace
 
 TEST_CASE("only lines that differ are written") {
-    const Picture before{text("one"), text("two"), text("three")};
-    CHECK(redrawn(before, before, true).empty());
-    CHECK(redrawn(before, {text("one"), text("2"), text("three")}, true) == "\x1b[2;1H\x1b[2K2");
-    CHECK(redrawn(before, {text("one"), text("two")}, true) == "\x1b[3;1H\x1b[2K");
-    CHECK(redrawn(before, {text("one"), text("two", Style::Bad), text("three")}, true) ==
+    const Frame before{text("one"), text("two"), text("three")};
+    CHECK(diff_frames(before, before, true).empty());
+    CHECK(diff_frames(before, {text("one"), text("2"), text("three")}, true) ==
+          "\x1b[2;1H\x1b[2K2");
+    CHECK(diff_frames(before, {text("one"), text("two")}, true) == "\x1b[3;1H\x1b[2K");
+    CHECK(diff_frames(before, {text("one"), text("two", Style::Bad), text("three")}, true) ==
           "\x1b[2;1H\x1b[2K\x1b[1;31mtwo\x1b[0m");
 }
 
 TEST_CASE("a screen of which nothing is known is drawn as a whole") {
-    CHECK(redrawn({}, {text("a"), {}, text("b")}, true) ==
+    CHECK(diff_frames({}, {text("a"), {}, text("b")}, true) ==
           "\x1b[0m\x1b[H\x1b[2J\x1b[1;1H\x1b[2Ka\x1b[3;1H\x1b[2Kb");
 }
 
 TEST_CASE("a piece stands in its column, however wide the letters before it are") {
     const Line line{{0, "\xe4\xbd\xa0\xe5\xa5\xbd"}, {4, "b"}, {6, "c"}};
-    CHECK(redrawn({text("")}, {line}, true) ==
+    CHECK(diff_frames({text("")}, {line}, true) ==
           "\x1b[1;1H\x1b[2K\xe4\xbd\xa0\xe5\xa5\xbd\x1b[5Gb\x1b[7Gc");
     const Line plain{{0, "ab"}, {2, "c"}};
-    CHECK(redrawn({text("")}, {plain}, true) == "\x1b[1;1H\x1b[2Kabc");
+    CHECK(diff_frames({text("")}, {plain}, true) == "\x1b[1;1H\x1b[2Kabc");
 }
 
 TEST_CASE("without colours there are none, and what is bad is still told apart") {
-    for (const Style style : {Style::Good, Style::Doubt, Style::Soft})
-        CHECK(redrawn({text("")}, {text("x", style)}, false) == "\x1b[1;1H\x1b[2Kx");
-    CHECK(redrawn({text("")}, {text("x", Style::Bad)}, false) == "\x1b[1;1H\x1b[2K\x1b[1mx\x1b[0m");
+    for (const Style style : {Style::Good, Style::Warning, Style::Muted})
+        CHECK(diff_frames({text("")}, {text("x", style)}, false) == "\x1b[1;1H\x1b[2Kx");
+    CHECK(diff_frames({text("")}, {text("x", Style::Bad)}, false) ==
+          "\x1b[1;1H\x1b[2K\x1b[1mx\x1b[0m");
 }
 
 TEST_CASE("a picture as lines of text has no sequence in it, and no blanks at its ends") {
-    const Picture some{{{0, "a"}, {3, "b", Style::Bad}, {5, " "}}, {}, text("c", Style::Title)};
-    CHECK(printed(some, false) == "a  b\n\nc\n");
-    CHECK(printed(some, true) == "a  \x1b[1;31mb\x1b[0m\n\n\x1b[7mc\x1b[0m\n");
+    const Frame some{{{0, "a"}, {3, "b", Style::Bad}, {5, " "}}, {}, text("c", Style::Title)};
+    CHECK(frame_to_text(some, false) == "a  b\n\nc\n");
+    CHECK(frame_to_text(some, true) == "a  \x1b[1;31mb\x1b[0m\n\n\x1b[7mc\x1b[0m\n");
 }
 
 TEST_CASE("text that is too long is cut between two characters, and says so") {
-    CHECK(clipped("four", 4) == "four");
-    CHECK(clipped("fives", 4) == "fiv~");
-    CHECK(clipped("\xc3\xa4\xc3\xa4\xc3\xa4", 2) == "\xc3\xa4~");
-    CHECK(clipped("ab", 1) == "~");
-    CHECK(clipped("ab", 0).empty());
+    CHECK(clip_to_width("four", 4) == "four");
+    CHECK(clip_to_width("fives", 4) == "fiv~");
+    CHECK(clip_to_width("\xc3\xa4\xc3\xa4\xc3\xa4", 2) == "\xc3\xa4~");
+    CHECK(clip_to_width("ab", 1) == "~");
+    CHECK(clip_to_width("ab", 0).empty());
 }
 
 TEST_CASE("keys are read as terminals send them") {
@@ -83,7 +85,7 @@ TEST_CASE("keys are read as terminals send them") {
         {"\x1b[1;5C", Key::Unknown},
         {"\xff", Key::Unknown},
     }));
-    const std::vector<Press> all = presses(bytes + "q");
+    const std::vector<KeyPress> all = presses(bytes + "q");
     REQUIRE(all.size() == 2);
     CHECK(all[0].key == key);
     CHECK(all[1].text == "q");
@@ -91,11 +93,11 @@ TEST_CASE("keys are read as terminals send them") {
 
 TEST_CASE("what is not whole yet waits for its rest") {
     std::string bytes = "\x1b[";
-    CHECK_FALSE(take_press(bytes));
+    CHECK_FALSE(take_key_press(bytes));
     bytes += "B\xc3";
-    CHECK(take_press(bytes)->key == Key::Down);
-    CHECK_FALSE(take_press(bytes));
+    CHECK(take_key_press(bytes)->key == Key::Down);
+    CHECK_FALSE(take_key_press(bytes));
     bytes += '\xa4';
-    CHECK(take_press(bytes)->text == "\xc3\xa4");
-    CHECK_FALSE(take_press(bytes));
+    CHECK(take_key_press(bytes)->text == "\xc3\xa4");
+    CHECK_FALSE(take_key_press(bytes));
 }

@@ -26,8 +26,9 @@ api::ReadMember member(const char* name, const char* status, const char* role) {
     return made;
 }
 
-api::ReadChange change(std::uint64_t seq, const char* event, const char* of, std::int64_t ago) {
-    api::ReadChange made;
+history::ChangeRecord change(std::uint64_t seq, const char* event, const char* of,
+                             std::int64_t ago) {
+    history::ChangeRecord made;
     made.seq = seq;
     made.wall_ns = now - ago * second;
     made.event = event;
@@ -46,37 +47,37 @@ cluster::NamedCoordinate place(const char* name, double x) {
 }
 
 // n1 answers; n3 has failed, n4 is suspected.
-Facts facts() {
-    Facts made;
-    made.answered_ns = now;
+Model facts() {
+    Model made;
+    made.last_reply_ns = now;
     made.members.members = {member("n1", "alive", "db"), member("n2", "alive", "web"),
                             member("n3", "failed", "web"), member("n4", "alive", "web")};
     made.members.members[0].self = true;
     made.members.members[3].suspect = true;
     made.coordinates = {"n1", {place("n1", 0), place("n2", 0.004), place("n3", 0.002)}};
-    made.past.take(change(1, "member-failed", "n3", 90'000));  // more than a day ago
-    made.past.take(change(2, "member-failed", "n3", 200));
-    made.past.take(change(3, "member-failed", "n3", 90));
-    made.past.take(change(4, "member-suspect", "n4", 3));
+    made.history.append(change(1, "member-failed", "n3", 90'000));  // more than a day ago
+    made.history.append(change(2, "member-failed", "n3", 200));
+    made.history.append(change(3, "member-failed", "n3", 90));
+    made.history.append(change(4, "member-suspect", "n4", 3));
     return made;
 }
 
-std::vector<std::string> names(const Facts& known, const View& view) {
+std::vector<std::string> names(const Model& known, const UiState& view) {
     std::vector<std::string> all;
     for (const MemberRow& row : member_rows(known, view, now))
         all.push_back(row.member->name);
     return all;
 }
 
-void type(View& view, std::string bytes) {
-    while (const auto press = take_press(bytes))
-        view.press(*press);
+void type(UiState& view, std::string bytes) {
+    while (const auto press = take_key_press(bytes))
+        view.handle_key(*press);
 }
 
-std::string drawn(const Facts& known, View& view, Size size = {}) {
-    const Picture all = picture(known, view, size, now);
+std::string drawn(const Model& known, UiState& view, Size size = {}) {
+    const Frame all = render_frame(known, view, size, now);
     CHECK(all.size() == size.lines);
-    return printed(all, false);
+    return frame_to_text(all, false);
 }
 
 using Names = std::vector<std::string>;
@@ -84,7 +85,7 @@ using Names = std::vector<std::string>;
 }  // namespace
 
 TEST_CASE("at 80 by 24 there is all that a person looks for") {
-    Facts known = facts();
+    Model known = facts();
     api::ReadLeader& leader = known.leader.emplace();
     leader.mode = "quorum";
     leader.leader = "n2";
@@ -98,7 +99,7 @@ TEST_CASE("at 80 by 24 there is all that a person looks for") {
     ring.pending = api::ReadPending{"aa", 8 * second};
     ring.moving = 0.3333;
     ring.leaving = {"n3"};
-    View view;
+    UiState view;
     CHECK_THAT(
         drawn(known, view),
         StartsWith("n1 sees 4 members: 2 alive, 1 suspect, 1 failed\n"
@@ -117,9 +118,9 @@ TEST_CASE("at 80 by 24 there is all that a person looks for") {
 }
 
 TEST_CASE("an agent that does not answer is told of, with the time since when") {
-    Facts known = facts();
-    known.silence = "no agent answers at \x1b[2J";
-    View view;
+    Model known = facts();
+    known.last_error = "no agent answers at \x1b[2J";
+    UiState view;
     CHECK_THAT(drawn(known, view),
                StartsWith("No answer since 08:00:00 UTC, trying again: no agent answers at "
                           "\\x1b[2J\n") &&
@@ -127,8 +128,8 @@ TEST_CASE("an agent that does not answer is told of, with the time since when") 
 }
 
 TEST_CASE("members are sorted by each column, both ways") {
-    const Facts known = facts();
-    View view;
+    const Model known = facts();
+    UiState view;
     CHECK(names(known, view) == Names{"n3", "n4", "n1", "n2"});
     type(view, "s");
     CHECK(names(known, view) == Names{"n1", "n2", "n3", "n4"});
@@ -141,15 +142,15 @@ TEST_CASE("members are sorted by each column, both ways") {
     type(view, "s");  // what changed last
     CHECK(names(known, view).front() == "n4");
     type(view, "ss");
-    CHECK(view.order == Order::Status);
+    CHECK(view.order == SortOrder::Status);
 }
 
 TEST_CASE("addresses are sorted as numbers") {
-    Facts known;
+    Model known;
     known.members.members = {member("n9", "alive", ""), member("n200", "alive", ""),
                              member("n10", "alive", "")};
-    View view;
-    view.order = Order::Address;
+    UiState view;
+    view.order = SortOrder::Address;
     CHECK(names(known, view) == Names{"n9", "n10", "n200"});
 }
 
@@ -162,28 +163,28 @@ TEST_CASE("all words of a filter are in a name, an address, a status or a tag") 
         {"muster", {}},
         {"  ", {"n3", "n4", "n1", "n2"}},
     }));
-    View view;
+    UiState view;
     type(view, "/" + filter + "\r");
     CHECK(names(facts(), view) == wanted);
 }
 
 TEST_CASE("while a filter is written its letters are no commands, and Escape ends it") {
-    View view;
+    UiState view;
     type(view, "/qmx\x7f");
-    CHECK(view.finding);
+    CHECK(view.editing_filter);
     CHECK(view.filter == "qm");
     CHECK_THAT(drawn(facts(), view), Contains("Find: qm_") && Contains("0 members of 4 with"));
     type(view, "\x1b");
-    CHECK_FALSE(view.finding);
+    CHECK_FALSE(view.editing_filter);
     CHECK(view.filter.empty());
-    CHECK(view.press({Key::Text, "q"}) == View::Next::Quit);
+    CHECK(view.handle_key({Key::Text, "q"}) == UiState::Action::Quit);
 }
 
 TEST_CASE("more members than there are lines are scrolled, no farther than they go") {
-    Facts known;
+    Model known;
     for (int i = 1; i <= 100; ++i)
         known.members.members.push_back(member(("n" + std::to_string(i)).c_str(), "alive", "x"));
-    View view;
+    UiState view;
     CHECK_THAT(drawn(known, view), Contains("\n1 to 12 of 100 members\n"));
     type(view, "\x1b[6~\x1b[B");
     CHECK_THAT(drawn(known, view), Contains("\n14 to 25 of 100 members\n"));
@@ -192,18 +193,18 @@ TEST_CASE("more members than there are lines are scrolled, no farther than they 
     type(view, "\x1b[A");
     CHECK_THAT(drawn(known, view), Contains("\n88 to 99 of 100 members\n"));
     type(view, "\x1b[H");
-    CHECK(view.first == 0);
+    CHECK(view.first_row == 0);
 }
 
 TEST_CASE("a picture fits any window") {
-    Facts known = facts();
+    Model known = facts();
     known.members.members[1].name = std::string(300, 'x');
     const std::size_t columns = GENERATE(1U, 20U, 80U, 300U);
     const std::size_t lines = GENERATE(1U, 5U, 24U, 100U);
-    View view;
+    UiState view;
     for (const char* const keys : {"", "m", "?"}) {
         type(view, keys);
-        const Picture all = picture(known, view, {columns, lines}, now);
+        const Frame all = render_frame(known, view, {columns, lines}, now);
         CHECK(all.size() == lines);
         for (const Line& line : all) {
             if (!line.empty())
@@ -213,19 +214,19 @@ TEST_CASE("a picture fits any window") {
 }
 
 TEST_CASE("no name and no tag drives the terminal") {
-    Facts known = facts();
+    Model known = facts();
     api::ReadMember& evil = known.members.members[3];
     evil.name = "\x1b]0;x\x07\r\n";
     evil.tags = {{"\x1b[31m",
                   "\x9b"
                   "2J\xe2\x80\xaex\xe2\x80\xac"}};
-    known.past.take(change(5, "member-suspect", evil.name.c_str(), 1));
+    known.history.append(change(5, "member-suspect", evil.name.c_str(), 1));
     known.leader.emplace().leader = "\x1b[2m";
     api::ReadRing& ring = known.ring.emplace();
     ring.fingerprint = "\x1b[3m";
     ring.pending.emplace();
     ring.joining = {"\x1b[4m"};
-    View view;
+    UiState view;
     for (const char* const keys : {"", "m", "?"}) {
         type(view, keys);
         const std::string text = drawn(known, view);
@@ -235,23 +236,23 @@ TEST_CASE("no name and no tag drives the terminal") {
 }
 
 TEST_CASE("the map has members where they are, and says who could not be placed") {
-    Facts known = facts();
-    View view;
-    const Picture map = member_map(known, member_rows(known, view, now), {41, 4});
-    const std::string text = printed(map, false);
+    Model known = facts();
+    UiState view;
+    const Frame map = render_map(known, member_rows(known, view, now), {41, 4});
+    const std::string text = frame_to_text(map, false);
     CHECK_THAT(text, Contains("@ n1") && Contains("x n3") && Contains("n2 o\n"));
     CHECK(map[1].front().column == 0);  // n1, at one end
     CHECK(map[1].front().text == "@");
     CHECK(map[1].back().column == 40);  // n2, at the other: its name stands before it
     const std::string legend =
-        printed(member_map(known, member_rows(known, view, now), {200, 4}), false);
+        frame_to_text(render_map(known, member_rows(known, view, now), {200, 4}), false);
     CHECK_THAT(legend, Contains("4.0 ms wide, 1 not placed yet"));
 }
 
 TEST_CASE("members at one place are counted, and the one who concerns most is named") {
-    Facts known = facts();
+    Model known = facts();
     known.coordinates.all = {place("n1", 0), place("n2", 0), place("n3", 0), place("n4", 0.1)};
-    View view;
-    CHECK_THAT(printed(member_map(known, member_rows(known, view, now), {60, 4}), false),
+    UiState view;
+    CHECK_THAT(frame_to_text(render_map(known, member_rows(known, view, now), {60, 4}), false),
                Contains("3 n3 +2"));
 }

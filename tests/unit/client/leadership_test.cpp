@@ -9,16 +9,16 @@ using client::Leadership;
 
 namespace {
 
-election::Answer granted(std::uint64_t term = 7) {
-    election::Answer answer;
+election::Reply granted(std::uint64_t term = 7) {
+    election::Reply answer;
     answer.term = term;
     answer.cluster = election::ClusterId{0xabc};
     answer.lease_ms = answer.full_ms = 5000;
     return answer;
 }
 
-election::Answer refused() {
-    election::Answer answer;
+election::Reply refused() {
+    election::Reply answer;
     answer.error = "n2 leads";
     answer.not_leader = true;
     return answer;

@@ -13,8 +13,9 @@ namespace {
 // In the loop, or before it runs: at `at`, which rises from call to call.
 void come(Agent& agent, TimePoint at, std::initializer_list<BytesView> names) {
     for (const BytesView name : names)
-        agent.backend.ring_views.put(at, name, ring::Standing::Here, {}, /*drained=*/false);
-    std::vector<ring::Adoption> adoptions;
+        agent.backend.ring_views.update_member(at, name, ring::Eligibility::Eligible, {},
+                                               /*drained=*/false);
+    std::vector<ring::Change> adoptions;
     agent.backend.ring_views.tick(at + 1s, adoptions);
 }
 

@@ -20,56 +20,56 @@ api::ReadWatch begin(const std::string& journal, std::uint64_t from, std::uint64
 }  // namespace
 
 TEST_CASE("a cursor goes on behind its change") {
-    Progress progress = *Progress::after("j1:17");
+    WatchCursor progress = *WatchCursor::after("j1:17");
     CHECK(progress.from() == 18);
     CHECK(progress.cursor() == "j1:17");
-    CHECK_FALSE(progress.began(begin("j1", 18)));
-    const auto news = progress.take(change(18));
+    CHECK_FALSE(progress.on_started(begin("j1", 18)));
+    const auto news = progress.on_record(change(18));
     REQUIRE(news);
     CHECK(std::get<Change>(*news).seq == 18);
     CHECK(progress.cursor() == "j1:18");
 }
 
 TEST_CASE("without a cursor it begins where the agent says") {
-    Progress progress = *Progress::after("");
+    WatchCursor progress = *WatchCursor::after("");
     CHECK_FALSE(progress.from());
     CHECK(progress.cursor().empty());
-    CHECK_FALSE(progress.began(begin("j1", 8)));
+    CHECK_FALSE(progress.on_started(begin("j1", 8)));
     CHECK(progress.cursor() == "j1:7");
 }
 
 TEST_CASE("a number alone is of whichever journal there is") {
-    Progress progress = *Progress::after("17");
-    CHECK_FALSE(progress.began(begin("j1", 18)));
+    WatchCursor progress = *WatchCursor::after("17");
+    CHECK_FALSE(progress.on_started(begin("j1", 18)));
     CHECK(progress.cursor() == "j1:17");
 }
 
 TEST_CASE("all that is kept is asked for as that, and not from a first change that may be gone") {
-    Progress progress = *Progress::after("0");
+    WatchCursor progress = *WatchCursor::after("0");
     CHECK(progress.from() == 0);
-    CHECK_FALSE(progress.began(begin("j1", 31, 31)));
+    CHECK_FALSE(progress.on_started(begin("j1", 31, 31)));
     CHECK(progress.cursor() == "j1:30");
-    CHECK(Progress::after("j1:0")->from() == 1);  // it has been there, and was told of none
+    CHECK(WatchCursor::after("j1:0")->from() == 1);  // it has been there, and was told of none
 }
 
 TEST_CASE("what is no cursor is refused") {
     for (const char* text : {"x", "j1:", "j1:x", "17 ", "-1", "j1:99999999999999999999"}) {
         INFO(text);
-        CHECK_FALSE(Progress::after(text));
+        CHECK_FALSE(WatchCursor::after(text));
     }
 }
 
 TEST_CASE("a change that comes again is told once") {
-    Progress progress = *Progress::after("j1:17");
-    CHECK_FALSE(progress.began(begin("j1", 18)));
-    CHECK(progress.take(change(18)));
-    CHECK_FALSE(progress.take(change(18)));
-    CHECK(progress.take(change(19)));
+    WatchCursor progress = *WatchCursor::after("j1:17");
+    CHECK_FALSE(progress.on_started(begin("j1", 18)));
+    CHECK(progress.on_record(change(18)));
+    CHECK_FALSE(progress.on_record(change(18)));
+    CHECK(progress.on_record(change(19)));
 }
 
 TEST_CASE("what is no longer kept is a gap, and the watch goes on behind it") {
-    Progress progress = *Progress::after("j1:17");
-    const auto news = progress.take({.change = {}, .gap = api::ReadWatched::Gap{18, 30}});
+    WatchCursor progress = *WatchCursor::after("j1:17");
+    const auto news = progress.on_record({.change = {}, .gap = api::ReadWatched::Gap{18, 30}});
     REQUIRE(news);
     CHECK(std::get<Gap>(*news).from == 18);
     CHECK(std::get<Gap>(*news).to == 30);
@@ -77,25 +77,25 @@ TEST_CASE("what is no longer kept is a gap, and the watch goes on behind it") {
 }
 
 TEST_CASE("changes that are not of interest move the cursor") {
-    Progress progress = *Progress::after("j1:17");
-    CHECK_FALSE(progress.take({.change = {}, .gap = {}, .next = 274}));
+    WatchCursor progress = *WatchCursor::after("j1:17");
+    CHECK_FALSE(progress.on_record({.change = {}, .gap = {}, .next = 274}));
     CHECK(progress.cursor() == "j1:273");
-    CHECK_FALSE(progress.take({.change = {}, .gap = {}, .next = 20}));
+    CHECK_FALSE(progress.on_record({.change = {}, .gap = {}, .next = 20}));
     CHECK(progress.cursor() == "j1:273");
 }
 
 TEST_CASE("another journal is a gap of unknown size, and begins with its oldest change") {
-    Progress progress = *Progress::after("j1:17");
-    const std::optional<Gap> gap = progress.began(begin("j2", 5, 3));
+    WatchCursor progress = *WatchCursor::after("j1:17");
+    const std::optional<Gap> gap = progress.on_started(begin("j2", 5, 3));
     REQUIRE(gap);
     CHECK(gap->from == 18);
     CHECK_FALSE(gap->to);
     CHECK(progress.from() == 3);
-    CHECK_FALSE(progress.began(begin("j2", 3, 3)));
+    CHECK_FALSE(progress.on_started(begin("j2", 3, 3)));
 }
 
 TEST_CASE("a journal that lost its end goes on with the numbers that it has") {
-    Progress progress = *Progress::after("j1:17");
-    CHECK_FALSE(progress.began(begin("j1", 12)));
-    CHECK(progress.take(change(12)));
+    WatchCursor progress = *WatchCursor::after("j1:17");
+    CHECK_FALSE(progress.on_started(begin("j1", 12)));
+    CHECK(progress.on_record(change(12)));
 }

@@ -18,8 +18,8 @@ namespace {
 // A journal of user events, read on the server's thread.
 struct Journal {
     explicit Journal(Agent& agent) {
-        agent.backend.when_past = [this](const journal::Question& question) {
-            journal::Page page;
+        agent.backend.when_past = [this](const history::Query& question) {
+            history::Page page;
             page.journal = id;
             page.newest = newest;
             std::uint64_t seq = std::min(std::max<std::uint64_t>(question.from, 1), newest + 1);

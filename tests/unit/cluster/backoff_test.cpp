@@ -30,14 +30,14 @@ TEST_CASE("the interval doubles with the tries and grows with the members alive,
 }
 
 TEST_CASE("an interval is shortened by chance, by less than half, or to any part of it") {
-    CHECK(spread(1h, 0) == 1h);
-    CHECK(spread(65536s, 32768) == 32768s);
-    CHECK(spread(2s, 65535) > 0s);
+    CHECK(apply_jitter(1h, 0) == 1h);
+    CHECK(apply_jitter(65536s, 32768) == 32768s);
+    CHECK(apply_jitter(2s, 65535) > 0s);
     Random random(7);
     int early = 0;
     for (int i = 0; i < 1000; ++i) {
-        REQUIRE(spread(1h, draw_early(random)) > 30min);
-        const Duration interval = spread(1h, draw_any(random));
+        REQUIRE(apply_jitter(1h, draw_half_jitter(random)) > 30min);
+        const Duration interval = apply_jitter(1h, draw_full_jitter(random));
         REQUIRE(interval > 0s);
         REQUIRE(interval <= 1h);
         early += interval < 15min ? 1 : 0;

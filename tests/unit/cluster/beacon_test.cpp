@@ -27,14 +27,14 @@ TEST_CASE("who sends none still knows how far behind it is") {
     Beacon beacon("n1", 0s);
     beacon.start(start);
     CHECK(beacon.next_deadline() == never);
-    beacon.hear(start, 7, "n2", 30s);
+    beacon.receive(start, 7, "n2", 30s);
     CHECK(beacon.next_deadline() == never);
     CHECK(beacon.due() == start + 30s);
     // Copies, and what is older, are no news.
-    beacon.hear(start + 5s, 7, "n2", 30s);
-    beacon.hear(start + 5s, 6, "n2", 30s);
+    beacon.receive(start + 5s, 7, "n2", 30s);
+    beacon.receive(start + 5s, 6, "n2", 30s);
     CHECK(beacon.due() == start + 30s);
-    beacon.hear(start + 31s, 8, "n2", 30s);
+    beacon.receive(start + 31s, 8, "n2", 30s);
     CHECK(beacon.due() == start + 61s);
 }
 
@@ -43,7 +43,7 @@ TEST_CASE("our own counts when others pass it on to us, and we go on sending") {
     beacon.start(start);
     const TimePoint first = beacon.next_deadline();
     REQUIRE(beacon.tick(first));
-    beacon.hear(first + 1s, 1, "n1", 30s);
+    beacon.receive(first + 1s, 1, "n1", 30s);
     CHECK(beacon.due() == first + 31s);
     CHECK(beacon.next_deadline() == first + 30s);
 }
@@ -55,8 +55,8 @@ TEST_CASE("of two that began at once the first by name goes on") {
         each->start(start);
         REQUIRE(each->tick(start + 90s));
     }
-    first.hear(start + 91s, 2, "n2", 30s);
-    second.hear(start + 91s, 1, "n1", 30s);
+    first.receive(start + 91s, 2, "n2", 30s);
+    second.receive(start + 91s, 1, "n1", 30s);
     CHECK(first.next_deadline() == start + 120s);
     CHECK(second.next_deadline() >= start + 91s + 67s);
 }
@@ -64,19 +64,19 @@ TEST_CASE("of two that began at once the first by name goes on") {
 TEST_CASE("one that gossip missed is no reason to send") {
     Beacon beacon("n1", 30s);
     beacon.start(start);
-    beacon.hear(start, 1, "n2", 30s);
+    beacon.receive(start, 1, "n2", 30s);
     CHECK_FALSE(beacon.tick(start + 61s));
-    beacon.hear(start + 61s, 3, "n2", 30s);
+    beacon.receive(start + 61s, 3, "n2", 30s);
     CHECK(beacon.next_deadline() >= start + 61s + 67s);
 }
 
 TEST_CASE("a follower waits for longer than a slower sender, and for no claim beyond reason") {
     Beacon beacon("n1", 30s);
     beacon.start(start);
-    beacon.hear(start, 1, "n2", 5min);
+    beacon.receive(start, 1, "n2", 5min);
     CHECK(beacon.next_deadline() >= start + 7min);
-    beacon.hear(start, 2, "n2", 1000h);
+    beacon.receive(start, 2, "n2", 1000h);
     CHECK(beacon.due() == start + max_beacon_interval);
-    beacon.hear(start, 3, "n2", -1s);
+    beacon.receive(start, 3, "n2", -1s);
     CHECK(beacon.due() == start + min_beacon_interval);
 }

@@ -36,7 +36,7 @@ TEST_CASE(
     Held agent;
     CHECK(words(agent.out.events).empty());
     CHECK(member(agent, "n").held);
-    CHECK(reported(member(agent, "n")) == Status::Failed);
+    CHECK(reported_status(member(agent, "n")) == Status::Failed);
     CHECK(member(agent, "n").status == Status::Alive);
     CHECK(member(agent, "n").reported_since == agent.now - 5s);
     CHECK(agent.cluster.members().count_reported(Status::Failed) == 1);
@@ -58,7 +58,7 @@ TEST_CASE("any suspicion, and any rise, starts the time again; none of it is tol
     CHECK(words(agent.out.events).empty());
     agent.pass(1h);
     CHECK(words(agent.out.events).empty());
-    CHECK(agent.cluster.holds().release_of("n") == never);
+    CHECK(agent.cluster.flap_damper().release_time("n") == never);
     agent.see(risen(Kind::Cleared, "n", 3), 2);
     CHECK(words(agent.out.events).empty());
     agent.pass(Config{}.hold_time - 1ns);
@@ -74,7 +74,7 @@ TEST_CASE("one that fails while it is held was failed all the time") {
     CHECK(words(agent.out.events).empty());
     CHECK(member(agent, "n").status == Status::Failed);
     CHECK(member(agent, "n").since == failed_at);
-    CHECK(agent.cluster.address_book().contains("n"));
+    CHECK(agent.cluster.reconnect_list().contains("n"));
     agent.pass(1min);
     CHECK(words(agent.out.events).empty());
     agent.cluster.members().check();
@@ -86,7 +86,7 @@ TEST_CASE("one that is half broken is failed though the wire has it alive, until
         agent.see(Kind::Join, "n" + std::to_string(host), host);
     }
     WireRecord record = test::record(2);
-    record.relapsing = true;
+    record.degraded = true;
     const auto refute = [&](std::uint32_t incarnation) {
         agent.out.clear();
         agent.cluster.wire_event(agent.now, risen(Kind::Cleared, "n2", incarnation), record,
@@ -96,7 +96,7 @@ TEST_CASE("one that is half broken is failed though the wire has it alive, until
     refute(2);
     CHECK(words(agent.out.events) == Words{"member-cleared:n2:alive", "member-failed:n2:failed"});
     CHECK(agent.out.events[1].cause.kind == swim::CauseKind::Relapsing);
-    CHECK(reported(member(agent, "n2")) == Status::Failed);
+    CHECK(reported_status(member(agent, "n2")) == Status::Failed);
     CHECK(member(agent, "n2").status == Status::Alive);
     agent.pass(1s);
     agent.see(Kind::Suspect, "n2", 2);
@@ -114,14 +114,14 @@ TEST_CASE("one that leaves while it is held has left") {
     Held agent;
     agent.hear(Leave{20, "n", false});
     CHECK(words(agent.out.events).empty());
-    CHECK(reported(member(agent, "n")) == Status::Failed);
+    CHECK(reported_status(member(agent, "n")) == Status::Failed);
     CHECK(agent.cluster.members().count_reported(Status::Failed) == 1);
     CHECK(agent.cluster.members().count_reported(Status::Leaving) == 0);
     CHECK(agent.cluster.members().count_reported(Status::Alive) == 1);
     agent.see(Kind::Leave, "n", 2);
     CHECK(words(agent.out.events) == Words{"member-leave:n:left"});
     CHECK(agent.out.events[0].from == Status::Failed);
-    CHECK_FALSE(agent.cluster.holds().held("n"));
+    CHECK_FALSE(agent.cluster.flap_damper().held("n"));
     agent.cluster.members().check();
 }
 
@@ -175,7 +175,7 @@ TEST_CASE("what we tell others does not say that we hold somebody, but to one th
     REQUIRE(to_newcomer);
     REQUIRE(to_newcomer->held.size() == 1);
     CHECK(to_newcomer->held[0].name == "n");
-    CHECK(to_newcomer->held[0].left == Config{}.hold_time);
+    CHECK(to_newcomer->held[0].remaining == Config{}.hold_time);
     CHECK(plain.find("MusterHeld") == Bytes::npos);
     // Between the keys that stand beside it in the alphabet.
     CHECK(joining.find("LeftMembers") < joining.find("MusterHeld"));
@@ -192,10 +192,10 @@ TEST_CASE("in our own join we hold whom our partner holds, unless we know better
     const Bytes bytes = encoded(state);
     Agent agent;
     agent.see(Kind::Join, "known", 3);
-    agent.cluster.expect_held(agent.now, bytes);
+    agent.cluster.import_holds(agent.now, bytes);
     agent.see(Kind::Join, "n", 2);
     CHECK(words(agent.out.events).empty());
-    CHECK(reported(member(agent, "n")) == Status::Failed);
+    CHECK(reported_status(member(agent, "n")) == Status::Failed);
     CHECK_FALSE(member(agent, "known").held);
     CHECK_FALSE(member(agent, "self").held);
     agent.pass(7s);
@@ -203,7 +203,7 @@ TEST_CASE("in our own join we hold whom our partner holds, unless we know better
     // Not from anybody else's exchange, and not from bytes that are none.
     Agent other;
     other.merge(state);
-    other.cluster.expect_held(other.now, "\x02 garbage");
+    other.cluster.import_holds(other.now, "\x02 garbage");
     other.see(Kind::Join, "n", 2);
     CHECK(words(other.out.events) == Words{"member-join:n:alive"});
 }
@@ -214,7 +214,7 @@ TEST_CASE("a new life that our partner has not heard of ends the hold that it to
     state.status_ltimes = {{"n", 3}};
     state.held = {{"n", 7s}};
     Agent agent;
-    agent.cluster.expect_held(agent.now, encoded(state));
+    agent.cluster.import_holds(agent.now, encoded(state));
     agent.see(Kind::Join, "n", 2);
     agent.hear(Join{3, "n"});
     CHECK(member(agent, "n").held);
@@ -233,7 +233,7 @@ TEST_CASE("one that had left and is back, held by our partner, is told of as fai
     agent.hear(Leave{7, "n", false});
     agent.see(Kind::Leave, "n");
     REQUIRE(agent.status("n") == Status::Left);
-    agent.cluster.expect_held(agent.now, encoded(state));
+    agent.cluster.import_holds(agent.now, encoded(state));
     agent.see(Kind::Join, "n", 2);
     CHECK(words(agent.out.events) == Words{"member-failed:n:failed"});
     CHECK(agent.out.events[0].from == Status::Left);
@@ -250,8 +250,8 @@ TEST_CASE("one that is pruned while it is held is forgotten, and its hold with i
     agent.force_leave(1, "n", /*prune=*/true);
     agent.pass(1min);
     CHECK(agent.cluster.members().find("n") == nullptr);
-    CHECK_FALSE(agent.cluster.holds().held("n"));
-    agent.cluster.holds().check();
+    CHECK_FALSE(agent.cluster.flap_damper().held("n"));
+    agent.cluster.flap_damper().check();
 }
 
 }  // namespace

@@ -85,27 +85,27 @@ TEST_CASE("an old leave about ourselves is not answered, a new one each time") {
 // ---- bad messages ----
 
 TEST_CASE("a bad message changes nothing and is reported by its kind") {
-    const auto [bytes, fault] = GENERATE(table<Bytes, swim::Fault>({
-        {Bytes("\x00", 1), swim::Fault::Body},
-        {Bytes("\x00\x05", 2), swim::Fault::Body},
-        {Bytes("\x01\x81\xa5LTime\xff", 9), swim::Fault::Body},
-        {"\x02\x80", swim::Fault::UnknownType},
-        {"\x06\x80", swim::Fault::UnknownType},
-        {"\x07\x80", swim::Fault::UnknownType},
-        {"\x08\x80", swim::Fault::UnknownType},
-        {"\x0a\x80", swim::Fault::UnknownType},
-        {"\xff", swim::Fault::UnknownType},
-        {encoded(Leave{5, "", false}), swim::Fault::Body},
-        {encoded(Join{lamport_end, "n"}), swim::Fault::Body},
+    const auto [bytes, fault] = GENERATE(table<Bytes, swim::RejectReason>({
+        {Bytes("\x00", 1), swim::RejectReason::Body},
+        {Bytes("\x00\x05", 2), swim::RejectReason::Body},
+        {Bytes("\x01\x81\xa5LTime\xff", 9), swim::RejectReason::Body},
+        {"\x02\x80", swim::RejectReason::UnknownType},
+        {"\x06\x80", swim::RejectReason::UnknownType},
+        {"\x07\x80", swim::RejectReason::UnknownType},
+        {"\x08\x80", swim::RejectReason::UnknownType},
+        {"\x0a\x80", swim::RejectReason::UnknownType},
+        {"\xff", swim::RejectReason::UnknownType},
+        {encoded(Leave{5, "", false}), swim::RejectReason::Body},
+        {encoded(Join{max_lamport_time, "n"}), swim::RejectReason::Body},
     }));
     Agent agent;
     agent.see(Kind::Join, "n");
     const std::uint64_t index = agent.cluster.members().index();
     const LamportTime time = agent.cluster.member_time();
     agent.hear_bytes(bytes);
-    REQUIRE(agent.out.faults.size() == 1);
-    CHECK(agent.out.faults[0].fault == fault);
-    CHECK_FALSE(agent.out.faults[0].detail.empty());
+    REQUIRE(agent.out.rejected.size() == 1);
+    CHECK(agent.out.rejected[0].reason == fault);
+    CHECK_FALSE(agent.out.rejected[0].detail.empty());
     CHECK(agent.out.broadcasts.empty());
     CHECK(agent.out.events.empty());
     CHECK(agent.cluster.members().index() == index);
@@ -115,11 +115,11 @@ TEST_CASE("a bad message changes nothing and is reported by its kind") {
 TEST_CASE("an empty message is ignored, and so is an empty state") {
     Agent agent;
     agent.hear_bytes("");
-    CHECK(agent.out.faults.empty());
+    CHECK(agent.out.rejected.empty());
     agent.cluster.merge_user_state(agent.now, "", false, agent.out);
-    CHECK(agent.out.faults.empty());
+    CHECK(agent.out.rejected.empty());
     agent.cluster.merge_user_state(agent.now, "\x01\x80", false, agent.out);
-    CHECK(agent.out.faults.size() == 1);
+    CHECK(agent.out.rejected.size() == 1);
 }
 
 TEST_CASE("a flood of names is bounded, and what does not fit is not passed on") {
@@ -286,10 +286,10 @@ TEST_CASE("times that nothing can follow are left out of a merge") {
     Agent agent;
     agent.see(Kind::Join, "n");
     PushPull state;
-    state.ltime = lamport_end;
-    state.event_ltime = lamport_end;
-    state.query_ltime = lamport_end;
-    state.status_ltimes = {{"n", lamport_end}, {"m", lamport_end - 1}};
+    state.ltime = max_lamport_time;
+    state.event_ltime = max_lamport_time;
+    state.query_ltime = max_lamport_time;
+    state.status_ltimes = {{"n", max_lamport_time}, {"m", max_lamport_time - 1}};
     state.left_members = {"m", "n"};
     agent.merge(state, /*join_of_ours=*/true);
     CHECK(agent.cluster.member_time() == 1);
@@ -327,20 +327,20 @@ TEST_CASE("who fails is tried again until it is back, who leaves is not") {
     left.to = swim::State::Left;
     agent.see(left);
     CHECK(agent.status("left on the wire") == Status::Left);
-    CHECK(agent.cluster.address_book().size() == 0);
+    CHECK(agent.cluster.reconnect_list().size() == 0);
     agent.see(Kind::Leave, "failed");
-    CHECK(agent.cluster.address_book().size() == 1);
+    CHECK(agent.cluster.reconnect_list().size() == 1);
 
     agent.pass(4s);
     REQUIRE(agent.out.attempt);
     CHECK(agent.out.attempt->name == "failed");
     CHECK(agent.out.attempt->endpoint == endpoint(4));
-    agent.cluster.try_timed_out(agent.now, "failed");
+    agent.cluster.reconnect_timed_out(agent.now, "failed");
     agent.pass(8s);
     REQUIRE(agent.out.attempt);
-    CHECK(agent.cluster.try_acked(agent.now, "failed"));
+    CHECK(agent.cluster.reconnect_acked(agent.now, "failed"));
     agent.see(Kind::Join, "failed", 4);
-    CHECK(agent.cluster.address_book().size() == 0);
+    CHECK(agent.cluster.reconnect_list().size() == 0);
     agent.pass(24h);
     CHECK_FALSE(agent.out.attempt);
 }
@@ -350,25 +350,25 @@ TEST_CASE("a failed member is tried even after it is no longer reported") {
     agent.see(Kind::Join, "n");
     agent.see(Kind::Leave, "n");
     agent.pass(4s);
-    agent.cluster.try_timed_out(agent.now, "n");
+    agent.cluster.reconnect_timed_out(agent.now, "n");
     agent.pass(24h + 15s);
     CHECK(words(agent.out.events) == Words{"member-reap:n:failed"});
-    agent.cluster.try_timed_out(agent.now, "n");
+    agent.cluster.reconnect_timed_out(agent.now, "n");
     agent.pass(1h);
     REQUIRE(agent.out.attempt);
     CHECK(agent.out.attempt->name == "n");
 
     SECTION("until an intent says that it has left") {
         agent.hear(Leave{7, "n", false});
-        CHECK(agent.cluster.address_book().size() == 0);
+        CHECK(agent.cluster.reconnect_list().size() == 0);
     }
     SECTION("until it is forgotten") {
-        agent.cluster.try_timed_out(agent.now, "n");
+        agent.cluster.reconnect_timed_out(agent.now, "n");
         for (int hours = 0; hours < 24 * 30; ++hours) {
             agent.pass(1h);
-            agent.cluster.try_timed_out(agent.now, "n");
+            agent.cluster.reconnect_timed_out(agent.now, "n");
         }
-        CHECK(agent.cluster.address_book().size() == 0);
+        CHECK(agent.cluster.reconnect_list().size() == 0);
     }
 }
 
@@ -377,7 +377,7 @@ TEST_CASE("a failed member that is said to have left is not tried any more") {
     agent.see(Kind::Join, "n");
     agent.see(Kind::Leave, "n");
     agent.hear(Leave{7, "n", GENERATE(false, true)});
-    CHECK(agent.cluster.address_book().size() == 0);
+    CHECK(agent.cluster.reconnect_list().size() == 0);
 }
 
 // ---- seeds ----
@@ -427,7 +427,7 @@ TEST_CASE("a tick that is early or repeated is harmless, and deadlines always mo
         REQUIRE(agent.cluster.next_deadline() == due);
         agent.cluster.tick(due, agent.out);
         if (agent.out.attempt) {
-            agent.cluster.try_timed_out(due, agent.out.attempt->name);
+            agent.cluster.reconnect_timed_out(due, agent.out.attempt->name);
         }
         REQUIRE(agent.cluster.next_deadline() > due);
     }

@@ -43,13 +43,13 @@ TEST_CASE("we stay with the majority of those who answer, and only with it") {
     CAPTURE(ours, other, nobodys);
     ConflictVote vote{endpoint(1), endpoint(2)};
     for (int i = 0; i < ours; ++i) {
-        vote.take(held_at(i % 2 == 0 ? endpoint(1) : endpoint(1).mapped()));
+        vote.add_response(held_at(i % 2 == 0 ? endpoint(1) : endpoint(1).mapped()));
     }
     for (int i = 0; i < other; ++i) {
-        vote.take(held_at(endpoint(2)));
+        vote.add_response(held_at(endpoint(2)));
     }
     for (int i = 0; i < nobodys; ++i) {
-        vote.take(unknown());
+        vote.add_response(unknown());
     }
     CHECK(vote.lost() == lost);
     CHECK(vote.matching == static_cast<std::size_t>(ours));
@@ -57,17 +57,17 @@ TEST_CASE("we stay with the majority of those who answer, and only with it") {
 
 TEST_CASE("another port is another holder") {
     ConflictVote vote{endpoint(1), endpoint(2)};
-    vote.take(held_at(endpoint(1).with_port(1)));
+    vote.add_response(held_at(endpoint(1).with_port(1)));
     CHECK(vote.lost());
 }
 
 TEST_CASE("what cannot be read, and what speaks of an earlier life, counts for nobody") {
     ConflictVote vote{endpoint(1), endpoint(2)};
-    vote.take("");
-    vote.take("\x06");
-    vote.take("\x08\xc0");
-    vote.take(held_at(endpoint(2), Status::Failed));
-    vote.take(held_at(endpoint(2), Status::Left));
+    vote.add_response("");
+    vote.add_response("\x06");
+    vote.add_response("\x08\xc0");
+    vote.add_response(held_at(endpoint(2), Status::Failed));
+    vote.add_response(held_at(endpoint(2), Status::Left));
     CHECK(vote.responses == 0);
     CHECK_FALSE(vote.lost());
 }

@@ -52,11 +52,11 @@ struct Alone {
 
 TEST_CASE("queries are passed on as by the reference") {
     const auto& vector = vectors().at("queries");
-    Rumours rumours(vector.at("buffer"), vector.at("buffer"));
+    EventBuffers rumours(vector.at("buffer"), vector.at("buffer"));
     for (const auto& step : vector.at("steps")) {
         INFO(step);
         const std::uint32_t flags = step.at("flags");
-        const bool news = rumours.hear(query_at(step.at("ltime"), step.at("id"), flags));
+        const bool news = rumours.receive(query_at(step.at("ltime"), step.at("id"), flags));
         const bool passed = news && (flags & query_is_not_rebroadcast) == 0;
         CHECK(passed == step.at("rebroadcast").get<bool>());
         CHECK(rumours.query_time() == step.at("query_clock_after"));
@@ -65,10 +65,10 @@ TEST_CASE("queries are passed on as by the reference") {
 
 TEST_CASE("the largest events are news, however many there were") {
     constexpr std::size_t buffer = 512;
-    Rumours rumours(buffer, buffer);
+    EventBuffers rumours(buffer, buffer);
     for (LamportTime ltime = 1; ltime <= 3 * buffer; ++ltime) {
         const Bytes payload(user_event_size_ceiling - 1, 'x');
-        CHECK(rumours.hear(UserEvent{false, ltime, "e", payload}));
+        CHECK(rumours.receive(UserEvent{false, ltime, "e", payload}));
     }
 }
 
@@ -95,15 +95,15 @@ TEST_CASE("an event is passed on once, as it came, and told to who exchanges sta
 }
 
 TEST_CASE("an event that comes after more others than are remembered is counted, once") {
-    Rumours rumours(/*event_buffer=*/4, /*query_buffer=*/4);
+    EventBuffers rumours(/*event_buffer=*/4, /*query_buffer=*/4);
     rumours.ignore_events_before(3);
-    CHECK(rumours.hear(UserEvent{false, 9, "new", {}}));
-    CHECK_FALSE(rumours.hear(UserEvent{false, 5, "old", {}}));
+    CHECK(rumours.receive(UserEvent{false, 9, "new", {}}));
+    CHECK_FALSE(rumours.receive(UserEvent{false, 5, "old", {}}));
     CHECK(rumours.missed_events() == 1);
     // Counted before, heard, or from before our time.
-    CHECK_FALSE(rumours.hear(UserEvent{false, 5, "old", {}}));
-    CHECK_FALSE(rumours.hear(UserEvent{false, 9, "new", {}}));
-    CHECK_FALSE(rumours.hear(UserEvent{false, 2, "older", {}}));
+    CHECK_FALSE(rumours.receive(UserEvent{false, 5, "old", {}}));
+    CHECK_FALSE(rumours.receive(UserEvent{false, 9, "new", {}}));
+    CHECK_FALSE(rumours.receive(UserEvent{false, 2, "older", {}}));
     CHECK(rumours.missed_events() == 1);
 }
 
@@ -146,9 +146,9 @@ TEST_CASE("what happened before our own join is neither remembered nor passed on
 TEST_CASE("an event or query that does not decode, or has no time after it, changes nothing") {
     Alone a;
     CHECK(a.say(Bytes("\x03\x81\xa2XX")).empty());
-    CHECK(a.out.faults.size() == 1);
-    CHECK(a.say(bytes_of(UserEvent{true, lamport_end, "x", {}})).empty());
-    CHECK(a.say(bytes_of(query_at(lamport_end, 1))).empty());
+    CHECK(a.out.rejected.size() == 1);
+    CHECK(a.say(bytes_of(UserEvent{true, max_lamport_time, "x", {}})).empty());
+    CHECK(a.say(bytes_of(query_at(max_lamport_time, 1))).empty());
     CHECK(a.cluster.event_time() == 1);
     CHECK(a.cluster.query_time() == 1);
 }

@@ -13,7 +13,7 @@ namespace {
 
 struct Held {
     EventCoalescer coalescer{3s, 1s};
-    std::vector<HeardEvent> told;
+    std::vector<IncomingEvent> told;
 
     void add(Duration when, LamportTime ltime, const Bytes& name, const Bytes& payload = "",
              bool coalesce = true) {
@@ -22,7 +22,7 @@ struct Held {
     // "name@ltime payload" of each that was told since.
     std::vector<std::string> take() {
         std::vector<std::string> said;
-        for (const HeardEvent& event : told) {
+        for (const IncomingEvent& event : told) {
             said.push_back(event.name + "@" + std::to_string(event.ltime) + " " + event.payload);
         }
         told.clear();
@@ -82,7 +82,7 @@ TEST_CASE("what must not be coalesced is told at once, and disturbs no batch") {
 TEST_CASE("with a period of zero nothing is held back") {
     auto [period, quiescent] = GENERATE(table<Duration, Duration>({{0s, 1s}, {3s, 0s}, {0s, 0s}}));
     EventCoalescer coalescer(period, quiescent);
-    std::vector<HeardEvent> told;
+    std::vector<IncomingEvent> told;
     coalescer.add(at(0s), {5, "deploy", "", true}, told);
     CHECK(told.size() == 1);
     CHECK(coalescer.next_deadline() == never);

@@ -36,14 +36,14 @@ struct Watched {
     }
     // Held until a nanosecond before that time, and not longer.
     void check_released_at(Duration when, const Bytes& name) {
-        CHECK(holds.left(at(when - 1s), name) == Duration(1s));
+        CHECK(holds.remaining(at(when - 1s), name) == Duration(1s));
         CHECK(pass(when - 1ns).empty());
         CHECK(holds.held(name));
         CHECK(pass(when) == std::vector<Bytes>{name});
         CHECK_FALSE(holds.held(name));
     }
 
-    Holds holds{first_hold};
+    FlapDamper holds{first_hold};
 };
 
 }  // namespace
@@ -82,7 +82,7 @@ TEST_CASE("who never failed here is never held") {
     Watched watched;
     CHECK_FALSE(watched.back(1s, "b"));
     watched.holds.suspected("b");
-    watched.holds.rose(at(2s), "b", /*tags_changed=*/false, crowd);
+    watched.holds.incarnation_rose(at(2s), "b", /*tags_changed=*/false, crowd);
     CHECK_FALSE(watched.back(3s, "b"));
     watched.holds.failed("b", 5);
     watched.holds.forget("b");  // it has left, after all
@@ -96,27 +96,27 @@ TEST_CASE("a suspicion stops the clean time, and a rise starts it again") {
     SECTION("suspected, and refuted: the second rise doubles it") {
         watched.holds.suspected("b");
         CHECK(watched.holds.next_deadline() == never);
-        CHECK(watched.holds.left(at(105s), "b") == Duration(10s));
+        CHECK(watched.holds.remaining(at(105s), "b") == Duration(10s));
         CHECK(watched.pass(200s).empty());
-        watched.holds.rose(at(200s), "b", /*tags_changed=*/false, crowd);
+        watched.holds.incarnation_rose(at(200s), "b", /*tags_changed=*/false, crowd);
         watched.check_released_at(220s, "b");
     }
     SECTION("a rise without a suspicion") {
-        watched.holds.rose(at(109s), "b", /*tags_changed=*/false, crowd);
+        watched.holds.incarnation_rose(at(109s), "b", /*tags_changed=*/false, crowd);
         watched.check_released_at(129s, "b");
     }
     SECTION("new tags: it starts again, and is not longer") {
-        watched.holds.rose(at(109s), "b", /*tags_changed=*/true, crowd);
+        watched.holds.incarnation_rose(at(109s), "b", /*tags_changed=*/true, crowd);
         watched.check_released_at(119s, "b");
     }
     SECTION("rises of ten minutes ago do not count") {
         watched.holds.suspected("b");
-        watched.holds.rose(at(700s), "b", /*tags_changed=*/false, crowd);
+        watched.holds.incarnation_rose(at(700s), "b", /*tags_changed=*/false, crowd);
         watched.check_released_at(710s, "b");
     }
     SECTION("rises of less than ten minutes ago do") {
         watched.holds.suspected("b");
-        watched.holds.rose(at(699s), "b", /*tags_changed=*/false, crowd);
+        watched.holds.incarnation_rose(at(699s), "b", /*tags_changed=*/false, crowd);
         watched.check_released_at(719s, "b");
     }
     SECTION("it fails again: it is failed, not held, and its next return is held longer") {
@@ -134,7 +134,7 @@ TEST_CASE("who flaps for long is held for ten minutes") {
     for (int i = 0; i < 20; ++i, now += 30s) {
         REQUIRE(watched.flap(now, "b"));
     }
-    CHECK(watched.holds.left(at(now - 30s), "b") == longest_hold);
+    CHECK(watched.holds.remaining(at(now - 30s), "b") == max_hold_time);
     watched.check_released_at(now - 30s + 10min, "b");
 }
 
@@ -190,7 +190,7 @@ TEST_CASE("a fifth of the members that return within five seconds are held for t
         watched.check_released_at(last + 2s, "n9");
         // One that returns with them, and one that does not.
         REQUIRE(watched.flap(4900ms, "n9"));
-        CHECK(watched.holds.left(at(4900ms), "n9") == heal_hold);
+        CHECK(watched.holds.remaining(at(4900ms), "n9") == heal_hold);
     }
     SECTION("the first of ten is five seconds before the last") {
         last = 5s;
@@ -198,14 +198,14 @@ TEST_CASE("a fifth of the members that return within five seconds are held for t
             REQUIRE(watched.back(i < 9 ? 400ms * i : last, "n" + std::to_string(i)));
         }
         CHECK(watched.pass(last + 2s).empty());
-        CHECK(watched.holds.left(at(last), "n9") == first_hold);
+        CHECK(watched.holds.remaining(at(last), "n9") == first_hold);
     }
     SECTION("nine that return, one of them twice") {
         for (int i = 0; i < 9; ++i) {
             REQUIRE(watched.back(1s, "n" + std::to_string(i)));
         }
         REQUIRE(watched.flap(2s, "n3"));
-        CHECK(watched.holds.left(at(2s), "n2") == first_hold - 1s);
+        CHECK(watched.holds.remaining(at(2s), "n2") == first_hold - 1s);
     }
 }
 
@@ -218,24 +218,24 @@ TEST_CASE("who is still accused after a heal is held no longer for that, until i
     CHECK_FALSE(watched.holds.take_heal());
     watched.holds.suspected("n3");
     CHECK(watched.pass(9s).size() == 9);
-    watched.holds.rose(at(9s), "n3", /*tags_changed=*/false, crowd);
+    watched.holds.incarnation_rose(at(9s), "n3", /*tags_changed=*/false, crowd);
     watched.check_released_at(11s, "n3");
     REQUIRE(watched.flap(20s, "n3"));
-    CHECK(watched.holds.left(at(20s), "n3") > heal_hold);
+    CHECK(watched.holds.remaining(at(20s), "n3") > heal_hold);
 }
 
 TEST_CASE("a fifth of the members is never held for being half broken") {
-    Holds holds{first_hold};
+    FlapDamper holds{first_hold};
     for (int i = 0; i < 9; ++i) {
-        CHECK(holds.relapsed(at(0s), "n" + std::to_string(i), 5, crowd));
+        CHECK(holds.hold_degraded(at(0s), "n" + std::to_string(i), 5, crowd));
     }
-    CHECK_FALSE(holds.relapsed(at(0s), "n3", 5, crowd));  // it is already
-    CHECK_FALSE(holds.relapsed(at(0s), "n9", 5, crowd));
+    CHECK_FALSE(holds.hold_degraded(at(0s), "n3", 5, crowd));  // it is already
+    CHECK_FALSE(holds.hold_degraded(at(0s), "n9", 5, crowd));
     CHECK_FALSE(holds.held("n9"));
     std::vector<Bytes> released;
     holds.tick(at(first_hold), released);
     CHECK(released.size() == 9);
-    CHECK(holds.relapsed(at(first_hold), "n9", 5, crowd));
+    CHECK(holds.hold_degraded(at(first_hold), "n9", 5, crowd));
     holds.check();
 }
 
@@ -245,7 +245,8 @@ TEST_CASE("where half of the members must refute again and again, it is the netw
     Watched watched;
     const auto all_refute = [&](Duration when) {
         for (int i = 0; i < restless; ++i) {
-            watched.holds.rose(at(when), "n" + std::to_string(i), /*tags_changed=*/false, crowd);
+            watched.holds.incarnation_rose(at(when), "n" + std::to_string(i),
+                                           /*tags_changed=*/false, crowd);
         }
     };
     REQUIRE(watched.flap(1s, "n3"));
@@ -253,12 +254,12 @@ TEST_CASE("where half of the members must refute again and again, it is the netw
         all_refute(when);
     }
     // What it refutes does not prolong its hold, and nobody is held for refuting.
-    CHECK(watched.holds.left(at(5s), "n3") == (network ? first_hold - 4s : 16 * first_hold));
-    CHECK(watched.holds.relapsed(at(6s), "n9", 5, crowd) == !network);
+    CHECK(watched.holds.remaining(at(5s), "n3") == (network ? first_hold - 4s : 16 * first_hold));
+    CHECK(watched.holds.hold_degraded(at(6s), "n9", 5, crowd) == !network);
     watched.holds.check();
     // The minute before counts, and no other.
-    CHECK(watched.holds.relapsed(at(119s), "n8", 5, crowd) == !network);
-    CHECK(watched.holds.relapsed(at(120s), "n7", 5, crowd));
+    CHECK(watched.holds.hold_degraded(at(119s), "n8", 5, crowd) == !network);
+    CHECK(watched.holds.hold_degraded(at(120s), "n7", 5, crowd));
     watched.holds.check();
 }
 
@@ -274,7 +275,7 @@ TEST_CASE("one that was held before a heal keeps its time") {
 
 TEST_CASE("holds that we are told of in our own join begin when their member appears") {
     Watched watched;
-    watched.holds.expect(at(0s), "b", 7s, 5);
+    watched.holds.import_hold(at(0s), "b", 7s, 5);
     CHECK_FALSE(watched.holds.held("b"));
     SECTION("soon") {
         REQUIRE(watched.back(1s, "b"));
@@ -292,31 +293,31 @@ TEST_CASE("holds that we are told of in our own join begin when their member app
         CHECK_FALSE(watched.back(9s, "b"));
     }
     SECTION("and never for longer than ten minutes") {
-        watched.holds.expect(at(0s), "b", 100h, 5);
+        watched.holds.import_hold(at(0s), "b", 100h, 5);
         REQUIRE(watched.back(1s, "b"));
         watched.check_released_at(601s, "b");
     }
     SECTION("no time at all is no hold") {
-        watched.holds.expect(at(0s), "b", -1s, 5);
+        watched.holds.import_hold(at(0s), "b", -1s, 5);
         CHECK_FALSE(watched.back(1s, "b"));
     }
 }
 
 TEST_CASE("what does not count any more is forgotten") {
     Watched watched;
-    watched.holds.rose(at(0s), "restless", /*tags_changed=*/false, crowd);
-    watched.holds.rose(at(0s), "other tags", /*tags_changed=*/true, crowd);
-    watched.holds.expect(at(0s), "expected", 5s, 1);
+    watched.holds.incarnation_rose(at(0s), "restless", /*tags_changed=*/false, crowd);
+    watched.holds.incarnation_rose(at(0s), "other tags", /*tags_changed=*/true, crowd);
+    watched.holds.import_hold(at(0s), "expected", 5s, 1);
     watched.holds.failed("failed", 1);
     watched.flap(0s, "held");
-    CHECK(watched.holds.remembered() == 4);
+    CHECK(watched.holds.record_count() == 4);
     watched.pass(10s);
     watched.holds.sweep(at(10min - 1ns));
-    CHECK(watched.holds.remembered() == 4);
+    CHECK(watched.holds.record_count() == 4);
     watched.holds.sweep(at(10min + 1ns));
-    CHECK(watched.holds.remembered() == 1);  // the failed one, until it is reaped
+    CHECK(watched.holds.record_count() == 1);  // the failed one, until it is reaped
     watched.holds.forget("failed");
-    CHECK(watched.holds.remembered() == 0);
+    CHECK(watched.holds.record_count() == 0);
 }
 
 TEST_CASE("holds go over the wire as names and milliseconds") {
@@ -325,19 +326,19 @@ TEST_CASE("holds go over the wire as names and milliseconds") {
     watched.flap(1s, "a");
     watched.holds.suspected("a");
     Bytes bytes;
-    write_held(watched.holds.told(at(2500us)), bytes);
+    write_held(watched.holds.export_holds(at(2500us)), bytes);
     CHECK(bytes == from_hex("82a161cd2710a162cd270e"));
 
     swim::Scratch scratch;
     swim::MsgpackReader reader(bytes, scratch);
-    ReadFault fault;
+    RecordError fault;
     std::vector<HeldTime> held;
     REQUIRE(read_held(reader, fault, held));
     REQUIRE(held.size() == 2);
     CHECK(held[0].name == "a");
-    CHECK(held[0].left == 10s);
+    CHECK(held[0].remaining == 10s);
     CHECK(held[1].name == "b");
-    CHECK(held[1].left == 9998ms);
+    CHECK(held[1].remaining == 9998ms);
 }
 
 TEST_CASE("a map of holds that is none is refused, and no hold is longer than ten minutes") {
@@ -356,12 +357,12 @@ TEST_CASE("a map of holds that is none is refused, and no hold is longer than te
     }));
     swim::Scratch scratch;
     swim::MsgpackReader reader(given.bytes, scratch);
-    ReadFault fault;
+    RecordError fault;
     std::vector<HeldTime> held;
     CHECK(read_held(reader, fault, held) == given.read);
     CHECK(fault.reason == given.reason);
     if (given.read && !held.empty()) {
-        CHECK(held.front().left == longest_hold);
+        CHECK(held.front().remaining == max_hold_time);
     }
 }
 
@@ -369,7 +370,7 @@ TEST_CASE("holds keep their invariants under anything that happens") {
     const auto seed = GENERATE(range(1U, 21U));
     CAPTURE(seed);
     Random random(seed);
-    Holds holds{first_hold};
+    FlapDamper holds{first_hold};
     Duration now{};
     std::vector<Bytes> released;
     for (int step = 0; step < 600; ++step) {
@@ -385,7 +386,7 @@ TEST_CASE("holds keep their invariants under anything that happens") {
                                {random.below(std::uint64_t{20}), random.chance(0.5), 30});
                 break;
             case 3:
-                holds.rose(at(now), name, random.chance(0.3), crowd);
+                holds.incarnation_rose(at(now), name, random.chance(0.3), crowd);
                 break;
             case 4:
                 holds.suspected(name);
@@ -394,7 +395,7 @@ TEST_CASE("holds keep their invariants under anything that happens") {
                 holds.joined(at(now), name, random.below(std::uint64_t{30}));
                 break;
             case 6:
-                holds.expect(at(now), name, 9s, 3);
+                holds.import_hold(at(now), name, 9s, 3);
                 break;
             default:
                 random.chance(0.2) ? holds.forget(name) : holds.sweep(at(now));
@@ -407,9 +408,9 @@ TEST_CASE("holds keep their invariants under anything that happens") {
         for (const Bytes& each : released) {
             CHECK_FALSE(holds.held(each));
         }
-        for (const Holds::Hold& hold : holds.list(at(now))) {
-            CHECK(hold.left <= longest_hold);
-            CHECK(hold.left > Duration::zero());
+        for (const FlapDamper::Hold& hold : holds.list(at(now))) {
+            CHECK(hold.remaining <= max_hold_time);
+            CHECK(hold.remaining > Duration::zero());
         }
     }
 }

@@ -10,8 +10,8 @@ using namespace muster::cluster::test;
 
 namespace {
 
-HeardQueryState until(Duration deadline) {
-    HeardQueryState query;
+IncomingQueryState until(Duration deadline) {
+    IncomingQueryState query;
     query.deadline = at(deadline);
     return query;
 }
@@ -19,7 +19,7 @@ HeardQueryState until(Duration deadline) {
 }  // namespace
 
 TEST_CASE("a query is kept until its deadline, and its handle is used once") {
-    HeardQueries heard(8);
+    IncomingQueries heard(8);
     const QueryHandle first = heard.add(until(2s));
     const QueryHandle second = heard.add(until(1s));
     CHECK(first != second);
@@ -34,7 +34,7 @@ TEST_CASE("a query is kept until its deadline, and its handle is used once") {
 }
 
 TEST_CASE("a flood of patient queries pushes itself out, and not the others") {
-    HeardQueries heard(3);
+    IncomingQueries heard(3);
     const QueryHandle honest = heard.add(until(3s));
     for (int i = 0; i < 1000; ++i) {
         heard.add(until(24h));

@@ -31,9 +31,9 @@ TEST_CASE("a Lamport clock never goes back, and ends instead of starting over") 
     CHECK(clock.time() == 7);
     clock.witness(3);
     CHECK(clock.time() == 7);
-    clock.witness(lamport_end);
-    CHECK(clock.time() == lamport_end);
-    CHECK(clock.increment() == lamport_end);
+    clock.witness(max_lamport_time);
+    CHECK(clock.time() == max_lamport_time);
+    CHECK(clock.increment() == max_lamport_time);
 }
 
 TEST_CASE("what a newer intent does depends on the member's status alone") {
@@ -55,7 +55,7 @@ TEST_CASE("what a newer intent does depends on the member's status alone") {
         {prune, Status::Left, {true, Status::Left, true, true}},
         {prune, Status::Failed, {true, Status::Left, true, true}},
     }));
-    CHECK(judge(before, 10, intent) == verdict);
+    CHECK(evaluate_intent(before, 10, intent) == verdict);
 }
 
 TEST_CASE("an intent that is not newer than the status does nothing") {
@@ -63,7 +63,8 @@ TEST_CASE("an intent that is not newer than the status does nothing") {
         GENERATE(Status::None, Status::Alive, Status::Leaving, Status::Left, Status::Failed);
     const Intent intent = GENERATE(join, leave, prune);
     const LamportTime ltime = GENERATE(0U, 9U, 10U);
-    CHECK(judge(status, 10, timed(intent, ltime)) == Verdict{false, status, false, false});
+    CHECK(evaluate_intent(status, 10, timed(intent, ltime)) ==
+          Verdict{false, status, false, false});
 }
 
 TEST_CASE("an intent about an unknown name is news once, and again only with a later time") {

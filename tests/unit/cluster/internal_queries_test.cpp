@@ -14,12 +14,12 @@ using Kind = swim::WireEvent::Kind;
 TEST_CASE("of queries that are hidden, those known by name are heard, and others by the mark") {
     const auto [name, filter, mark, heard] =
         GENERATE(table<BytesView, std::pair<Bytes, Bytes>, Bytes, bool>({
-            {trace_query, for_who_knows_it(), "1", true},
-            {trace_query, for_who_knows_it(), "1d", true},
-            {"muster:later", for_who_knows_it(), "1", false},  // as we are to a later release
-            {"muster:later", for_musterds(), "1", true},
-            {"muster:later", for_musterds(), "", false},     // as an agent of Serf has it
-            {beacon_query, for_who_knows_it(), "1", false},  // it is no question
+            {trace_query, known_query_filter(), "1", true},
+            {trace_query, known_query_filter(), "1d", true},
+            {"muster:later", known_query_filter(), "1", false},  // as we are to a later release
+            {"muster:later", all_musterds_filter(), "1", true},
+            {"muster:later", all_musterds_filter(), "", false},  // as an agent of Serf has it
+            {beacon_query, known_query_filter(), "1", false},    // it is no question
         }));
     CAPTURE(name, filter.second, mark);
     Agent agent;

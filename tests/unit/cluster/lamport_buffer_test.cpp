@@ -12,7 +12,7 @@ using namespace muster::cluster::test;
 namespace {
 
 using Happened = std::pair<Bytes, Bytes>;
-using Ring = RecentRing<Happened>;
+using Ring = LamportBuffer<Happened>;
 
 }  // namespace
 
@@ -25,8 +25,9 @@ TEST_CASE("what is news, known and too old is the reference's") {
         INFO(step);
         const LamportTime ltime = step.at("ltime");
         clock.witness(ltime);
-        const auto verdict = ring.hear(clock.time(), ltime, {step.at("name"), step.at("payload")});
-        CHECK((verdict == Ring::Verdict::News) == step.at("rebroadcast").get<bool>());
+        const auto verdict =
+            ring.insert(clock.time(), ltime, {step.at("name"), step.at("payload")});
+        CHECK((verdict == Ring::Verdict::New) == step.at("rebroadcast").get<bool>());
         CHECK(clock.time() == step.at("event_clock_after"));
     }
 }
@@ -42,8 +43,8 @@ TEST_CASE("what happened before the given time is too old") {
         INFO(step);
         const LamportTime ltime = step.at("ltime");
         clock.witness(ltime);
-        const auto verdict = ring.hear(clock.time(), ltime, {"a", ""});
-        CHECK((verdict == Ring::Verdict::News) == step.at("rebroadcast").get<bool>());
+        const auto verdict = ring.insert(clock.time(), ltime, {"a", ""});
+        CHECK((verdict == Ring::Verdict::New) == step.at("rebroadcast").get<bool>());
     }
 }
 
@@ -51,22 +52,22 @@ TEST_CASE("a flood of large items stays bounded, and leaves room again when its 
     struct Size {
         std::size_t operator()(const Bytes& item) const { return item.size(); }
     };
-    RecentRing<Bytes, Size> ring(4, 100);
-    using Verdict = RecentRing<Bytes, Size>::Verdict;
-    CHECK(ring.hear(2, 1, Bytes(60, 'a')) == Verdict::News);
-    CHECK(ring.hear(3, 2, Bytes(41, 'b')) == Verdict::Known);
-    CHECK(ring.hear(3, 2, Bytes(40, 'c')) == Verdict::News);
-    CHECK(ring.hear(4, 3, "d") == Verdict::Known);
+    LamportBuffer<Bytes, Size> ring(4, 100);
+    using Verdict = LamportBuffer<Bytes, Size>::Verdict;
+    CHECK(ring.insert(2, 1, Bytes(60, 'a')) == Verdict::New);
+    CHECK(ring.insert(3, 2, Bytes(41, 'b')) == Verdict::Duplicate);
+    CHECK(ring.insert(3, 2, Bytes(40, 'c')) == Verdict::New);
+    CHECK(ring.insert(4, 3, "d") == Verdict::Duplicate);
     // The place of time 1 is taken over.
-    CHECK(ring.hear(6, 5, Bytes(60, 'e')) == Verdict::News);
-    CHECK(ring.hear(6, 3, "d") == Verdict::Known);
+    CHECK(ring.insert(6, 5, Bytes(60, 'e')) == Verdict::New);
+    CHECK(ring.insert(6, 3, "d") == Verdict::Duplicate);
 }
 
 TEST_CASE("a flood at one time stays bounded") {
     Ring ring(4);
     std::size_t news = 0;
     for (int i = 0; i < 5000; ++i) {
-        news += ring.hear(2, 1, {std::to_string(i), ""}) == Ring::Verdict::News ? 1U : 0U;
+        news += ring.insert(2, 1, {std::to_string(i), ""}) == Ring::Verdict::New ? 1U : 0U;
     }
     CHECK(news == 1024);
 }

@@ -28,9 +28,9 @@ TEST_CASE("a graceful leave tells the others, leaves the wire, lingers, and has 
     CHECK(leave.phase() == Phase::Running);
     CHECK(leave.next_deadline() == never);
     leave.start(at(0s), BroadcastId{7});
-    CHECK(leave.phase() == Phase::Telling);
+    CHECK(leave.phase() == Phase::Broadcasting);
     leave.transmitted(at(1s), 8);
-    CHECK(leave.phase() == Phase::Telling);
+    CHECK(leave.phase() == Phase::Broadcasting);
     leave.transmitted(at(1s), 7);
     CHECK(leave.phase() == Phase::LeavingWire);
     leave.wire_left(at(2s));
@@ -42,7 +42,7 @@ TEST_CASE("a graceful leave tells the others, leaves the wire, lingers, and has 
 TEST_CASE("a graceful leave of which nobody takes notice goes on, and ends in bounded time") {
     GracefulLeave leave(Config{});
     leave.start(at(0s), BroadcastId{7});
-    check_deadline(leave, at(5s), Phase::Telling, Phase::LeavingWire);
+    check_deadline(leave, at(5s), Phase::Broadcasting, Phase::LeavingWire);
     check_deadline(leave, at(10s), Phase::LeavingWire, Phase::Lingering);
     check_deadline(leave, at(10200ms), Phase::Lingering, Phase::Left);
 }
@@ -63,7 +63,7 @@ TEST_CASE("news out of order do not move a leave") {
     CHECK(leave.phase() == Phase::Running);
     leave.start(at(0s), BroadcastId{7});
     leave.wire_left(at(1s));
-    CHECK(leave.phase() == Phase::Telling);
+    CHECK(leave.phase() == Phase::Broadcasting);
     leave.transmitted(at(1s), 7);
     leave.transmitted(at(1s), 7);
     CHECK(leave.phase() == Phase::LeavingWire);

@@ -15,7 +15,7 @@ NamedCoordinate at(const char* name, std::array<double, coordinate_dimensions> v
     return {name, coordinate};
 }
 
-double apart(const std::optional<Place>& a, const std::optional<Place>& b) {
+double apart(const std::optional<PlanePoint>& a, const std::optional<PlanePoint>& b) {
     REQUIRE(a);
     REQUIRE(b);
     return std::hypot(a->x - b->x, a->y - b->y);
@@ -30,15 +30,15 @@ TEST_CASE("members that lie on a plane in space keep their distances on the map"
     const std::vector<NamedCoordinate> square{
         at("a", {half, part, part}), at("b", {half, -part, -part}), at("c", {-half, -part, -part}),
         at("d", {-half, part, part})};
-    const auto places = on_plane(square);
+    const auto places = project_to_plane(square);
     CHECK(apart(places[0], places[1]) == Approx(0.01));
     CHECK(apart(places[1], places[2]) == Approx(0.01));
     CHECK(apart(places[0], places[2]) == Approx(0.01 * std::sqrt(2.0)));
 }
 
 TEST_CASE("the longest way is across, the next one down, and the middle is at nought") {
-    const auto places = on_plane({at("a", {0, 0, 0.03}), at("b", {0, 0, -0.03}),
-                                  at("c", {0.01, 0, 0}), at("d", {-0.01, 0, 0})});
+    const auto places = project_to_plane({at("a", {0, 0, 0.03}), at("b", {0, 0, -0.03}),
+                                          at("c", {0.01, 0, 0}), at("d", {-0.01, 0, 0})});
     CHECK(places[0]->x == Approx(0.03));
     CHECK(places[0]->y == Approx(0).margin(1e-9));
     CHECK(places[1]->x == Approx(-0.03));
@@ -46,20 +46,20 @@ TEST_CASE("the longest way is across, the next one down, and the middle is at no
 }
 
 TEST_CASE("a map of one, of none, and of those who are at one place is no accident") {
-    CHECK(on_plane({}).empty());
-    CHECK(on_plane({at("a", {1, 2, 3})})[0]->x == Approx(0).margin(1e-9));
-    const auto places = on_plane({at("a", {}), at("b", {})});
+    CHECK(project_to_plane({}).empty());
+    CHECK(project_to_plane({at("a", {1, 2, 3})})[0]->x == Approx(0).margin(1e-9));
+    const auto places = project_to_plane({at("a", {}), at("b", {})});
     CHECK(apart(places[0], places[1]) == 0);
 }
 
 TEST_CASE("a coordinate that is nonsense has no place, and moves no other") {
     const std::vector<NamedCoordinate> sound{at("a", {0.01}), at("b", {-0.01})};
-    const auto before = on_plane(sound);
+    const auto before = project_to_plane(sound);
     for (const double nonsense : {1e300, -11.0, std::numeric_limits<double>::infinity(),
                                   std::numeric_limits<double>::quiet_NaN()}) {
         std::vector<NamedCoordinate> all = sound;
         all.push_back(at("c", {0, nonsense}));
-        const auto places = on_plane(all);
+        const auto places = project_to_plane(all);
         CHECK_FALSE(places[2]);
         CHECK(places[0]->x == before[0]->x);
         CHECK(places[1]->y == before[1]->y);

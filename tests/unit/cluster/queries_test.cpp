@@ -62,10 +62,10 @@ Query ask(Agent& agent, const QueryRequest& wanted, RequestId id = 7) {
 // "ack n2", "response n2 payload", "done" of each answer, and the request.
 Words answers(const Output& out) {
     Words all;
-    for (const QueryAnswer& answer : out.answers) {
+    for (const QueryReply& answer : out.replies) {
         CHECK(answer.request == 7);
-        all.push_back(answer.kind == QueryAnswer::Kind::Done ? "done"
-                      : answer.kind == QueryAnswer::Kind::Ack
+        all.push_back(answer.kind == QueryReply::Kind::Done ? "done"
+                      : answer.kind == QueryReply::Kind::Ack
                           ? "ack " + answer.from
                           : "response " + answer.from + " " + answer.payload);
     }
@@ -115,7 +115,7 @@ TEST_CASE("queries are told and passed on as by the reference") {
         const Bytes message = encoded(query);
         agent.hear_bytes(message);
         Words told;
-        for (const HeardQuery& heard : agent.out.queries) {
+        for (const IncomingQuery& heard : agent.out.queries) {
             told.push_back("query:" + heard.name + ":" + std::to_string(heard.ltime));
         }
         CHECK(told == step.at("delivered").get<Words>());
@@ -174,17 +174,17 @@ TEST_CASE("answers are collected once for each member, and the end is told once"
     agent.pass(1ns);
     CHECK(answers(agent.out) == Words{"done"});
     agent.hear_bytes(response(query, "n3", "late"));
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
     agent.pass(1h);
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
 }
 
 TEST_CASE("an ack that was not asked for is no answer") {
     Agent agent = with_others(3);
     const Query query = ask(agent, request("load"));
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
     agent.hear_bytes(response(query, "n2", "", response_is_ack));
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
 }
 
 TEST_CASE("a query that does not match ourselves is sent, and not told here") {
@@ -196,7 +196,7 @@ TEST_CASE("a query that does not match ourselves is sent, and not told here") {
     CHECK(query.timeout == 700ms);
     CHECK(query.filters.size() == 1);
     CHECK(agent.out.queries.empty());
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
     agent.pass(700ms);
     CHECK(answers(agent.out) == Words{"done"});
 }
@@ -228,9 +228,9 @@ TEST_CASE("what cannot be asked is refused, and nothing has happened") {
     agent.pass(4s);
     ask(agent, request("load"));
     PushPull state;
-    state.query_ltime = lamport_end - 1;
+    state.query_ltime = max_lamport_time - 1;
     agent.merge(state, /*join_of_ours=*/true);
-    agent.hear(asked_by_another(lamport_end - 1, 1));
+    agent.hear(asked_by_another(max_lamport_time - 1, 1));
     agent.pass(4s);
     CHECK(refusal(request("load")) ==
           "no query can be asked: the cluster's query clock is at its end");
@@ -259,7 +259,7 @@ TEST_CASE("another's query is acked at once, told, and answered once, in time") 
     CHECK(agent.out.directs[0].message ==
           encoded(QueryResponse{response_is_ack, "self", 90, 9, std::nullopt}));
     REQUIRE(agent.out.queries.size() == 1);
-    const HeardQuery heard = agent.out.queries[0];
+    const IncomingQuery heard = agent.out.queries[0];
     CHECK(heard.name == "load");
     CHECK(heard.payload == "now");
     CHECK(heard.source == "asker");
@@ -347,7 +347,7 @@ TEST_CASE("a copy for another is carried on, untouched; one for nobody is refuse
     CHECK(agent.out.directs[0].message == inner);
     agent.hear(Relay{asker_at.ip(), 0, "asker", inner});
     CHECK(agent.out.directs.empty());
-    CHECK(agent.out.faults.size() == 1);
+    CHECK(agent.out.rejected.size() == 1);
 }
 
 TEST_CASE("a query from nowhere is passed on, and not for us") {
@@ -366,7 +366,7 @@ TEST_CASE("who uses our name is not taken for ourselves") {
     query.source = "self";
     agent.hear(query);
     CHECK(agent.out.directs.size() == 1);
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
 }
 
 // ---- internal queries ----
@@ -428,7 +428,7 @@ TEST_CASE("a key query becomes a request, and its outcome an answer") {
     // It is not a program's to answer.
     CHECK(agent.cluster.respond(agent.now, wanted.handle, "x", agent.out));
     for (int i = 0; i < 2; ++i) {
-        agent.cluster.key_answer(agent.now, wanted.handle, {true, "", {}}, agent.out);
+        agent.cluster.respond_to_key_query(agent.now, wanted.handle, {true, "", {}}, agent.out);
     }
     REQUIRE(agent.out.directs.size() == 1);
     Bytes said;
@@ -484,14 +484,14 @@ TEST_CASE("a change of keys ends when everybody has answered, ourselves included
     encode_key_response({true, "", {}}, false, good);
     agent.hear_bytes(response(query, "n2", good));
     CHECK(agent.out.key_reports.empty());
-    agent.cluster.key_answer(agent.now, own, {true, "", {}}, agent.out);
+    agent.cluster.respond_to_key_query(agent.now, own, {true, "", {}}, agent.out);
     REQUIRE(agent.out.key_reports.size() == 1);
     CHECK(agent.out.key_reports[0].request == 7);
     CHECK(agent.out.key_reports[0].error.empty());
     CHECK(agent.out.directs.empty());
     agent.pass(1h);
     CHECK(agent.out.key_reports.empty());
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
 }
 
 TEST_CASE("a change of keys that somebody does not answer ends with its time") {
@@ -499,7 +499,7 @@ TEST_CASE("a change of keys that somebody does not answer ends with its time") {
     agent.out.clear();
     REQUIRE_FALSE(agent.cluster.keys(agent.now, 7, KeyAction::List, "", agent.out));
     const QueryHandle own = agent.out.key_requests.at(0).handle;
-    agent.cluster.key_answer(agent.now, own, {true, "", {"K1"}}, agent.out);
+    agent.cluster.respond_to_key_query(agent.now, own, {true, "", {"K1"}}, agent.out);
     CHECK(agent.out.key_reports.empty());
     agent.pass(3200ms);
     REQUIRE(agent.out.key_reports.size() == 1);
@@ -563,7 +563,7 @@ TEST_CASE("a disputed name is kept or lost as the others say") {
     CHECK(said.find("10.0.0.9:7946 claims our name self, which we have at 10.0.0.1:7946: ") == 0);
     CHECK(said.find(lost ? "so this agent ends" : "so this agent stays") != std::string::npos);
     CHECK(said.find("--node") != std::string::npos);
-    CHECK(agent.out.answers.empty());
+    CHECK(agent.out.replies.empty());
     // The next claim is looked into again.
     agent.see(claim("self", 9));
     CHECK(agent.out.broadcasts.size() == 1);

@@ -106,7 +106,7 @@ TEST_CASE("more expressions than a query may cost are for nobody") {
 }
 
 TEST_CASE("an expression that is slow elsewhere takes no time here") {
-    const auto expression = Expression::compile("(a*)*b");
+    const auto expression = format::Regex::compile("(a*)*b");
     REQUIRE(expression);
     CHECK_FALSE(expression->matches(Bytes(100000, 'a')));
     CHECK(expression->matches(Bytes(1000, 'a') + "b"));

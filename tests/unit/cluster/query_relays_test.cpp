@@ -78,13 +78,13 @@ TEST_CASE("every member gets its turn") {
 
 TEST_CASE("what is carried goes on as it came; what cannot go anywhere does not") {
     const Endpoint where = endpoint(9);
-    const auto direct = carry({where.ip(), where.port(), "n9", "\x05inner"});
+    const auto direct = unwrap_relay({where.ip(), where.port(), "n9", "\x05inner"});
     REQUIRE(direct);
     CHECK(direct->to == where);
     CHECK(direct->message == "\x05inner");
-    CHECK_FALSE(carry({where.ip(), 0, "n9", "x"}));
-    CHECK_FALSE(carry({"abc", 7946, "n9", "x"}));
-    CHECK_FALSE(carry({where.ip(), 7946, "n9", ""}));
+    CHECK_FALSE(unwrap_relay({where.ip(), 0, "n9", "x"}));
+    CHECK_FALSE(unwrap_relay({"abc", 7946, "n9", "x"}));
+    CHECK_FALSE(unwrap_relay({where.ip(), 7946, "n9", ""}));
     const Bytes large(65001, 'x');
-    CHECK_FALSE(carry({where.ip(), 7946, "n9", large}));
+    CHECK_FALSE(unwrap_relay({where.ip(), 7946, "n9", large}));
 }

@@ -31,7 +31,7 @@ struct Silence {
         now = std::max(now, end);
     }
 
-    AddressBook book;
+    ReconnectList book;
     TimePoint now = at(0s);
     std::map<Bytes, std::vector<TimePoint>> tries;
 };
@@ -40,8 +40,8 @@ struct Silence {
 
 TEST_CASE("a failed member is tried at a falling rate, but at least hourly") {
     Silence silence;
-    silence.book.count(3);
-    silence.book.remember(at(0s), "n", endpoint(9));
+    silence.book.set_alive_count(3);
+    silence.book.add(at(0s), "n", endpoint(9));
     silence.run_for(24h * 3);
     const auto& tries = silence.tries["n"];
     REQUIRE(tries.size() > 72);
@@ -60,9 +60,9 @@ TEST_CASE(
     "a dead address is pinged no more often by a thousand agents than by one, without a pause") {
     std::set<TimePoint> moments;
     for (std::uint64_t agent = 0; agent < 1000; ++agent) {
-        AddressBook book(Config{}, Random(agent));
-        book.count(1000);
-        book.remember(at(0s), "n", endpoint(9));
+        ReconnectList book(Config{}, Random(agent));
+        book.set_alive_count(1000);
+        book.add(at(0s), "n", endpoint(9));
         REQUIRE(book.next_deadline() <= at(2000s));  // one each,
         moments.insert(book.next_deadline());
     }
@@ -74,11 +74,11 @@ TEST_CASE(
 }
 
 TEST_CASE("an agent that loses all others tries them soon, not at the pace of the large cluster") {
-    AddressBook book(Config{}, Random(5));
-    book.count(1000);
+    ReconnectList book(Config{}, Random(5));
+    book.set_alive_count(1000);
     for (int i = 0; i < 999; ++i) {
-        book.remember(at(0s), "n" + std::to_string(i), endpoint(9));
-        book.count(static_cast<std::size_t>(999 - i));
+        book.add(at(0s), "n" + std::to_string(i), endpoint(9));
+        book.set_alive_count(static_cast<std::size_t>(999 - i));
     }
     CHECK(book.next_deadline() <= at(4s));
 }
@@ -86,7 +86,7 @@ TEST_CASE("an agent that loses all others tries them soon, not at the pace of th
 TEST_CASE("of many failed members each is tried, one at a time") {
     Silence silence;
     for (int i = 0; i < 50; ++i) {
-        silence.book.remember(at(0s), "n" + std::to_string(i), endpoint(9));
+        silence.book.add(at(0s), "n" + std::to_string(i), endpoint(9));
     }
     silence.run_for(6h);
     CHECK(silence.tries.size() == 50);
@@ -101,14 +101,14 @@ TEST_CASE("of many failed members each is tried, one at a time") {
 
 TEST_CASE("when most are back at once, the others are tried within two seconds") {
     Silence silence;
-    silence.book.count(500);
+    silence.book.set_alive_count(500);
     for (const char* name : {"a", "b", "c"}) {
-        silence.book.remember(at(0s), name, endpoint(9));
+        silence.book.add(at(0s), name, endpoint(9));
     }
     silence.run_for(100ms);
     const std::size_t before = silence.tries.size();
-    silence.book.hasten(silence.now);
-    silence.book.count(1000);
+    silence.book.expedite(silence.now);
+    silence.book.set_alive_count(1000);
     silence.run_for(900ms);
     CHECK(silence.tries.size() == before);
     silence.run_for(5s);  // one at a time, and each takes a second
@@ -119,9 +119,9 @@ TEST_CASE("when most are back at once, the others are tried within two seconds")
 }
 
 TEST_CASE("a try goes to the address where the member was last") {
-    AddressBook book(Config{}, Random(5));
-    book.remember(at(0s), "n", endpoint(8));
-    book.remember(at(1s), "n", endpoint(9));
+    ReconnectList book(Config{}, Random(5));
+    book.add(at(0s), "n", endpoint(8));
+    book.add(at(1s), "n", endpoint(9));
     CHECK(book.size() == 1);
     const auto attempt = book.next(at(1h));
     REQUIRE(attempt);
@@ -130,8 +130,8 @@ TEST_CASE("a try goes to the address where the member was last") {
 }
 
 TEST_CASE("who answers is exchanged with, and remembered until it is reported alive") {
-    AddressBook book(Config{}, Random(5));
-    book.remember(at(0s), "n", endpoint(9));
+    ReconnectList book(Config{}, Random(5));
+    book.add(at(0s), "n", endpoint(9));
     REQUIRE(book.next(at(1h)));
     CHECK(book.acked("n"));
     CHECK(book.contains("n"));
@@ -142,9 +142,9 @@ TEST_CASE("who answers is exchanged with, and remembered until it is reported al
 }
 
 TEST_CASE("an answer of somebody who was forgotten meanwhile is not followed") {
-    AddressBook book(Config{}, Random(5));
-    book.remember(at(0s), "n", endpoint(9));
-    book.remember(at(0s), "m", endpoint(9));
+    ReconnectList book(Config{}, Random(5));
+    book.add(at(0s), "n", endpoint(9));
+    book.add(at(0s), "m", endpoint(9));
     const auto attempt = book.next(at(1h));
     REQUIRE(attempt);
     book.forget(attempt->name);
@@ -155,8 +155,8 @@ TEST_CASE("an answer of somebody who was forgotten meanwhile is not followed") {
 }
 
 TEST_CASE("the end of another ping does not end the try under way") {
-    AddressBook book(Config{}, Random(5));
-    book.remember(at(0s), "n", endpoint(9));
+    ReconnectList book(Config{}, Random(5));
+    book.add(at(0s), "n", endpoint(9));
     REQUIRE(book.next(at(1h)));
     book.timed_out("m");
     CHECK_FALSE(book.next(at(3h)));
@@ -166,7 +166,7 @@ TEST_CASE("the end of another ping does not end the try under way") {
 
 TEST_CASE("a member that stays away is forgotten after forget_after, and not before") {
     Silence silence;
-    silence.book.remember(at(0s), "n", endpoint(9));
+    silence.book.add(at(0s), "n", endpoint(9));
     silence.run_for(24h * 30 - 1ns);
     CHECK(silence.book.contains("n"));
     CHECK(silence.tries["n"].back() > at(24h * 30 - 1h));
@@ -177,10 +177,10 @@ TEST_CASE("a member that stays away is forgotten after forget_after, and not bef
 
 TEST_CASE("a member that fails again starts over") {
     Silence silence;
-    silence.book.remember(at(0s), "n", endpoint(9));
+    silence.book.add(at(0s), "n", endpoint(9));
     silence.run_for(24h);
     silence.book.forget("n");
-    silence.book.remember(silence.now, "n", endpoint(9));
+    silence.book.add(silence.now, "n", endpoint(9));
     CHECK(silence.book.next_deadline() <= silence.now + 2s);
     silence.run_for(24h * 29 + 23h);
     CHECK(silence.book.contains("n"));
@@ -190,10 +190,10 @@ TEST_CASE("the book is bounded, and gives up those whose turn is farthest off") 
     Config config;
     config.max_remembered = 10;
     Silence silence(config);
-    silence.book.remember(at(0s), "old", endpoint(9));
+    silence.book.add(at(0s), "old", endpoint(9));
     silence.run_for(2h);
     for (int i = 0; i < 1000; ++i) {
-        silence.book.remember(silence.now, "n" + std::to_string(i), endpoint(9));
+        silence.book.add(silence.now, "n" + std::to_string(i), endpoint(9));
         REQUIRE(silence.book.size() <= 10);
     }
     CHECK_FALSE(silence.book.contains("old"));
@@ -202,16 +202,16 @@ TEST_CASE("the book is bounded, and gives up those whose turn is farthest off") 
 
 TEST_CASE("members that were lost one by one were not lost together") {
     Silence silence;
-    CHECK(silence.book.lost_together() == 0);
+    CHECK(silence.book.max_failures_per_day() == 0);
     for (int day = 0; day < 20; ++day) {
-        silence.book.remember(at(day * 24h), "a" + std::to_string(day), endpoint(9));
-        silence.book.remember(at(day * 24h + 1h), "b" + std::to_string(day), endpoint(9));
+        silence.book.add(at(day * 24h), "a" + std::to_string(day), endpoint(9));
+        silence.book.add(at(day * 24h + 1h), "b" + std::to_string(day), endpoint(9));
     }
-    CHECK(silence.book.lost_together() == 3);  // two, and the next day's first
+    CHECK(silence.book.max_failures_per_day() == 3);  // two, and the next day's first
     for (int i = 0; i < 7; ++i) {
-        silence.book.recall(at(20 * 24h), "c" + std::to_string(i), endpoint(9), at(-1h * i));
+        silence.book.restore(at(20 * 24h), "c" + std::to_string(i), endpoint(9), at(-1h * i));
     }
-    CHECK(silence.book.lost_together() == 9);
+    CHECK(silence.book.max_failures_per_day() == 9);
     silence.book.forget("c0");
-    CHECK(silence.book.lost_together() == 8);
+    CHECK(silence.book.max_failures_per_day() == 8);
 }

@@ -50,12 +50,12 @@ TEST_CASE("an automatic rejoin marks no new life") {
 
 TEST_CASE("who leaves or has left does not join") {
     Agent agent = with_peer();
-    CHECK(agent.cluster.join_refusal().empty());
+    CHECK(agent.cluster.join_error().empty());
     agent.leave(1);
-    CHECK(agent.cluster.join_refusal() == "Serf can't Join after Leave or Shutdown");
+    CHECK(agent.cluster.join_error() == "Serf can't Join after Leave or Shutdown");
     agent.pass(1min);
     CHECK(agent.cluster.phase() == Phase::Left);
-    CHECK(agent.cluster.join_refusal() == "Serf can't Join after Leave or Shutdown");
+    CHECK(agent.cluster.join_error() == "Serf can't Join after Leave or Shutdown");
 }
 
 // ---- leaving ----
@@ -145,7 +145,7 @@ TEST_CASE("who leaves contradicts nobody who says so, and looks for nobody") {
     CHECK(agent.out.broadcasts[0].message == encoded(Leave{50, "self", true}));
     agent.pass(1h);
     CHECK_FALSE(agent.out.attempt);
-    CHECK_FALSE(agent.cluster.try_acked(agent.now, "m"));
+    CHECK_FALSE(agent.cluster.reconnect_acked(agent.now, "m"));
     CHECK(agent.cluster.members().find("self") != nullptr);
 }
 
@@ -162,7 +162,7 @@ TEST_CASE(
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == encoded(Leave{1, "m", false}));
     CHECK(agent.cluster.member_time() == 2);
-    CHECK(agent.cluster.address_book().size() == 0);
+    CHECK(agent.cluster.reconnect_list().size() == 0);
 
     SECTION("done when it was transmitted") {
         const BroadcastId id = agent.out.broadcasts[0].id;

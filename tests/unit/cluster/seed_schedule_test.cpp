@@ -26,7 +26,7 @@ std::vector<TimePoint> lookups(SeedSchedule& seeds, TimePoint now, Duration dura
 SeedSchedule started(TimePoint now) {
     SeedSchedule seeds(Config{}, Random(3));
     seeds.start(now);
-    seeds.count(now, /*alive=*/1, /*missing=*/0);
+    seeds.set_counts(now, /*alive=*/1, /*missing=*/0);
     return seeds;
 }
 
@@ -54,16 +54,16 @@ TEST_CASE("an agent that is alone looks its seeds up at once, and then at a fall
 TEST_CASE("before the first join two alive are enough, afterwards nobody may be missing") {
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
-    seeds.count(at(1s), /*alive=*/2, /*missing=*/0);
+    seeds.set_counts(at(1s), /*alive=*/2, /*missing=*/0);
     CHECK(seeds.next_deadline() == never);
-    seeds.count(at(2s), /*alive=*/2, /*missing=*/3);
+    seeds.set_counts(at(2s), /*alive=*/2, /*missing=*/3);
     CHECK(seeds.next_deadline() == never);
     seeds.joined(at(3s));
     CHECK(seeds.next_deadline() < at(8s));
-    seeds.count(at(4s), /*alive=*/5, /*missing=*/0);
+    seeds.set_counts(at(4s), /*alive=*/5, /*missing=*/0);
     CHECK(seeds.next_deadline() == never);
     // All others have left on purpose: there is nobody to look for.
-    seeds.count(at(5s), /*alive=*/1, /*missing=*/0);
+    seeds.set_counts(at(5s), /*alive=*/1, /*missing=*/0);
     CHECK(seeds.next_deadline() == never);
 }
 
@@ -71,7 +71,7 @@ TEST_CASE("a seed that was silent is tried until it answers, though nobody is mi
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
     seeds.joined(at(1s));
-    seeds.count(at(1s), /*alive=*/3, /*missing=*/0);
+    seeds.set_counts(at(1s), /*alive=*/3, /*missing=*/0);
     seeds.tried(at(10s), /*silent=*/true);
     CHECK(seeds.next_deadline() < at(17s));
     CHECK(lookups(seeds, at(10s), 1h).size() >= 40);
@@ -84,9 +84,9 @@ TEST_CASE("a seed that was silent is tried until it answers, though nobody is mi
 TEST_CASE("one failure does not send a thousand agents to their seeds at once") {
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
-    seeds.count(at(1s), 1000, 0);
+    seeds.set_counts(at(1s), 1000, 0);
     seeds.joined(at(1s));
-    seeds.count(at(24h), 999, 1);
+    seeds.set_counts(at(24h), 999, 1);
     CHECK(seeds.next_deadline() > at(24h) + 999s);
     CHECK(seeds.next_deadline() <= at(24h) + 1998s);
     const auto all = lookups(seeds, at(24h), 100h);
@@ -97,10 +97,10 @@ TEST_CASE("one failure does not send a thousand agents to their seeds at once") 
 TEST_CASE("each time that members go missing the rate starts over") {
     SeedSchedule seeds = started(at(0s));
     seeds.joined(at(0s));
-    seeds.count(at(0s), 2, 1);
+    seeds.set_counts(at(0s), 2, 1);
     lookups(seeds, at(0s), 1h);
-    seeds.count(at(1h), 3, 0);
-    seeds.count(at(2h), 2, 1);
+    seeds.set_counts(at(1h), 3, 0);
+    seeds.set_counts(at(2h), 2, 1);
     CHECK(seeds.next_deadline() > at(2h + 2s));
     CHECK(seeds.next_deadline() <= at(2h + 4s));
 }

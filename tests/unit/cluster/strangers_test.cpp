@@ -72,7 +72,7 @@ TEST_CASE("a name that no member can have, and a message that fits no datagram, 
     const Bytes answer = encoded(QueryResponse{0, name, 1, 1, "x"});
     for (const Bytes& message : {encoded(query), encoded(large), answer}) {
         agent.hear_bytes(message);
-        CHECK(agent.out.faults.size() == 1);
+        CHECK(agent.out.rejected.size() == 1);
         CHECK(agent.out.queries.empty());
         CHECK(agent.out.broadcasts.empty());
     }
@@ -92,7 +92,7 @@ TEST_CASE("one message does not bring the clocks near their end, but whom we joi
     CHECK(a.cluster.member_time() == 1);
     Bytes bytes;
     encode(state, bytes);
-    a.cluster.fetched(bytes);
+    a.cluster.skip_past_events(bytes);
     CHECK(said(a, encoded(UserEvent{true, 5, "x", {}})).size() == 1);
     a.merge(state, /*join_of_ours=*/true);
     CHECK(a.cluster.event_time() == far);

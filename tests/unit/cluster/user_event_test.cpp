@@ -14,7 +14,7 @@ std::string refusal(std::size_t name, std::size_t payload, std::size_t limit,
                     LamportTime ltime = 1) {
     const Bytes name_bytes(name, 'n');
     const Bytes payload_bytes(payload, 'p');
-    const auto message = compose({true, ltime, name_bytes, payload_bytes}, limit);
+    const auto message = encode_user_event({true, ltime, name_bytes, payload_bytes}, limit);
     return message ? "" : message.error().text;
 }
 
@@ -43,6 +43,6 @@ TEST_CASE("an event is held to its limits before and after encoding, in the refe
 TEST_CASE("the practical maximum shrinks as the time grows") {
     CHECK(refusal(4, 478, 512, 127).empty());
     CHECK_FALSE(refusal(4, 478, 512, 128).empty());
-    CHECK(refusal(4, 470, 512, lamport_end).empty());
-    CHECK_FALSE(refusal(4, 471, 512, lamport_end).empty());
+    CHECK(refusal(4, 470, 512, max_lamport_time).empty());
+    CHECK_FALSE(refusal(4, 471, 512, max_lamport_time).empty());
 }

@@ -20,7 +20,7 @@ Config at_once() {
 // "user:name:ltime", as the vectors write it.
 Words told(const Output& out) {
     Words all;
-    for (const HeardEvent& event : out.user_events) {
+    for (const IncomingEvent& event : out.user_events) {
         all.push_back("user:" + event.name + ":" + std::to_string(event.ltime));
     }
     return all;
@@ -140,9 +140,9 @@ TEST_CASE("an event of ours that is too large changes nothing") {
 TEST_CASE("a clock that somebody has driven to its end sends no more events") {
     Agent agent(at_once());
     PushPull state;
-    state.event_ltime = lamport_end - 1;
+    state.event_ltime = max_lamport_time - 1;
     agent.merge(state, /*join_of_ours=*/true);
-    agent.hear(UserEvent{false, lamport_end - 1, "far", {}});
+    agent.hear(UserEvent{false, max_lamport_time - 1, "far", {}});
     const auto refused = agent.cluster.user_event(agent.now, 9, "deploy", "", false, agent.out);
     REQUIRE(refused);
     CHECK(refused->text == "no user event can be sent: the cluster's event clock is at its end");

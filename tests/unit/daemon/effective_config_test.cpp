@@ -17,8 +17,8 @@ struct Host {
     std::map<std::string, std::string> files;  // by path
     std::vector<std::string> arguments = {"--config=/e/musterd.toml"};
 
-    Loaded load() const {
-        Surroundings surroundings;
+    LoadedConfig load() const {
+        Environment surroundings;
         surroundings.variable = [this](const char* name) -> const char* {
             const auto found = variables.find(name);
             return found == variables.end() ? nullptr : found->second.c_str();
@@ -28,7 +28,7 @@ struct Host {
             return found == files.end() ? Result<std::string>(Error{"cannot read " + path})
                                         : found->second;
         };
-        surroundings.list_folder = [this](const std::string& folder) {
+        surroundings.list_directory = [this](const std::string& folder) {
             std::vector<std::string> names;
             for (const auto& [path, text] : files) {
                 if (path.starts_with(folder + "/"))
@@ -42,7 +42,7 @@ struct Host {
     }
 
     std::map<std::string, ConfigEntry> entries() const {
-        const Loaded loaded = load();
+        const LoadedConfig loaded = load();
         for (const std::string& error : loaded.errors)
             UNSCOPED_INFO(error);
         REQUIRE(loaded.errors.empty());
@@ -160,21 +160,22 @@ TEST_CASE("a change in any file of conf.d is seen, and only what is changed") {
     Host host;
     host.files = {{"/e/musterd.toml", "node = \"n\"\njoin = [\"a\"]\n"},
                   {"/e/conf.d/10.toml", "label = \"a\"\n"}};
-    const Loaded before = host.load();
-    CHECK(differences(before, host.load()).empty());
+    const LoadedConfig before = host.load();
+    CHECK(changes_needing_restart(before, host.load()).empty());
     host.files["/e/musterd.toml"] = "node = \"n\"\njoin = [\"b\"]\n";
-    CHECK(differences(before, host.load()) == std::vector<std::string>{"join"});
+    CHECK(changes_needing_restart(before, host.load()) == std::vector<std::string>{"join"});
     host.files["/e/conf.d/20.toml"] = "label = \"b\"\n";
-    CHECK(differences(before, host.load()) == std::vector<std::string>{"join", "label"});
+    CHECK(changes_needing_restart(before, host.load()) ==
+          std::vector<std::string>{"join", "label"});
     // These are taken over at once.
     host.files = {{"/e/musterd.toml", "node = \"n\"\njoin = [\"a\"]\n[tag]\na = \"2\"\n"},
                   {"/e/conf.d/10.toml", "label = \"a\"\nlog_level = \"warn\"\n"}};
-    CHECK(differences(before, host.load()).empty());
+    CHECK(changes_needing_restart(before, host.load()).empty());
 }
 
 TEST_CASE("standard input has no folder beside it") {
-    CHECK(folder_beside("/etc/muster/musterd.toml") == "/etc/muster/conf.d");
-    CHECK(folder_beside("musterd.toml") == "conf.d");
+    CHECK(conf_d_directory("/etc/muster/musterd.toml") == "/etc/muster/conf.d");
+    CHECK(conf_d_directory("musterd.toml") == "conf.d");
     Host host;
     host.files = {{"-", "node = \"n\"\n"}, {"conf.d/1.toml", "node = \"m\"\n"}};
     host.arguments = {"--config=-"};

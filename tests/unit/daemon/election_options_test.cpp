@@ -8,10 +8,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Loaded load_with(std::vector<std::string> arguments, const std::string& file = {}) {
+LoadedConfig load_with(std::vector<std::string> arguments, const std::string& file = {}) {
     if (!file.empty())
         arguments.insert(arguments.begin(), "--config=m.toml");
-    Surroundings surroundings;
+    Environment surroundings;
     surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
     surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
     surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
@@ -29,13 +29,13 @@ std::string errors(const std::vector<std::string>& arguments, const std::string&
 }
 
 TEST_CASE("a voter is told how to found its cluster, by flags and by the file") {
-    const Loaded flags = load_with({"--voter", "--expect", "3", "--data-dir", "/d"});
+    const LoadedConfig flags = load_with({"--voter", "--expect", "3", "--data-dir", "/d"});
     REQUIRE(flags.errors.empty());
     CHECK(flags.settings.election().candidate);
     CHECK(flags.settings.election().expect == 3);
     CHECK(flags.settings.election().mode == election::Mode::Auto);
     CHECK(flags.settings.election().timing.lease_ms == 800);
-    const Loaded file = load_with(
+    const LoadedConfig file = load_with(
         {},
         "data_dir = \"/d\"\nvoter = true\n[election]\nmode = \"quorum\"\ntiming = \"fast\"\n"
         "voters = [\"a\", \"b\", \"c\"]\npriority = 0\nreplace_after = \"1h\"\n"
@@ -90,7 +90,7 @@ TEST_CASE("what a voter cannot be is said, with what to do") {
 }
 
 TEST_CASE("on the command line the flag is named") {
-    const Loaded loaded = load_with({"--voter", "--ephemeral"});
+    const LoadedConfig loaded = load_with({"--voter", "--ephemeral"});
     REQUIRE(loaded.errors.size() == 1);
     CHECK_THAT(loaded.errors[0], Catch::StartsWith("--voter: a voter that keeps nothing"));
 }

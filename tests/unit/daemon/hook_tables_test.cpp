@@ -13,9 +13,9 @@ using hooks::Spec;
 
 namespace {
 
-Loaded loaded(const std::string& file, std::vector<std::string> arguments = {},
-              const std::map<std::string, std::string>& variables = {}) {
-    Surroundings surroundings;
+LoadedConfig loaded(const std::string& file, std::vector<std::string> arguments = {},
+                    const std::map<std::string, std::string>& variables = {}) {
+    Environment surroundings;
     surroundings.variable = [&](const char* name) -> const char* {
         const auto found = variables.find(name);
         return found == variables.end() ? nullptr : found->second.c_str();
@@ -29,14 +29,14 @@ Loaded loaded(const std::string& file, std::vector<std::string> arguments = {},
     return load(arguments, surroundings);
 }
 
-std::vector<Spec> hooks_of(const Loaded& ok) {
+std::vector<Spec> hooks_of(const LoadedConfig& ok) {
     for (const std::string& error : ok.errors)
         UNSCOPED_INFO(error);
     REQUIRE(ok.errors.empty());
     return ok.settings.agent.hooks;
 }
 
-std::string only_error(const Loaded& wrong) {
+std::string only_error(const LoadedConfig& wrong) {
     for (const std::string& error : wrong.errors)
         UNSCOPED_INFO(error);
     REQUIRE(wrong.errors.size() == 1);
@@ -64,7 +64,7 @@ TEST_CASE("hooks are read in their order, with all of their keys") {
     const Spec& pages = hooks[0];
     CHECK(pages.name == "pages");
     CHECK(pages.on_text == "member-failed,conflict");
-    CHECK(pages.on == *hooks::Interest::parse("member-failed,conflict"));
+    CHECK(pages.on == *hooks::EventSet::parse("member-failed,conflict"));
     CHECK(pages.arguments == std::vector<std::string>{"/bin/page", "-x", "a b"});
     CHECK_FALSE(pages.shell);
     CHECK(pages.member == "web-.*");
@@ -77,14 +77,14 @@ TEST_CASE("hooks are read in their order, with all of their keys") {
     CHECK(pages.queue == 100);
     CHECK(pages.batch == 0s);
     CHECK(pages.debounce == 1500ms);
-    CHECK(pages.json == hooks::Json::Descriptor);
+    CHECK(pages.json == hooks::Json::Fd3);
     CHECK(pages.environment == std::map<std::string, std::string>{{"WHO", "a=b"}, {"_x1", ""}});
     CHECK(pages.directory == "/srv");
     CHECK_FALSE(pages.serf);
     Spec log;
     log.name = "log";
     log.on_text = "user:a,b,gap";
-    log.on = *hooks::Interest::parse(std::vector<std::string>{"user:a,b", "gap"});
+    log.on = *hooks::EventSet::parse(std::vector<std::string>{"user:a,b", "gap"});
     log.arguments = {"/bin/sh", "-c", "cat >>log; true"};
     log.shell = true;
     log.batch = 2s;
@@ -121,7 +121,7 @@ TEST_CASE("a key that is wrong is said with file, line and key") {
         {"json = \"stdin\"", "json: its events hold queries"},
     }));
     CAPTURE(line);
-    const Loaded wrong = loaded(good + line + "\n");
+    const LoadedConfig wrong = loaded(good + line + "\n");
     CHECK_THAT(only_error(wrong), StartsWith(std::string("m.toml:5: hook 'a': ") + words));
 }
 
@@ -206,7 +206,7 @@ TEST_CASE("what only looks like that is taken") {
 }
 
 TEST_CASE("all that is wrong is said, in the order of its lines") {
-    const Loaded wrong = loaded(good + "timeout = \"x\"\nretries = 101\n" + good);
+    const LoadedConfig wrong = loaded(good + "timeout = \"x\"\nretries = 101\n" + good);
     REQUIRE(wrong.errors.size() == 2);
     CHECK_THAT(wrong.errors[0], StartsWith("m.toml:5: hook 'a': timeout: "));
     CHECK_THAT(wrong.errors[1], StartsWith("m.toml:6: hook 'a': retries: "));
@@ -249,7 +249,7 @@ TEST_CASE("Serf's specifications are hooks of their own") {
     CHECK(hooks[0].serf);
     CHECK(hooks[0].shell);
     CHECK(hooks[0].on_text == row.on);
-    CHECK(hooks[0].on == *hooks::Interest::parse(row.on));
+    CHECK(hooks[0].on == *hooks::EventSet::parse(row.on));
     CHECK(hooks[0].arguments == std::vector<std::string>{"/bin/sh", "-c", row.command});
     CHECK(hooks[0].timeout == 24h);
     CHECK(hooks[0].retries == 0);
@@ -258,7 +258,7 @@ TEST_CASE("Serf's specifications are hooks of their own") {
 
 TEST_CASE("handlers come from flags, the file or one variable, and stand before the tables") {
     const std::string file = "event_handler = [\"user=a,b\", \"c\"]\n" + good;
-    const auto commands = [](const Loaded& ok) {
+    const auto commands = [](const LoadedConfig& ok) {
         std::string out;
         for (const Spec& hook : hooks_of(ok))
             out += hook.arguments.back() + " ";
@@ -289,7 +289,7 @@ TEST_CASE("a handler has its name from its specification, whatever stands beside
 }
 
 TEST_CASE("a specification that is wrong is repeated, and said what is") {
-    const Loaded wrong = loaded("", {"--event-handler", "bogus=x"});
+    const LoadedConfig wrong = loaded("", {"--event-handler", "bogus=x"});
     CHECK_THAT(only_error(wrong),
                StartsWith("--event-handler: 'bogus=x': 'bogus' is not an event (It may be"));
     CHECK_THAT(only_error(wrong), Contains("a command with one is written *=COMMAND"));

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Imported imported(std::vector<std::string> texts, const std::string& tags_file = "") {
+ImportResult imported(std::vector<std::string> texts, const std::string& tags_file = "") {
     std::vector<SerfFile> files;
     files.reserve(texts.size());
     for (std::string& text : texts)
@@ -24,16 +24,16 @@ Imported imported(std::vector<std::string> texts, const std::string& tags_file =
 }
 
 // As musterd takes it.
-Settings settings_of(const Imported& made) {
+Settings settings_of(const ImportResult& made) {
     for (const std::string& error : made.errors)
         UNSCOPED_INFO(error);
     REQUIRE(made.errors.empty());
-    Surroundings surroundings;
+    Environment surroundings;
     surroundings.variable = [](const char*) { return nullptr; };
     surroundings.read_file = [&](const std::string&) { return Result<std::string>(made.toml); };
     surroundings.read_keyring = [](const std::string&) { return swim::Keyring{}; };
     surroundings.host_name = "host";
-    const Loaded loaded = load({"--config=m"}, surroundings);
+    const LoadedConfig loaded = load({"--config=m"}, surroundings);
     UNSCOPED_INFO(made.toml);
     for (const std::string& error : loaded.errors)
         UNSCOPED_INFO(error);
@@ -41,7 +41,7 @@ Settings settings_of(const Imported& made) {
     return loaded.settings;
 }
 
-bool has_note(const Imported& made, std::string_view beginning) {
+bool has_note(const ImportResult& made, std::string_view beginning) {
     return std::any_of(made.notes.begin(), made.notes.end(),
                        [&](const std::string& note) { return note.starts_with(beginning); });
 }
@@ -86,7 +86,7 @@ TEST_CASE("each key of Serf's that has an equivalent becomes it") {
 }
 
 TEST_CASE("the keyring becomes one that the service can replace") {
-    const Imported made = imported({R"({"keyring_file": "/etc/serf/keys"})"});
+    const ImportResult made = imported({R"({"keyring_file": "/etc/serf/keys"})"});
     CHECK(settings_of(made).agent.keyring_file == "/var/lib/muster/keyring");
     CHECK(has_note(made,
                    "keyring_file: bring it to where musterd.service can replace it: install -D "
@@ -102,7 +102,7 @@ TEST_CASE("what has no equivalent is said, with what to do instead") {
                  R"("mdns": {"interface": "eth0", "disable_ipv4": true})", R"("protocol": 4)",
                  R"("enable_syslog": true)", R"("syslog_facility": "LOCAL1")",
                  R"("statsite_addr": "h:1")", R"("statsd_addr": "h:2")");
-    const Imported made = imported({"{" + key + "}"});
+    const ImportResult made = imported({"{" + key + "}"});
     settings_of(made);
     const std::string name = key.substr(1, key.find('"', 1) - 1);
     CHECK(has_note(made, name + ": "));
@@ -128,13 +128,13 @@ TEST_CASE("the file of tags is read, if it can be") {
     CHECK(
         settings_of(imported({R"({"tags_file": "/tags"})"}, R"({"zone": "z"})")).agent.node.tags ==
         cluster::Tags{{"zone", "z"}});
-    const Imported made = imported({R"({"tags_file": "/other"})"});
+    const ImportResult made = imported({R"({"tags_file": "/other"})"});
     settings_of(made);
     CHECK(has_note(made, "tags_file: cannot read /other; what it holds is not in [tag]"));
 }
 
 TEST_CASE("what Serf serves or does unless it is told otherwise is said") {
-    const Imported made = imported({"{}"});
+    const ImportResult made = imported({"{}"});
     settings_of(made);
     CHECK(has_note(made, "rpc_addr: Serf's agent serves its RPC on 127.0.0.1:7373"));
     CHECK(has_note(made, "leave_on_terminate: at SIGTERM a Serf agent goes without a leave"));
@@ -149,7 +149,7 @@ TEST_CASE("what Serf serves or does unless it is told otherwise is said") {
 }
 
 TEST_CASE("an agent that is told not to leave does not") {
-    const Imported made =
+    const ImportResult made =
         imported({R"({"leave_on_terminate": false, "skip_leave_on_interrupt": true})"});
     CHECK_FALSE(settings_of(made).service.leave_on_shutdown);
     CHECK_FALSE(has_note(made, "leave_on_terminate"));
@@ -180,7 +180,7 @@ TEST_CASE("what Serf's agent refuses is refused") {
         {R"({"encrypt_key": "AAECAwQFBgcICQoLDA0ODw==", "keyring_file": "/k"})",
          "encrypt_key: it cannot stand beside keyring_file, as with Serf"},
     }));
-    const Imported made = imported({text});
+    const ImportResult made = imported({text});
     CHECK(made.errors == std::vector<std::string>{error});
     CHECK(made.toml.empty());
 }

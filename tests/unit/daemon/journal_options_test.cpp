@@ -9,8 +9,8 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-Loaded load_with(const std::string& file) {
-    Surroundings surroundings;
+LoadedConfig load_with(const std::string& file) {
+    Environment surroundings;
     surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
     surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
     surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
@@ -23,14 +23,14 @@ Loaded load_with(const std::string& file) {
 }  // namespace
 
 TEST_CASE("the history is kept for a month, and in 64 MiB") {
-    const Loaded loaded = load_with("");
+    const LoadedConfig loaded = load_with("");
     REQUIRE(loaded.errors.empty());
     CHECK(loaded.settings.agent.retention.keep == Duration(720h));
     CHECK(loaded.settings.agent.retention.max_size == 67108864);
 }
 
 TEST_CASE("how long and in how much is the file's to say") {
-    const Loaded loaded = load_with("[journal]\nkeep = \"7d\"\nmax_size = 5000000000\n");
+    const LoadedConfig loaded = load_with("[journal]\nkeep = \"7d\"\nmax_size = 5000000000\n");
     REQUIRE(loaded.errors.empty());
     CHECK(loaded.settings.agent.retention.keep == Duration(168h));
     CHECK(loaded.settings.agent.retention.max_size == 5'000'000'000);
@@ -50,7 +50,7 @@ TEST_CASE("what cannot be kept is refused with its place") {
         {"kept = \"1h\"", "kept"},
     }));
     CAPTURE(line);
-    const Loaded loaded = load_with(std::string("[journal]\n") + line + "\n");
+    const LoadedConfig loaded = load_with(std::string("[journal]\n") + line + "\n");
     REQUIRE(loaded.errors.size() == 1);
     CHECK_THAT(loaded.errors[0], Contains(words) && Contains("m.toml:2"));
 }

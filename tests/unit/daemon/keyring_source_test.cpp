@@ -25,8 +25,8 @@ struct Files {
     std::map<std::string, std::string> files;
     const char* credentials = nullptr;
 
-    Surroundings surroundings() const {
-        Surroundings all;
+    Environment surroundings() const {
+        Environment all;
         all.variable = [this](const char* name) {
             return std::string_view(name) == "CREDENTIALS_DIRECTORY" ? credentials : nullptr;
         };

@@ -18,10 +18,10 @@ struct World {
     std::map<std::string, swim::Keyring> keyrings;
     bool is_root = false;
 
-    Loaded load(std::vector<std::string> arguments = {}) const {
+    LoadedConfig load(std::vector<std::string> arguments = {}) const {
         if (!file.empty())
             arguments.insert(arguments.begin(), "--config=m.toml");
-        Surroundings surroundings;
+        Environment surroundings;
         surroundings.variable = [this](const char* name) -> const char* {
             const auto found = variables.find(name);
             return found == variables.end() ? nullptr : found->second.c_str();
@@ -48,7 +48,7 @@ struct World {
     }
 
     Settings settings(std::vector<std::string> arguments = {}) const {
-        const Loaded loaded = load(std::move(arguments));
+        const LoadedConfig loaded = load(std::move(arguments));
         for (const std::string& error : loaded.errors)
             UNSCOPED_INFO(error);
         REQUIRE(loaded.errors.empty());
@@ -380,7 +380,7 @@ TEST_CASE("a wrong command line is said to be one") {
 }
 
 TEST_CASE("a flag without its value is refused") {
-    const Loaded loaded = World{}.load({"--bind"});
+    const LoadedConfig loaded = World{}.load({"--bind"});
     REQUIRE(loaded.errors.size() == 1);
     CHECK_THAT(loaded.errors[0], Catch::Contains("--bind"));
 }
@@ -394,14 +394,14 @@ TEST_CASE("of a place to keep state and the wish to keep none, the later word co
 }
 
 TEST_CASE("what the command line wishes for") {
-    using Wish = Loaded::Wish;
-    CHECK(World{}.load().wish == Wish::Run);
-    CHECK(World{}.load({"--validate"}).wish == Wish::Validate);
-    CHECK(World{}.load({"--version"}).wish == Wish::Version);
+    using Wish = LoadedConfig::Action;
+    CHECK(World{}.load().action == Wish::Run);
+    CHECK(World{}.load({"--validate"}).action == Wish::Validate);
+    CHECK(World{}.load({"--version"}).action == Wish::Version);
     // Even where the rest is wrong.
     CHECK(World{}.load({"--version", "--bind=here"}).errors.empty());
-    const Loaded help = World{}.load({"--help"});
-    CHECK(help.wish == Wish::Help);
+    const LoadedConfig help = World{}.load({"--help"});
+    CHECK(help.action == Wish::Help);
     for (const Option& option : all_options()) {
         if (option.has_flag())
             CHECK_THAT(help.help, Catch::Contains(option.flag() + " "));

@@ -61,7 +61,7 @@ std::set<std::string> names_of(const std::map<std::string, std::string>& texts) 
 }
 
 Settings defaults() {
-    Surroundings surroundings;
+    Environment surroundings;
     surroundings.variable = [](const char*) { return nullptr; };
     surroundings.is_root = true;
     return load({}, surroundings).settings;

@@ -59,23 +59,23 @@ TEST_CASE("the flags of a rehearsal that make no sense are refused") {
 }
 
 TEST_CASE("a scenario that there is not is refused with a list of those that there are") {
-    const auto error = check_rehearsal({.scenario = "earthquake"});
+    const auto error = validate_rehearsal({.scenario = "earthquake"});
     REQUIRE(error);
     CHECK(error->text.substr(0, 51) == "there is no scenario 'earthquake'; there are:\n  rol");
     for (const sim::Scenario& scenario : sim::scenarios()) {
         CHECK(error->text.find("\n  " + std::string(scenario.name) + ": ") != std::string::npos);
-        CHECK_FALSE(check_rehearsal({.scenario = std::string(scenario.name)}));
+        CHECK_FALSE(validate_rehearsal({.scenario = std::string(scenario.name)}));
     }
-    CHECK(check_rehearsal({})->text.substr(0, 37) == "which scenario? (--scenario NAME); th");
+    CHECK(validate_rehearsal({})->text.substr(0, 37) == "which scenario? (--scenario NAME); th");
 }
 
 TEST_CASE("too few members and too many are refused") {
-    CHECK(check_rehearsal({.scenario = "lossy", .nodes = 2})->text ==
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2})->text ==
           "a rehearsal has from 3 to 2000 members, not 2 (see --nodes)");
-    CHECK(check_rehearsal({.scenario = "lossy", .nodes = 2001}));
-    CHECK_FALSE(check_rehearsal({.scenario = "lossy", .nodes = 2000}));
-    CHECK_FALSE(check_rehearsal({.scenario = "lossy", .nodes = 5}, 5));
-    CHECK(check_rehearsal({.scenario = "lossy", .nodes = 4}, 5)->text ==
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2001}));
+    CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 2000}));
+    CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 5}, 5));
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 4}, 5)->text ==
           "4 members have no room for the 5 voters of the configuration (see --nodes)");
 }
 
@@ -119,7 +119,7 @@ TEST_CASE("the JSON holds every figure of the report under its documented name")
 
 TEST_CASE("the JSON tells of the leader if there are voters") {
     sim::Report report;
-    report.leader = {.voters = 3, .changes = 2, .longest = 800ms, .in_all = 1250ms};
+    report.leader = {.voters = 3, .changes = 2, .longest = 800ms, .total = 1250ms};
     CHECK(nlohmann::json::parse(to_json(report, 0))["leader"] ==
           nlohmann::json{
               {"voters", 3}, {"changes", 2}, {"without_s", 1.25}, {"without_longest_s", 0.8}});

@@ -9,8 +9,8 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-Loaded loaded(const std::string& file) {
-    Surroundings surroundings;
+LoadedConfig loaded(const std::string& file) {
+    Environment surroundings;
     surroundings.variable = [](const char*) -> const char* { return nullptr; };
     surroundings.read_file = [&file](const std::string&) -> Result<std::string> { return file; };
     surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
@@ -23,7 +23,7 @@ Loaded loaded(const std::string& file) {
 }  // namespace
 
 TEST_CASE("rings are read in their order, with all of their keys") {
-    const Loaded ok = loaded(
+    const LoadedConfig ok = loaded(
         "node = \"n\"\n"
         "[[ring]]\nname = \"cache\"\nfilter = { role = \"cache\", \"a\" = \"b=c\" }\nvnodes = 100\n"
         "replicas = 3\nzone_tag = \"rack\"\nweight_tag = \"size\"\nsettle = \"1500ms\"\n"
@@ -36,13 +36,13 @@ TEST_CASE("rings are read in their order, with all of their keys") {
     const ring::RingSettings& cache = ok.settings.agent.node.rings[0];
     CHECK(cache.name == "cache");
     CHECK(cache.filter == cluster::Tags{{"a", "b=c"}, {"role", "cache"}});
-    CHECK(cache.function == ring::Function{ring::Algorithm::Vnodes, 100});
+    CHECK(cache.placement == ring::Placement{ring::Algorithm::Vnodes, 100});
     CHECK(cache.replicas == 3);
     CHECK(cache.tags.zone == "rack");
     CHECK(cache.tags.weight == "size");
     CHECK(cache.settle == 1500ms);
     const ring::RingSettings& all = ok.settings.agent.node.rings[1];
-    CHECK(all.function == ring::Function{ring::Algorithm::Rendezvous, 0});
+    CHECK(all.placement == ring::Placement{ring::Algorithm::Rendezvous, 0});
     CHECK(all.filter.empty());
     CHECK(all.settle == 3s);
     CHECK(loaded("node = \"n\"\n").settings.agent.node.rings.empty());
@@ -82,29 +82,30 @@ TEST_CASE("what is wrong with a ring is said with file, line and key") {
         {"rings = 7\n", "m.toml:1: unknown key 'rings' (did you mean 'ring'?)"},
     }));
     CAPTURE(file);
-    const Loaded wrong = loaded(file);
+    const LoadedConfig wrong = loaded(file);
     REQUIRE(wrong.errors.size() == 1);
     CHECK_THAT(wrong.errors[0], Catch::Matchers::StartsWith(words));
 }
 
 TEST_CASE("all that is wrong is said, and too many rings are") {
-    const Loaded two = loaded("[[ring]]\nname = \"a\"\nvnodes = 0\n[[ring]]\nname = \"b c\"\n");
+    const LoadedConfig two =
+        loaded("[[ring]]\nname = \"a\"\nvnodes = 0\n[[ring]]\nname = \"b c\"\n");
     REQUIRE(two.errors.size() == 2);
     CHECK_THAT(two.errors[1], Catch::Matchers::StartsWith("m.toml:5: ring 'b c': name: "));
     std::string many;
     for (std::size_t i = 0; i <= ring::max_rings; ++i)
         many += "[[ring]]\nname = \"r" + std::to_string(i) + "\"\n";
-    const Loaded too_many = loaded(many);
+    const LoadedConfig too_many = loaded(many);
     REQUIRE(too_many.errors.size() == 1);
     CHECK(too_many.errors[0] == "m.toml:33: there are 17 rings, at most 16 are possible");
 }
 
 TEST_CASE("the mark of muster is no tag that somebody can configure") {
-    const Loaded wrong = loaded("[tag]\nmuster = \"1\"\n");
+    const LoadedConfig wrong = loaded("[tag]\nmuster = \"1\"\n");
     REQUIRE(wrong.errors.size() == 1);
     CHECK_THAT(wrong.errors[0], Contains("the tag 'muster' is reserved for musterd itself"));
     // Tags that fit by themselves, and not beside it.
-    const Loaded large = loaded("[tag]\nt = \"" + std::string(500, 'x') + "\"\n");
+    const LoadedConfig large = loaded("[tag]\nt = \"" + std::string(500, 'x') + "\"\n");
     REQUIRE(large.errors.size() == 1);
     CHECK_THAT(large.errors[0], Contains("exceeds limit of 512 bytes by"));
 }

@@ -19,7 +19,7 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-Variable variables(const std::map<std::string, std::string>& all) {
+VariableLookup variables(const std::map<std::string, std::string>& all) {
     return [&all](const char* name) -> const char* {
         const auto found = all.find(name);
         return found == all.end() ? nullptr : found->second.c_str();
@@ -54,8 +54,8 @@ private:
     int fd_;
 };
 
-Pulse three_alive() {
-    Pulse pulse;
+AgentStatus three_alive() {
+    AgentStatus pulse;
     pulse.alive = 3;
     pulse.known = 3;
     pulse.joined = true;
@@ -88,7 +88,7 @@ TEST_CASE("the watchdog counts for the process that it names") {
         all["WATCHDOG_USEC"] = usec;
     if (*pid != '\0')
         all["WATCHDOG_PID"] = pid;
-    CHECK(watchdog_of(variables(all), 77) == expected);
+    CHECK(watchdog_timeout(variables(all), 77) == expected);
 }
 
 TEST_CASE("a message goes as one datagram to an abstract name, and to a path") {
@@ -117,7 +117,7 @@ TEST_CASE("without a manager nothing is sent, and one that is gone is no error")
 }
 
 TEST_CASE("the status says how many are there, who leads, and whether a quorum is") {
-    Pulse pulse;
+    AgentStatus pulse;
     pulse.alive = 1;
     pulse.known = 1;
     CHECK(status_text(pulse) == "1 member alive");
@@ -137,31 +137,31 @@ TEST_CASE("the status says how many are there, who leads, and whether a quorum i
 }
 
 TEST_CASE("a name cannot write another line of the message") {
-    Pulse pulse = three_alive();
+    AgentStatus pulse = three_alive();
     pulse.mode = election::Mode::View;
     pulse.leader = "n1\nREADY=1";
     CHECK(status_text(pulse).find('\n') == std::string::npos);
 }
 
 TEST_CASE("ready when another member was met") {
-    ServiceReports reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
     CHECK(reports.starting() == "EXTEND_TIMEOUT_USEC=30000000");
-    Pulse pulse = three_alive();
+    AgentStatus pulse = three_alive();
     pulse.alive = pulse.known = 1;
     pulse.joined = false;
     CHECK(reports.next(at(0s), pulse) == "STATUS=1 member alive; looking for the others");
     CHECK(reports.next(at(9900ms), pulse).empty());
-    CHECK(reports.pace() <= 100ms);
+    CHECK(reports.poll_interval() <= 100ms);
     CHECK(reports.next(at(9950ms), three_alive()) == "READY=1\nSTATUS=3 members alive");
     CHECK(reports.ready());
     CHECK_FALSE(reports.ready_alone());
-    CHECK(reports.pace() == 1s);
+    CHECK(reports.poll_interval() == 1s);
     CHECK(reports.next(at(20s), three_alive()).empty());
 }
 
 TEST_CASE("ready after its time, though nobody was met") {
-    ServiceReports reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
-    Pulse pulse = three_alive();
+    StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    AgentStatus pulse = three_alive();
     pulse.joined = false;
     CHECK_THAT(reports.next(at(9999ms), pulse), !Contains("READY"));
     CHECK_THAT(reports.next(at(10s), pulse), Contains("READY=1"));
@@ -170,22 +170,22 @@ TEST_CASE("ready after its time, though nobody was met") {
 }
 
 TEST_CASE("the status is told when it changes, and once a second") {
-    ServiceReports reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
-    Pulse pulse = three_alive();
+    StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    AgentStatus pulse = three_alive();
     CHECK_THAT(reports.next(at(0s), pulse), Contains("STATUS=3 members"));
     pulse.alive = 2;
     CHECK(reports.next(at(999ms), pulse).empty());
     CHECK(reports.next(at(1s), pulse) == "STATUS=2 members alive, 1 not");
     CHECK(reports.next(at(5s), pulse).empty());
-    reports.not_taken();
+    reports.on_send_failed();
     CHECK(reports.next(at(6s), pulse) == "READY=1\nSTATUS=2 members alive, 1 not");
 }
 
 TEST_CASE("the watchdog is fed at half its time, while what is due is done") {
-    ServiceReports reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
-    Pulse pulse = three_alive();
+    StatusReporter reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
+    AgentStatus pulse = three_alive();
     CHECK(reports.next(at(0s), pulse) == "READY=1\nSTATUS=3 members alive\nWATCHDOG=1");
-    CHECK(reports.pace() == 1s);
+    CHECK(reports.poll_interval() == 1s);
     CHECK(reports.next(at(1s), pulse).empty());
     CHECK(reports.next(at(2s), pulse) == "WATCHDOG=1");
     pulse.overdue = 2s;
@@ -196,13 +196,13 @@ TEST_CASE("the watchdog is fed at half its time, while what is due is done") {
 }
 
 TEST_CASE("a short watchdog is asked about more often") {
-    const ServiceReports reports({.ready_timeout = 0s, .watchdog = 600ms}, at(0s));
-    CHECK(reports.pace() <= 300ms);
+    const StatusReporter reports({.ready_timeout = 0s, .watchdog = 600ms}, at(0s));
+    CHECK(reports.poll_interval() <= 300ms);
 }
 
 TEST_CASE("a reload begins with its time, and ends with ready") {
-    ServiceReports reports({.ready_timeout = 0s, .watchdog = {}}, at(0s));
-    const Pulse pulse = three_alive();
+    StatusReporter reports({.ready_timeout = 0s, .watchdog = {}}, at(0s));
+    const AgentStatus pulse = three_alive();
     CHECK_THAT(reports.next(at(0s), pulse), Contains("READY=1"));
     CHECK(reports.reloading(1234567) == "RELOADING=1\nMONOTONIC_USEC=1234567");
     CHECK(reports.next(at(1s), pulse) == "READY=1");
@@ -210,14 +210,14 @@ TEST_CASE("a reload begins with its time, and ends with ready") {
 }
 
 TEST_CASE("the end is told once, and nothing after it") {
-    ServiceReports reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
+    StatusReporter reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
     CHECK(reports.stopping(11s) == "STOPPING=1\nSTATUS=going\nEXTEND_TIMEOUT_USEC=31000000");
     CHECK(reports.stopping(11s).empty());
     CHECK(reports.next(at(8s), three_alive()).empty());
 }
 
 TEST_CASE("a service waits ten seconds for others, and leaves when it is ended") {
-    Surroundings surroundings;
+    Environment surroundings;
     std::string file;
     surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
     surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
@@ -225,11 +225,11 @@ TEST_CASE("a service waits ten seconds for others, and leaves when it is ended")
         return Error{"none"};
     };
     surroundings.host_name = "host";
-    const Loaded usual = load({"--config=m.toml"}, surroundings);
+    const LoadedConfig usual = load({"--config=m.toml"}, surroundings);
     CHECK(usual.settings.service.ready_timeout == Duration(10s));
     CHECK(usual.settings.service.leave_on_shutdown);
     file = "[service]\nready_timeout = \"0s\"\nleave_on_shutdown = false\n";
-    const Loaded other = load({"--config=m.toml"}, surroundings);
+    const LoadedConfig other = load({"--config=m.toml"}, surroundings);
     REQUIRE(other.errors.empty());
     CHECK(other.settings.service.ready_timeout == Duration(0s));
     CHECK_FALSE(other.settings.service.leave_on_shutdown);

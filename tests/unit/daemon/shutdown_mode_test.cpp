@@ -6,28 +6,29 @@ using namespace muster;
 
 namespace {
 
-constexpr auto end = EndingWish::End;
-constexpr auto restart = EndingWish::Restart;
+constexpr auto end = ShutdownRequest::Stop;
+constexpr auto restart = ShutdownRequest::Restart;
 
 }  // namespace
 
 TEST_CASE("signals: what a process that is asked to end does, by what it does already") {
-    const auto [before, wish, leaves, after] = GENERATE(table<Ending, EndingWish, bool, Ending>({
-        {Ending::None, end, true, Ending::Leave},
-        {Ending::None, end, false, Ending::HandOver},
-        {Ending::None, restart, true, Ending::HandOver},
-        {Ending::None, restart, false, Ending::HandOver},
-        {Ending::HandOver, end, true, Ending::Leave},
-        {Ending::HandOver, end, false, Ending::Now},
-        {Ending::HandOver, restart, true, Ending::HandOver},
-        {Ending::HandOver, restart, false, Ending::HandOver},
-        {Ending::Leave, end, true, Ending::Now},
-        {Ending::Leave, end, false, Ending::Now},
-        {Ending::Leave, restart, true, Ending::Leave},
-        {Ending::Leave, restart, false, Ending::Leave},
-        {Ending::Now, end, true, Ending::Now},
-        {Ending::Now, restart, false, Ending::Now},
-    }));
+    const auto [before, wish, leaves, after] =
+        GENERATE(table<ShutdownMode, ShutdownRequest, bool, ShutdownMode>({
+            {ShutdownMode::None, end, true, ShutdownMode::Leave},
+            {ShutdownMode::None, end, false, ShutdownMode::StopForRestart},
+            {ShutdownMode::None, restart, true, ShutdownMode::StopForRestart},
+            {ShutdownMode::None, restart, false, ShutdownMode::StopForRestart},
+            {ShutdownMode::StopForRestart, end, true, ShutdownMode::Leave},
+            {ShutdownMode::StopForRestart, end, false, ShutdownMode::Immediate},
+            {ShutdownMode::StopForRestart, restart, true, ShutdownMode::StopForRestart},
+            {ShutdownMode::StopForRestart, restart, false, ShutdownMode::StopForRestart},
+            {ShutdownMode::Leave, end, true, ShutdownMode::Immediate},
+            {ShutdownMode::Leave, end, false, ShutdownMode::Immediate},
+            {ShutdownMode::Leave, restart, true, ShutdownMode::Leave},
+            {ShutdownMode::Leave, restart, false, ShutdownMode::Leave},
+            {ShutdownMode::Immediate, end, true, ShutdownMode::Immediate},
+            {ShutdownMode::Immediate, restart, false, ShutdownMode::Immediate},
+        }));
     CAPTURE(static_cast<int>(before), static_cast<int>(wish), leaves);
-    CHECK(ending_after(before, wish, leaves) == after);
+    CHECK(next_shutdown_mode(before, wish, leaves) == after);
 }

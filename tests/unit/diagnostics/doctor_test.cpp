@@ -10,20 +10,20 @@ using Catch::Matchers::EndsWith;
 
 namespace {
 
-FindingFacts healthy() {
-    FindingFacts facts;
+diagnostics::Facts healthy() {
+    diagnostics::Facts facts;
     facts.advertise = *Endpoint::parse("10.0.0.1:17946", 0);
     facts.bind = *Endpoint::parse("10.0.0.1:7946", 0);
     facts.paths.others = 20;
-    facts.paths.heard = 9;
+    facts.paths.responded = 9;
     facts.recent.probes = 300;
     facts.worst_lag = 20ms;
     return facts;
 }
 
 // The only one that these facts lead to.
-api::Finding only(const FindingFacts& facts) {
-    const auto all = findings(facts);
+api::Finding only(const diagnostics::Facts& facts) {
+    const auto all = diagnostics::diagnose(facts);
     for (const api::Finding& each : all)
         UNSCOPED_INFO(each.finding);
     REQUIRE(all.size() == 1);
@@ -33,33 +33,33 @@ api::Finding only(const FindingFacts& facts) {
 }  // namespace
 
 TEST_CASE("nothing is found about a healthy agent, nor about one that lost a packet or two") {
-    CHECK(findings(healthy()).empty());
-    CHECK(findings({}).empty());
-    FindingFacts facts = healthy();
+    CHECK(diagnostics::diagnose(healthy()).empty());
+    CHECK(diagnostics::diagnose({}).empty());
+    diagnostics::Facts facts = healthy();
     facts.paths.relayed = 4;
     facts.recent.probes_failed = 99;
     facts.recent.refutations = 2;
     facts.recent.stalls = 2;
     facts.worst_lag = 999ms;
-    CHECK(findings(facts).empty());
+    CHECK(diagnostics::diagnose(facts).empty());
 }
 
 TEST_CASE("an agent that is alone says why") {
-    FindingFacts facts = healthy();
-    facts.silent_seeds = {"10.0.0.9:7946: connection refused"};
+    diagnostics::Facts facts = healthy();
+    facts.unreachable_seeds = {"10.0.0.9:7946: connection refused"};
     CHECK_THAT(only(facts).finding, !Contains("alone"));
     facts.alone = true;
     const api::Finding seed = only(facts);
     CHECK_THAT(seed.finding, Contains("alone"));
     CHECK(seed.evidence == "10.0.0.9:7946: connection refused");
     CHECK_THAT(seed.remedy, Contains("its port is open both ways"));
-    facts.silent_seeds.clear();
-    facts.looks_for_nobody = true;
+    facts.unreachable_seeds.clear();
+    facts.left_without_seeds = true;
     CHECK_THAT(only(facts).remedy, Contains("muster join ADDRESS"));
 }
 
 TEST_CASE("a name server that does not answer takes no member away") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.unresolved_seeds = {"n2: Host not found"};
     CHECK(only(facts).finding == "a seed's name has no address");
     CHECK_THAT(only(facts).remedy, Contains("getent hosts"));
@@ -68,19 +68,19 @@ TEST_CASE("a name server that does not answer takes no member away") {
 }
 
 TEST_CASE("an agent that takes another host's address for its own finds it") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.own_seed = "10.0.0.1:7946";
     CHECK(only(facts).finding == "this agent is alone: every seed is its own advertised address");
     CHECK(only(facts).evidence == "10.0.0.1:7946, which is no address of this host");
     CHECK_THAT(only(facts).remedy, Contains("--advertise"));
     facts = healthy();
-    facts.same_address = {"n1"};
+    facts.members_at_own_address = {"n1"};
     CHECK(only(facts).finding == "n1 and this agent announce the same address");
     CHECK(only(facts).evidence == "10.0.0.1:17946");
 }
 
 TEST_CASE("UDP that is blocked, and loss one way") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.paths.streamed = 5;
     const api::Finding blocked = only(facts);
     CHECK(blocked.finding == "UDP does not come through, while TCP does");
@@ -93,24 +93,24 @@ TEST_CASE("UDP that is blocked, and loss one way") {
     CHECK(lossy.evidence ==
           "5 of 9 members answered probes by way of others or by TCP alone in the last minutes");
     CHECK_THAT(lossy.remedy, Contains("asymmetric routes"));
-    facts.paths = {.others = 1, .heard = 1, .relayed = 0, .streamed = 1};
+    facts.paths = {.others = 1, .responded = 1, .relayed = 0, .streamed = 1};
     CHECK_THAT(only(facts).evidence, Contains("1 of 1 member answered"));
     // One of two is the other's trouble.
-    facts.paths = {.others = 2, .heard = 2, .relayed = 0, .streamed = 1};
-    CHECK(findings(facts).empty());
-    facts.paths = {.others = 2, .heard = 2, .relayed = 1, .streamed = 0};
-    CHECK(findings(facts).empty());
+    facts.paths = {.others = 2, .responded = 2, .relayed = 0, .streamed = 1};
+    CHECK(diagnostics::diagnose(facts).empty());
+    facts.paths = {.others = 2, .responded = 2, .relayed = 1, .streamed = 0};
+    CHECK(diagnostics::diagnose(facts).empty());
     // And who has hardly begun to look does not know.
-    facts.paths = {.others = 2, .heard = 1, .relayed = 0, .streamed = 1};
-    CHECK(findings(facts).empty());
-    facts.paths = {.others = 200, .heard = 4, .relayed = 0, .streamed = 4};
-    CHECK(findings(facts).empty());
-    facts.paths = {.others = 200, .heard = 5, .relayed = 0, .streamed = 5};
-    CHECK_FALSE(findings(facts).empty());
+    facts.paths = {.others = 2, .responded = 1, .relayed = 0, .streamed = 1};
+    CHECK(diagnostics::diagnose(facts).empty());
+    facts.paths = {.others = 200, .responded = 4, .relayed = 0, .streamed = 4};
+    CHECK(diagnostics::diagnose(facts).empty());
+    facts.paths = {.others = 200, .responded = 5, .relayed = 0, .streamed = 5};
+    CHECK_FALSE(diagnostics::diagnose(facts).empty());
 }
 
 TEST_CASE("suspicions of ourselves, with and without deafness of our own") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.recent.refutations = 3;
     facts.recent.probes_failed = 4;
     const api::Finding unheard = only(facts);
@@ -123,24 +123,24 @@ TEST_CASE("suspicions of ourselves, with and without deafness of our own") {
 }
 
 TEST_CASE("many probes that fail") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.recent.probes_failed = 100;
     CHECK(only(facts).finding == "many probes of this agent fail");
     CHECK(only(facts).evidence == "100 of 300 probes failed in the last minutes");
     facts.recent.probes = 19;
     facts.recent.probes_failed = 19;
-    CHECK(findings(facts).empty());  // too few to say anything
+    CHECK(diagnostics::diagnose(facts).empty());  // too few to say anything
 }
 
 TEST_CASE("user events that came too late") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.recent.missed_events = 7;
     CHECK(only(facts).evidence ==
           "7 events came in the last minutes after more others than are remembered");
 }
 
 TEST_CASE("stalls of our own") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.recent.stalls = 3;
     CHECK(only(facts).finding == "this agent does not run when it should");
     CHECK(only(facts).evidence == "3 stalls in the last minutes; its latest turn came 20ms late");
@@ -151,14 +151,14 @@ TEST_CASE("stalls of our own") {
 }
 
 TEST_CASE("a bad health score") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.health = 2;
     CHECK(only(facts).finding == "this agent's health score is 2 (0 is healthy)");
     CHECK_THAT(only(facts).evidence, Contains("hears less"));
 }
 
 TEST_CASE("members that are missing") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.missing_since = "3 of 10 known members reachable since 03:12";
     CHECK(only(facts).finding ==
           "fewer than half of the members that this agent remembers are reachable");
@@ -167,25 +167,25 @@ TEST_CASE("members that are missing") {
 }
 
 TEST_CASE("packets that no key opens, of each sender") {
-    FindingFacts facts = healthy();
-    facts.undeciphered = {{"10.0.0.7 (n3)", 5}};
+    diagnostics::Facts facts = healthy();
+    facts.decrypt_failures = {{"10.0.0.7 (n3)", 5}};
     CHECK(only(facts).finding == "packets from 10.0.0.7 (n3) cannot be decrypted");
     CHECK(only(facts).evidence == "5 packets that none of our keys opens");
     CHECK_THAT(only(facts).remedy, Contains("muster keys status"));
-    facts.undeciphered.push_back({"10.0.0.8", 1});
-    REQUIRE(findings(facts).size() == 2);
-    CHECK(findings(facts)[1].evidence == "1 packet that none of our keys opens");
+    facts.decrypt_failures.push_back({"10.0.0.8", 1});
+    REQUIRE(diagnostics::diagnose(facts).size() == 2);
+    CHECK(diagnostics::diagnose(facts)[1].evidence == "1 packet that none of our keys opens");
 }
 
 TEST_CASE("an address that may not be reachable") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.advertise_warning = "advertising 127.0.0.1: only this host reaches it";
     CHECK(only(facts).evidence == facts.advertise_warning);
     CHECK_THAT(only(facts).remedy, Contains("--advertise"));
 }
 
 TEST_CASE("two clusters of voters") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.other_clusters = {"one led by n9 in term 4"};
     CHECK(only(facts).finding == "there is more than one cluster of voters among the members");
     CHECK(only(facts).evidence == "besides that of this agent: one led by n9 in term 4");
@@ -193,32 +193,32 @@ TEST_CASE("two clusters of voters") {
 }
 
 TEST_CASE("voters that cannot elect a leader") {
-    FindingFacts facts = healthy();
-    facts.leaderless = {"03:12", {"n2", "n3"}, 3, "1 of 3 voters reachable"};
+    diagnostics::Facts facts = healthy();
+    facts.no_leader = {"03:12", {"n2", "n3"}, 3, "1 of 3 voters reachable"};
     CHECK(only(facts).finding == "nobody can lead: no majority of the voters is reachable");
     CHECK(only(facts).evidence == "2 of 3 voters missing since 03:12: n2, n3");
     CHECK_THAT(only(facts).remedy, Contains("\"Lost majority\" in docs/operations.md"));
-    facts.leaderless = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there"};
+    facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there"};
     CHECK(only(facts).finding == "there is no leader: the cluster of voters is not founded");
     CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there, since 03:12");
 }
 
 TEST_CASE("streams that fail while packets come through") {
-    FindingFacts facts = healthy();
-    facts.recent.exchanges = 12;
-    facts.recent.exchanges_failed = 7;
-    CHECK(findings(facts).empty());
-    facts.recent.exchanges_failed = 8;
+    diagnostics::Facts facts = healthy();
+    facts.recent.push_pulls = 12;
+    facts.recent.push_pulls_failed = 7;
+    CHECK(diagnostics::diagnose(facts).empty());
+    facts.recent.push_pulls_failed = 8;
     CHECK(only(facts).finding == "TCP does not come through, while UDP does");
     CHECK(only(facts).evidence ==
           "8 of 12 exchanges of state with other members failed in the last minutes");
-    facts.recent.exchanges = facts.recent.exchanges_failed = 3;
-    CHECK(findings(facts).empty());
+    facts.recent.push_pulls = facts.recent.push_pulls_failed = 3;
+    CHECK(diagnostics::diagnose(facts).empty());
 }
 
 TEST_CASE("members of a family of addresses that is not bound here") {
-    FindingFacts facts = healthy();
-    facts.beyond = {"n2 at [fd07::1]:7946", "n3 at [fd07::2]:7946"};
+    diagnostics::Facts facts = healthy();
+    facts.other_family_members = {"n2 at [fd07::1]:7946", "n3 at [fd07::2]:7946"};
     CHECK(only(facts).finding ==
           "members announce IPv6 addresses, and this agent is bound to IPv4 alone");
     CHECK(only(facts).evidence == "n2 at [fd07::1]:7946, n3 at [fd07::2]:7946");
@@ -228,27 +228,27 @@ TEST_CASE("members of a family of addresses that is not bound here") {
 }
 
 TEST_CASE("a voter that is missing") {
-    FindingFacts facts = healthy();
-    facts.weakened = {"03:12", {"n3"}, 3, 2};
+    diagnostics::Facts facts = healthy();
+    facts.reduced_quorum = {"03:12", {"n3"}, 3, 2};
     CHECK(only(facts).finding == "a voter is missing: if one more is lost nobody can lead");
     CHECK(only(facts).evidence == "2 of 3 voters reachable since 03:12, 2 are needed; not: n3");
     CHECK_THAT(only(facts).remedy, Contains("muster voters replace"));
-    facts.weakened = {"03:12", {"n3"}, 5, 3};
+    facts.reduced_quorum = {"03:12", {"n3"}, 5, 3};
     CHECK(only(facts).finding == "a voter is missing");
 }
 
 TEST_CASE("names that two hosts have") {
-    FindingFacts facts = healthy();
-    facts.claims = {{"n3", "10.0.0.3:7946", "10.0.0.9:7946", false}};
+    diagnostics::Facts facts = healthy();
+    facts.conflicts = {{"n3", "10.0.0.3:7946", "10.0.0.9:7946", false}};
     CHECK(only(facts).finding == "two hosts have the name n3");
     CHECK(only(facts).evidence == "10.0.0.3:7946 and 10.0.0.9:7946 claimed it in the last minutes");
     CHECK_THAT(only(facts).remedy, Contains("two minutes after the old one has failed"));
-    facts.claims[0].own = true;
+    facts.conflicts[0].own = true;
     CHECK(only(facts).finding == "another host has the name of this agent, n3");
 }
 
 TEST_CASE("a wall clock that was stepped") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.clock_step = 90s;
     CHECK(only(facts).evidence == "by 1m30s forward in the last hour");
     facts.clock_step = -2s - 3us;
@@ -256,15 +256,15 @@ TEST_CASE("a wall clock that was stepped") {
 }
 
 TEST_CASE("what cannot be written") {
-    FindingFacts facts = healthy();
-    facts.store_trouble = "cannot write /d/state.db: disk full";
+    diagnostics::Facts facts = healthy();
+    facts.store_error = "cannot write /d/state.db: disk full";
     CHECK(only(facts).finding == "this agent cannot keep its state");
-    CHECK(only(facts).evidence == facts.store_trouble);
+    CHECK(only(facts).evidence == facts.store_error);
     facts = healthy();
-    facts.journal_trouble = "cannot write /d/journal.db: disk full";
+    facts.journal_error = "cannot write /d/journal.db: disk full";
     CHECK(only(facts).finding == "the history cannot be written");
     facts = healthy();
-    facts.vote_trouble = "cannot write /d/election.state: read-only file system";
+    facts.vote_error = "cannot write /d/election.state: read-only file system";
     CHECK(only(facts).finding == "this agent does not vote");
     facts = healthy();
     facts.recent.journal_lost = 7;
@@ -275,17 +275,17 @@ TEST_CASE("what cannot be written") {
 }
 
 TEST_CASE("a hook that is stopped, has set events aside or lost some is found, with its reason") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.hooks.resize(2);
     facts.hooks[0].name = "fine";
     facts.hooks[0].failed = 3;
-    CHECK(findings(facts).empty());
+    CHECK(diagnostics::diagnose(facts).empty());
     hooks::HookStatus& bad = facts.hooks[1];
     bad.name = "page";
     bad.last_why = "exit status 3";
     bad.waiting = 4;
     SECTION("stopped") {
-        bad.breaker = hooks::Breaker::State::Open;
+        bad.breaker = hooks::CircuitBreaker::State::Open;
         CHECK(only(facts).finding == "hook page is stopped, since it keeps failing");
         CHECK(only(facts).evidence == "exit status 3; 4 events wait for it");
     }
@@ -296,17 +296,17 @@ TEST_CASE("a hook that is stopped, has set events aside or lost some is found, w
         CHECK(only(facts).evidence == "1 event, each after its last try");
     }
     SECTION("lost") {
-        bad.untold = 9;
+        bad.unreported = 9;
         CHECK(only(facts).finding == "hook page is too slow for its events");
     }
 }
 
 TEST_CASE("what explains more comes first") {
-    FindingFacts facts = healthy();
+    diagnostics::Facts facts = healthy();
     facts.recent.stalls = 5;
     facts.health = 3;
     facts.missing_since = "1 of 9 known members reachable since 03:12";
-    const auto all = findings(facts);
+    const auto all = diagnostics::diagnose(facts);
     REQUIRE(all.size() == 3);
     CHECK(all[0].finding == "this agent does not run when it should");
     CHECK_THAT(all[1].finding, Contains("health score"));

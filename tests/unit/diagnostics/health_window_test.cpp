@@ -12,8 +12,9 @@ TimePoint at(Duration time) {
 }
 
 // Of a host whose wall clock is `ahead` of its node's clock.
-void look(Checkup& checkup, Duration now, Duration ahead, const Counters& counters = {}) {
-    checkup.look(at(now), (now + ahead).count(), counters);
+void look(diagnostics::HealthWindow& checkup, Duration now, Duration ahead,
+          const diagnostics::HealthCounters& counters = {}) {
+    checkup.sample(at(now), (now + ahead).count(), counters);
 }
 
 NameConflict claim(Bytes name) {
@@ -25,7 +26,7 @@ NameConflict claim(Bytes name) {
 }  // namespace
 
 TEST_CASE("it is looked again after ten seconds") {
-    Checkup checkup;
+    diagnostics::HealthWindow checkup;
     CHECK(checkup.due(at(1s)));
     look(checkup, 1s, 0s);
     CHECK_FALSE(checkup.due(at(10s)));
@@ -33,8 +34,8 @@ TEST_CASE("it is looked again after ten seconds") {
 }
 
 TEST_CASE("lately is since the start, and later the last five to ten minutes") {
-    Checkup checkup;
-    Counters counters;
+    diagnostics::HealthWindow checkup;
+    diagnostics::HealthCounters counters;
     for (Duration now = 1s; now <= 16min; now += 10s) {
         counters.refutations = static_cast<std::uint64_t>(now / 1s);
         look(checkup, now, 0s, counters);
@@ -57,52 +58,53 @@ TEST_CASE("a step of the wall clock is seen, slewing is not") {
         {-3h, true},
     }));
     CAPTURE(ahead.count());
-    Checkup checkup;
+    diagnostics::HealthWindow checkup;
     look(checkup, 10s, 1h);
-    CHECK_FALSE(checkup.step(at(10s)));
+    CHECK_FALSE(checkup.clock_step(at(10s)));
     look(checkup, 20s, 1h + ahead);
-    const auto seen = checkup.step(at(20s));
+    const auto seen = checkup.clock_step(at(20s));
     REQUIRE(seen.has_value() == step);
     if (seen)
         CHECK(seen->by == ahead);
     look(checkup, 30s, 1h + ahead);
-    CHECK(checkup.step(at(20s) + Checkup::memory).has_value() == step);
-    CHECK_FALSE(checkup.step(at(21s) + Checkup::memory));
+    CHECK(checkup.clock_step(at(20s) + diagnostics::HealthWindow::clock_step_ttl).has_value() ==
+          step);
+    CHECK_FALSE(checkup.clock_step(at(21s) + diagnostics::HealthWindow::clock_step_ttl));
 }
 
 TEST_CASE("a host that slept may have been slewed for all that time") {
-    Checkup checkup;
+    diagnostics::HealthWindow checkup;
     look(checkup, 10s, 0s);
     look(checkup, 130s, 10s);
-    CHECK_FALSE(checkup.step(at(130s)));
+    CHECK_FALSE(checkup.clock_step(at(130s)));
     look(checkup, 140s, 25s);
-    CHECK(checkup.step(at(140s)));
+    CHECK(checkup.clock_step(at(140s)));
 }
 
 TEST_CASE("voters that cannot elect anybody are found when that lasts") {
-    Checkup checkup;
-    checkup.note_voters(at(10s), /*can_elect=*/false, /*complete=*/false);
-    CHECK_FALSE(checkup.leaderless(at(24s)));
-    checkup.note_voters(at(20s), /*can_elect=*/false, /*complete=*/false);
-    CHECK(checkup.leaderless(at(25s)) == at(10s));
-    checkup.note_voters(at(30s), /*can_elect=*/true, /*complete=*/false);
-    CHECK_FALSE(checkup.leaderless(at(60s)));
-    CHECK_FALSE(checkup.incomplete(at(5min)));
-    CHECK(checkup.incomplete(at(5min + 10s)) == at(10s));
-    checkup.note_voters(at(400s), /*can_elect=*/true, /*complete=*/true);
-    CHECK_FALSE(checkup.incomplete(at(1h)));
+    diagnostics::HealthWindow checkup;
+    checkup.record_voters(at(10s), /*can_elect=*/false, /*all_present=*/false);
+    CHECK_FALSE(checkup.leaderless_since(at(24s)));
+    checkup.record_voters(at(20s), /*can_elect=*/false, /*all_present=*/false);
+    CHECK(checkup.leaderless_since(at(25s)) == at(10s));
+    checkup.record_voters(at(30s), /*can_elect=*/true, /*all_present=*/false);
+    CHECK_FALSE(checkup.leaderless_since(at(60s)));
+    CHECK_FALSE(checkup.voter_missing_since(at(5min)));
+    CHECK(checkup.voter_missing_since(at(5min + 10s)) == at(10s));
+    checkup.record_voters(at(400s), /*can_elect=*/true, /*all_present=*/true);
+    CHECK_FALSE(checkup.voter_missing_since(at(1h)));
 }
 
 TEST_CASE("names that are claimed are remembered for minutes, each once, and not without end") {
-    Checkup checkup;
-    checkup.note(at(1s), claim("n1"));
-    checkup.note(at(2s), claim("n2"));
-    checkup.note(at(3s), claim("n1"));
+    diagnostics::HealthWindow checkup;
+    checkup.record_conflict(at(1s), claim("n1"));
+    checkup.record_conflict(at(2s), claim("n2"));
+    checkup.record_conflict(at(3s), claim("n1"));
     REQUIRE(checkup.conflicts(at(4s)).size() == 2);
     CHECK(checkup.conflicts(at(4s))[0].at == at(3s));
-    CHECK(checkup.conflicts(at(3s) + Checkup::conflict_memory).size() == 1);
-    CHECK(checkup.conflicts(at(4s) + Checkup::conflict_memory).empty());
+    CHECK(checkup.conflicts(at(3s) + diagnostics::HealthWindow::conflict_ttl).size() == 1);
+    CHECK(checkup.conflicts(at(4s) + diagnostics::HealthWindow::conflict_ttl).empty());
     for (int i = 0; i < 100; ++i)
-        checkup.note(at(10s), claim("m" + std::to_string(i)));
-    CHECK(checkup.conflicts(at(11s)).size() == Checkup::most_conflicts);
+        checkup.record_conflict(at(10s), claim("m" + std::to_string(i)));
+    CHECK(checkup.conflicts(at(11s)).size() == diagnostics::HealthWindow::max_conflicts);
 }

@@ -16,8 +16,8 @@ TEST_CASE("a turn is counted by how late it came") {
         {5s, 11},
         {6h, 12},
     }));
-    LoopLag lag;
-    lag.note(TimePoint(10h), TimePoint(10h - late));
+    diagnostics::LoopLag lag;
+    lag.record(TimePoint(10h), TimePoint(10h - late));
     for (std::size_t i = 0; i < lag.counts().size(); ++i)
         CHECK(lag.counts()[i] == (i == bucket ? 1U : 0U));
     CHECK(lag.turns() == 1);
@@ -25,20 +25,21 @@ TEST_CASE("a turn is counted by how late it came") {
 }
 
 TEST_CASE("one that was not armed for was not late") {
-    LoopLag lag;
-    lag.note(TimePoint(10s), never);
+    diagnostics::LoopLag lag;
+    lag.record(TimePoint(10s), never);
     CHECK(lag.counts()[0] == 1);
     CHECK(lag.worst(TimePoint(10s)) == 0ms);
 }
 
 TEST_CASE("the worst of the last minutes is remembered, and forgotten") {
-    LoopLag lag;
-    lag.note(TimePoint(100s), TimePoint(98s));
-    lag.note(TimePoint(101s), TimePoint(100s));
+    diagnostics::LoopLag lag;
+    lag.record(TimePoint(100s), TimePoint(98s));
+    lag.record(TimePoint(101s), TimePoint(100s));
     CHECK(lag.worst(TimePoint(101s)) == 2s);
-    CHECK(lag.worst(TimePoint(100s + LoopLag::memory)) == 2s);
-    CHECK(lag.worst(TimePoint(101s + LoopLag::memory)) == 0s);
+    CHECK(lag.worst(TimePoint(100s + diagnostics::LoopLag::worst_ttl)) == 2s);
+    CHECK(lag.worst(TimePoint(101s + diagnostics::LoopLag::worst_ttl)) == 0s);
     // Then a smaller one is the worst.
-    lag.note(TimePoint(102s + LoopLag::memory), TimePoint(101s + LoopLag::memory));
-    CHECK(lag.worst(TimePoint(102s + LoopLag::memory)) == 1s);
+    lag.record(TimePoint(102s + diagnostics::LoopLag::worst_ttl),
+               TimePoint(101s + diagnostics::LoopLag::worst_ttl));
+    CHECK(lag.worst(TimePoint(102s + diagnostics::LoopLag::worst_ttl)) == 1s);
 }

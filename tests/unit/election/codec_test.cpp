@@ -129,9 +129,9 @@ TEST_CASE("every kind of message is read as it was written, and fits a datagram"
         REQUIRE(read);
         CHECK(encode(*read) == bytes);
         CHECK(read->body.index() == body.index());
-        CHECK(read->head.from == VoterId{2});
-        CHECK(read->head.to == VoterId{3});
-        CHECK(read->head.term == 7);
+        CHECK(read->header.from == VoterId{2});
+        CHECK(read->header.to == VoterId{3});
+        CHECK(read->header.term == 7);
     }
 }
 
@@ -179,7 +179,7 @@ TEST_CASE("another version or kind, or too large a message, is refused") {
 }
 
 TEST_CASE("a state is found in its slots as it was stored") {
-    State state;
+    HardState state;
     state.name = "node-1";
     state.id = VoterId{5};
     state.term = 12;
@@ -207,7 +207,7 @@ TEST_CASE("a state is found in its slots as it was stored") {
 }
 
 TEST_CASE("a slot of a later version is known for one, and not for a damaged one") {
-    State state;
+    HardState state;
     state.name = "n1";
     const Bytes ours = encode_slot(state, 1);
     const auto changed = [&](std::size_t at, char to, bool sum) {
@@ -220,25 +220,25 @@ TEST_CASE("a slot of a later version is known for one, and not for a damaged one
     };
     REQUIRE(changed(15, 1, true) == ours);
     const Bytes later = changed(15, 2, true);
-    CHECK(choose(later, later, "n1").newer == 2U);
-    CHECK(choose(later, ours, "n1").newer == 2U);
-    CHECK(choose(ours, later, "n1").newer == 2U);
-    CHECK_FALSE(choose(later, ours, "n1").slot);
-    CHECK_FALSE(choose(ours, ours, "n1").newer);
+    CHECK(choose_slot(later, later, "n1").newer_version == 2U);
+    CHECK(choose_slot(later, ours, "n1").newer_version == 2U);
+    CHECK(choose_slot(ours, later, "n1").newer_version == 2U);
+    CHECK_FALSE(choose_slot(later, ours, "n1").slot);
+    CHECK_FALSE(choose_slot(ours, ours, "n1").newer_version);
     // A bit that has flipped is damage, and so is another file.
-    CHECK_FALSE(choose(changed(15, 2, false), ours, "n1").newer);
-    CHECK_FALSE(choose(changed(3, 'X', true), ours, "n1").newer);
+    CHECK_FALSE(choose_slot(changed(15, 2, false), ours, "n1").newer_version);
+    CHECK_FALSE(choose_slot(changed(3, 'X', true), ours, "n1").newer_version);
 }
 
 TEST_CASE("a mark is read as it was written, and a newer one's additions are passed over") {
-    const Mark mark{true, VoterId{0xABCDEF0123456789}, ClusterId{7}, 3, 100};
+    const CandidateTag mark{true, VoterId{0xABCDEF0123456789}, ClusterId{7}, 3, 100};
     CHECK(encode(mark) == "1vabcdef0123456789c0000000000000007n3p100");
-    CHECK(decode_mark(encode(mark)) == mark);
-    CHECK(decode_mark(encode(mark) + "q5") == mark);
-    CHECK(decode_mark("1") == Mark{});
-    CHECK(!decode_mark(""));
-    CHECK(!decode_mark("2"));
-    CHECK(!decode_mark("1v0c0n0p0"));
-    CHECK(!decode_mark("1vxyz"));
-    CHECK(!decode_mark("1v0000000000000001c0000000000000000n300p1"));
+    CHECK(decode_candidate_tag(encode(mark)) == mark);
+    CHECK(decode_candidate_tag(encode(mark) + "q5") == mark);
+    CHECK(decode_candidate_tag("1") == CandidateTag{});
+    CHECK(!decode_candidate_tag(""));
+    CHECK(!decode_candidate_tag("2"));
+    CHECK(!decode_candidate_tag("1v0c0n0p0"));
+    CHECK(!decode_candidate_tag("1vxyz"));
+    CHECK(!decode_candidate_tag("1v0000000000000001c0000000000000000n300p1"));
 }

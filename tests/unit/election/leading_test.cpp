@@ -18,20 +18,20 @@ std::size_t handed_over(Table& table, const std::string& name) {
 }  // namespace
 
 TEST_CASE("a leader learns of new candidates, however many it has known") {
-    Tenure tenure(7, TimePoint{});
+    LeaderLease tenure(7, TimePoint{});
     Record record;
     TimePoint now = TimePoint{} + 1h;
     const VoterId voter{1};
     for (std::uint64_t i = 2; i < 500; ++i) {
         now += 100ms;
         const std::uint64_t seq = tenure.begin_round(now, record);
-        tenure.asked(voter, now);
-        tenure.asked(VoterId{i}, now);
+        tenure.on_sent(voter, now);
+        tenure.on_sent(VoterId{i}, now);
         AppendAnswer answer;
         answer.seq = seq;
-        tenure.answered(now, voter, answer);
-        tenure.answered(now, VoterId{i}, answer);
-        REQUIRE(tenure.hears(VoterId{i}, now, 0ms));
+        tenure.on_response(now, voter, answer);
+        tenure.on_response(now, VoterId{i}, answer);
+        REQUIRE(tenure.responded_within(VoterId{i}, now, 0ms));
         REQUIRE(tenure.peer(voter)->steady_since == TimePoint{} + 1h + 100ms);
     }
     CHECK(tenure.peer(VoterId{2}) == nullptr);
@@ -59,14 +59,15 @@ TEST_CASE("a leader whose disk hangs gives way, since it could change nothing") 
     // It votes again once it is written.
     table.seat("A").slow_disk = false;
     table.end_write("A");
-    CHECK_FALSE(table.at("A").mute());
+    CHECK_FALSE(table.at("A").write_failed());
 }
 
 TEST_CASE("a leader that is not used gives way at once again after a quiet time") {
     Table table;
     table.found({"A", "B", "C"});
     table.run({"A"}, 3s);
-    table.give("B", [](Election& election, TimePoint, Output&) { election.set_wants(true); });
+    table.give("B",
+               [](Election& election, TimePoint, Output&) { election.set_wants_to_lead(true); });
     // Back and forth: each time later than the last.
     const auto again = [&](Duration within) {
         const std::size_t before = handed_over(table, "A");
@@ -76,9 +77,9 @@ TEST_CASE("a leader that is not used gives way at once again after a quiet time"
     const auto back_to_a = [&] {
         table.give("B", [](Election& election, TimePoint now, Output& out) {
             CHECK(election
-                      .give_up(now,
-                               Departure{{}, election.state().record->voter_named("A")->id, 0s},
-                               out)
+                      .resign(now,
+                              Resignation{{}, election.state().record->voter_named("A")->id, 0s},
+                              out)
                       .empty());
         });
         table.settle();

@@ -8,9 +8,9 @@ using namespace muster::election::test;
 namespace {
 
 std::string reason(Table& table, const std::string& name) {
-    const LeaderView view = table.at(name).leader(table.local(name));
+    const LeaderStatus view = table.at(name).leader(table.local(name));
     CHECK_FALSE(view.leader);
-    CHECK(view.unfounded);
+    CHECK(view.awaiting_bootstrap);
     CHECK(view.missing.empty());
     return view.reason;
 }
@@ -28,16 +28,16 @@ TEST_CASE("a cluster that is not founded yet says what it waits for") {
     table.meet();
     CHECK(reason(table, "q1") == "not founded yet: 2 of 3 voters are there");
     CHECK(reason(table, "X") == "not founded yet: 2 of 3 voters are there");
-    table.see("q1", seen_of("q3", Mark{true, VoterId{3}, no_cluster, 5, 100}));
-    table.see("X", seen_of("q3", Mark{true, VoterId{3}, no_cluster, 5, 100}));
+    table.see("q1", seen_of("q3", CandidateTag{true, VoterId{3}, no_cluster, 5, 100}));
+    table.see("X", seen_of("q3", CandidateTag{true, VoterId{3}, no_cluster, 5, 100}));
     CHECK(reason(table, "q1") == "not founded yet: q3 expects 5 voters, this host 3");
     CHECK(reason(table, "X") == "not founded yet: q3 expects 5 voters, q1 3");
-    table.see("q1", seen_of("q3", Mark{true, VoterId{3}, no_cluster, 3, 100}));
+    table.see("q1", seen_of("q3", CandidateTag{true, VoterId{3}, no_cluster, 3, 100}));
     CHECK(reason(table, "q1") ==
           "not founded yet: all 3 voters are there, and are about to agree on it");
     // Of a cluster that there is, nobody says so.
-    table.see("q1", seen_of("q4", Mark{true, VoterId{4}, ClusterId{9}, 3, 100}));
-    CHECK_FALSE(table.at("q1").leader(table.local("q1")).unfounded);
+    table.see("q1", seen_of("q4", CandidateTag{true, VoterId{4}, ClusterId{9}, 3, 100}));
+    CHECK_FALSE(table.at("q1").leader(table.local("q1")).awaiting_bootstrap);
 }
 
 TEST_CASE("voters that are missing are named when nobody can lead without them") {
@@ -49,14 +49,15 @@ TEST_CASE("voters that are missing are named when nobody can lead without them")
     table.run({"A"}, 3s);
     const auto ask = [&] {
         table.give("X", [](Election& election, TimePoint now, Output& out) {
-            election.ask_leader(now, Asked::Three, out);
+            election.query_leader(now, QueryScope::Three, out);
         });
         table.settle();
         return table.at("X").leader(table.local("X")).reachable;
     };
     // Spares carry the mark of the cluster, too.
     for (std::uint64_t spare = 11; spare < 14; ++spare) {
-        const Mark mark{true, VoterId{spare}, table.at("A").mark().cluster, 3, 100};
+        const CandidateTag mark{true, VoterId{spare}, table.at("A").candidate_tag().cluster, 3,
+                                100};
         table.see("X", seen_of("spare" + std::to_string(spare), mark));
     }
     CHECK(ask() == 3);
@@ -65,7 +66,7 @@ TEST_CASE("voters that are missing are named when nobody can lead without them")
         return table.at(name).leader(table.local(name)).missing;
     };
     const auto lose = [&](const std::string& name) {
-        Seen gone = seen_of(name, table.at(name).mark());
+        MemberHint gone = seen_of(name, table.at(name).candidate_tag());
         gone.alive = false;
         table.crash(name);
         table.see("X", gone);
@@ -88,8 +89,8 @@ TEST_CASE("who came when all voters were gone already says that they are missing
     table.seat("X").config.candidate = false;
     table.start("X");
     const auto see = [&](std::uint64_t voter, bool alive) {
-        Seen seen =
-            seen_of("v" + std::to_string(voter), Mark{true, VoterId{voter}, ClusterId{9}, 3, 100});
+        MemberHint seen = seen_of("v" + std::to_string(voter),
+                                  CandidateTag{true, VoterId{voter}, ClusterId{9}, 3, 100});
         seen.alive = alive;
         table.see("X", seen);
         return table.at("X").leader(table.local("X"));

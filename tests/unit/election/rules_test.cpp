@@ -62,7 +62,7 @@ TEST_CASE("a voter is added, swapped and removed, and each is done when a majori
     REQUIRE(table.seat("A").done.size() == 1);
     CHECK(table.seat("A").done[0].error.empty());
     CHECK(!table.at("A").state().record->in_flight());
-    CHECK(table.at("D").voter());
+    CHECK(table.at("D").is_voter());
     // The next one waits its time.
     CHECK(change(table, 2, Change{{}, voter_at(table, "B").id}).empty());
     CHECK(change(table, 3, Change{{}, voter_at(table, "C").id}) ==
@@ -107,7 +107,7 @@ TEST_CASE("a voter whose disk was lost is swapped for its new self, without wait
     REQUIRE(table.leads("A"));
     CHECK(table.at("A").state().record->voter(id) != nullptr);
     CHECK(voters(table, "A") == std::set<Bytes>{"A", "B", "C"});
-    CHECK(table.at("B").voter());
+    CHECK(table.at("B").is_voter());
 }
 
 TEST_CASE("a voter that leaves for good is swapped with a spare that is ready") {
@@ -127,7 +127,7 @@ TEST_CASE("of two spares that are ready the one from a zone without a voter is t
     for (const auto& [name, zone] :
          {std::pair("A", "east"), std::pair("B", "west"), std::pair("C", "north"),
           std::pair("D", "east"), std::pair("E", "south")}) {
-        Seen seen = seen_of(name, table.at(name).mark());
+        MemberHint seen = seen_of(name, table.at(name).candidate_tag());
         seen.zone = zone;
         table.see("A", seen);
     }
@@ -146,7 +146,7 @@ TEST_CASE("a voter that is silent to the leader for replace_after is swapped, if
     table.crash("B");
     table.run({"A", "C", "D"}, 40s);
     CHECK(voters(table, "A").count("B") == 1);  // gossip does not say so
-    Seen gone = seen_of("B", Mark{});
+    MemberHint gone = seen_of("B", CandidateTag{});
     gone.alive = false;
     table.see("A", gone);
     table.run({"A", "C", "D"}, 5s);
@@ -158,14 +158,14 @@ TEST_CASE(
     SECTION("wanted elsewhere") {
         Table table = led_by_a();
         table.run({"A", "B", "C"}, 1s);
-        table.at("B").set_wants(true);
+        table.at("B").set_wants_to_lead(true);
         table.run({"A", "B", "C"}, 5s);
         CHECK(table.leads("B"));
         // The wish of another is heard no sooner than this node may be polite again.
     }
     SECTION("somebody acts here") {
         Table table = led_by_a();
-        table.at("B").set_wants(true);
+        table.at("B").set_wants_to_lead(true);
         table.give("A", [](Election& election, TimePoint now, Output& out) {
             CHECK(election.hold(now, 1, "job", out));
         });
@@ -193,7 +193,7 @@ TEST_CASE(
 TEST_CASE("who resigns stands back, and another leads") {
     Table table = led_by_a();
     table.give("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.give_up(now, Departure{RequestId{9}, no_voter, 10s}, out).empty());
+        CHECK(election.resign(now, Resignation{RequestId{9}, no_voter, 10s}, out).empty());
     });
     table.settle();
     CHECK(!table.leads("A"));
@@ -214,7 +214,7 @@ TEST_CASE("a write that failed ends all voting and leading, and says so") {
     CHECK(table.leads("A"));
     table.end_write("A", /*works=*/false);
     CHECK(!table.leads("A"));
-    CHECK(table.at("A").mute());
+    CHECK(table.at("A").write_failed());
     REQUIRE(!table.seat("A").notices.empty());
     CHECK(table.seat("A").notices[0].level == Notice::Level::Error);
     CHECK(table.seat("A").done[0].error ==
@@ -231,7 +231,7 @@ TEST_CASE("a vote leaves only once it is on the disk (I7)") {
     table.seat("B").slow_disk = true;
     table.run({"A"}, 1s);
     REQUIRE(table.seat("B").write.has_value());
-    CHECK(table.at("A").tenure_term() == 0);
+    CHECK(table.at("A").lease_term() == 0);
     CHECK(table.on_disk("B").voted_for == no_voter);
     table.seat("B").slow_disk = false;
     table.end_write("B");
@@ -242,23 +242,23 @@ TEST_CASE("a vote leaves only once it is on the disk (I7)") {
 TEST_CASE("voters say who leads and how many are reachable, and tell when that is lost") {
     Table table = led_by_a();
     table.run({"A", "B", "C"}, 500ms);
-    const LeaderView own = table.at("A").leader(table.local("A"));
+    const LeaderStatus own = table.at("A").leader(table.local("A"));
     CHECK(own.leader == Bytes("A"));
     CHECK(own.self);
     CHECK(own.fenced);
     CHECK(own.reachable == 3);
     CHECK(own.lease_ms > 600);
-    const LeaderView other = table.at("B").leader(table.local("B"));
+    const LeaderStatus other = table.at("B").leader(table.local("B"));
     CHECK(other.leader == Bytes("A"));
     CHECK(!other.self);
     CHECK(other.term == own.term);
     CHECK(other.age_ms <= 100);
     table.give("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.give_up(now, {}, out).empty());
+        CHECK(election.resign(now, {}, out).empty());
     });
     table.settle();
     for (const char* name : {"A", "B", "C"}) {
-        const LeaderView between = table.at(name).leader(table.local(name));
+        const LeaderStatus between = table.at(name).leader(table.local(name));
         INFO(name);
         CHECK(!between.leader);
         CHECK(between.reason == "an election is under way");
@@ -269,7 +269,7 @@ TEST_CASE("voters say who leads and how many are reachable, and tell when that i
     table.crash("B");
     table.crash("C");
     table.run({"A"}, 5s);
-    const LeaderView none = table.at("A").leader(table.local("A"));
+    const LeaderStatus none = table.at("A").leader(table.local("A"));
     CHECK(!none.leader);
     CHECK(none.reason == "1 of 3 voters reachable");
     CHECK(happened(table, "A", Event::Kind::QuorumLost));
@@ -280,7 +280,7 @@ TEST_CASE("voters say who leads and how many are reachable, and tell when that i
 
 TEST_CASE("two clusters that meet are said aloud, and the one that is reset joins the other") {
     Table table = led_by_a();
-    State state;
+    HardState state;
     state.name = "X";
     state.id = VoterId{500};
     state.term = 40;
@@ -301,14 +301,14 @@ TEST_CASE("two clusters that meet are said aloud, and the one that is reset join
     table.settle();
     const auto asked = [&] {
         table.give("Y", [](Election& election, TimePoint now, Output& out) {
-            election.ask_leader(now, Asked::All, out);
+            election.query_leader(now, QueryScope::All, out);
         });
         table.settle();
         return table.at("Y").leader(table.local("Y"));
     };
     CHECK(asked().reason == "two clusters of voters are seen");
     CHECK(asked().conflict.size() == 2);
-    const LeaderView view = table.at("A").leader(table.local("A"));
+    const LeaderStatus view = table.at("A").leader(table.local("A"));
     CHECK(view.leader == Bytes("A"));
     REQUIRE(view.conflict.size() == 1);
     CHECK(view.conflict[0].cluster == ClusterId{88});
@@ -329,16 +329,16 @@ TEST_CASE("two clusters that meet are said aloud, and the one that is reset join
     table.run({"A", "X"}, 3s);
     REQUIRE(table.at("X").state().record.has_value());
     CHECK(table.at("X").state().record->cluster == ClusterId{77});
-    CHECK(!table.at("X").voter());
+    CHECK(!table.at("X").is_voter());
     // Nobody names the other cluster, and nobody was heard of it for a minute.
     table.run({"A", "X"}, 61s);
     CHECK(table.at("A").leader(table.local("A")).conflict.empty());
     // Who does not vote sees one cluster again, which is not another one than its own.
-    const LeaderView known = asked();
+    const LeaderStatus known = asked();
     CHECK(known.leader == Bytes("A"));
     CHECK(known.conflict.empty());
     table.pass(40s);
-    const LeaderView later = table.at("Y").leader(table.local("Y"));
+    const LeaderStatus later = table.at("Y").leader(table.local("Y"));
     CHECK_FALSE(later.leader);
     REQUIRE(later.last_leader);
     CHECK(later.last_leader->name == "A");
@@ -349,7 +349,7 @@ TEST_CASE("the cluster that a voter was reset out of takes it back only where no
     const bool met = GENERATE(true, false);
     CAPTURE(met);
     if (met) {
-        table.see("B", seen_of("X", Mark{true, VoterId{500}, ClusterId{88}}));
+        table.see("B", seen_of("X", CandidateTag{true, VoterId{500}, ClusterId{88}}));
     }
     const VoterId before = table.at("B").state().id;
     table.give("B", [](Election& election, TimePoint now, Output& out) {
@@ -365,12 +365,12 @@ TEST_CASE("the cluster that a voter was reset out of takes it back only where no
     }
     table.meet();
     if (met) {
-        table.see("B", seen_of("X", Mark{true, VoterId{500}, ClusterId{88}}));
+        table.see("B", seen_of("X", CandidateTag{true, VoterId{500}, ClusterId{88}}));
     }
     table.run({"A", "B", "C"}, 10s);
     REQUIRE(table.leads("A"));
     CHECK(table.at("B").state().record.has_value() == !met);
-    CHECK(table.at("B").voter() == !met);
+    CHECK(table.at("B").is_voter() == !met);
 }
 
 TEST_CASE("spares whose voters are gone for good found anew once they are reset") {
@@ -383,7 +383,7 @@ TEST_CASE("spares whose voters are gone for good found anew once they are reset"
     table.meet();
     table.run({"A"}, 3s);
     for (const std::string name : {"A", "B", "C"}) {
-        Seen gone = seen_of(name, table.at(name).mark());
+        MemberHint gone = seen_of(name, table.at(name).candidate_tag());
         gone.alive = false;
         table.crash(name);
         for (const std::string& spare : spares) {
@@ -400,7 +400,7 @@ TEST_CASE("spares whose voters are gone for good found anew once they are reset"
     reset("D");
     reset("E");
     CHECK(table.at("D").state().record.value_or(Record{}).cluster != ClusterId{77});
-    CHECK_FALSE(table.at("D").voter());  // F is of the old one yet
+    CHECK_FALSE(table.at("D").is_voter());  // F is of the old one yet
     reset("F");
     CHECK(table.leads("D") + table.leads("E") + table.leads("F") == 1);
     REQUIRE(table.at("D").state().record.has_value());
@@ -425,7 +425,8 @@ TEST_CASE("a priority that is configured anew counts, unless nobody could lead t
     CHECK(priority("B") == 0);
     CHECK(priority("C") == 0);
     CHECK(table.at("C").state().record->voter_named("B")->priority == 0);
-    const Seen witness = seen_of("A", Mark{true, table.at("A").state().id, ClusterId{77}, 0, 0});
+    const MemberHint witness =
+        seen_of("A", CandidateTag{true, table.at("A").state().id, ClusterId{77}, 0, 0});
     table.see("A", witness);
     table.run({"A"}, 6s);
     CHECK(priority("A") == 100);
@@ -446,17 +447,17 @@ TEST_CASE("a voter that is to be none any more votes until it is removed") {
         table.run({"A"}, 6s);
     };
     restart();
-    CHECK(table.at("D").mark().candidate);
+    CHECK(table.at("D").candidate_tag().candidate);
     CHECK(table.at("A").leader(table.local("A")).reachable == 4);
     CHECK(change(table, 1, Change{{}, table.at("D").state().id, 0, 3}).empty());
     table.run({"A"}, 31s);  // spares are told of it now and then
     REQUIRE(voters(table, "A") == std::set<Bytes>{"A", "B", "C"});
     restart();
-    CHECK_FALSE(table.at("D").mark().candidate);
+    CHECK_FALSE(table.at("D").candidate_tag().candidate);
     // It asks whoever votes now, not those of before.
     table.give("D", [](Election& election, TimePoint now, Output& out) {
         CHECK_FALSE(election.state().record);
-        election.ask_leader(now, Asked::All, out);
+        election.query_leader(now, QueryScope::All, out);
     });
     table.settle();
     CHECK(table.at("D").leader(table.local("D")).leader == Bytes("A"));
@@ -489,7 +490,7 @@ TEST_CASE("witnesses that are left alone say that none of them may lead, and who
     table.run({"A"}, 3s);
     table.crash("A");
     table.run({"W", "X"}, 5s);
-    const LeaderView view = table.at("W").leader(table.local("W"));
+    const LeaderStatus view = table.at("W").leader(table.local("W"));
     CHECK(view.reason == "2 of 3 voters reachable, and none of them may lead (priority 0)");
     CHECK(view.missing == std::vector<Bytes>{"A"});
 }
@@ -511,7 +512,7 @@ TEST_CASE("a reset waits for the write that is running, and for who acts by this
     table.give("A", [](Election& election, TimePoint now, Output& out) {
         REQUIRE(election.hold(now, HolderId{1}, "a command", out));
         REQUIRE(election.reset(now, true, out).empty());
-        CHECK(election.tenure_term() != 0);
+        CHECK(election.lease_term() != 0);
         CHECK(election.writing());
     });
     table.seat("A").slow_disk = true;
@@ -539,30 +540,30 @@ TEST_CASE("a reset waits for the write that is running, and for who acts by this
 }
 
 TEST_CASE("the bully rule: the highest priority, then the lowest name, of who stays") {
-    View view;
-    const auto add = [&](const char* name, unsigned priority) -> Seen {
-        Seen seen = seen_of(name, Mark{});
-        seen.mark.priority = static_cast<std::uint8_t>(priority);
-        view.saw(seen);
+    GossipHints view;
+    const auto add = [&](const char* name, unsigned priority) -> MemberHint {
+        MemberHint seen = seen_of(name, CandidateTag{});
+        seen.tag.priority = static_cast<std::uint8_t>(priority);
+        view.update(seen);
         return seen;
     };
-    CHECK(view.bully() == nullptr);
+    CHECK(view.bully_leader() == nullptr);
     add("n2", 100);
-    Seen low = add("n1", 100);
-    Seen high = add("n9", 200);
+    MemberHint low = add("n1", 100);
+    MemberHint high = add("n9", 200);
     add("n0", 0);
-    CHECK(view.bully()->name == "n9");
+    CHECK(view.bully_leader()->name == "n9");
     high.leaving = true;
-    view.saw(high);
-    CHECK(view.bully()->name == "n1");
+    view.update(high);
+    CHECK(view.bully_leader()->name == "n1");
     low.drained = true;
-    view.saw(low);
-    CHECK(view.bully()->name == "n2");
+    view.update(low);
+    CHECK(view.bully_leader()->name == "n2");
     low.drained = false;
     low.held_out = true;
-    view.saw(low);
-    CHECK(view.bully()->name == "n2");
-    CHECK(view.gone("n2"));
-    CHECK(!view.gone("n2"));
-    CHECK(view.bully() == nullptr);
+    view.update(low);
+    CHECK(view.bully_leader()->name == "n2");
+    CHECK(view.remove("n2"));
+    CHECK(!view.remove("n2"));
+    CHECK(view.bully_leader() == nullptr);
 }

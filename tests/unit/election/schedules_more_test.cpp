@@ -25,9 +25,9 @@ Table led_by_a() {
 
 void give_up(Table& table, const std::string& name, VoterId target = no_voter) {
     table.give(name, [&](Election& election, TimePoint now, Output& out) {
-        Departure departure;
+        Resignation departure;
         departure.target = target;
-        CHECK(election.give_up(now, departure, out).empty());
+        CHECK(election.resign(now, departure, out).empty());
     });
     table.settle();
 }
@@ -124,7 +124,7 @@ TEST_CASE("F15: gossip's word that healthy voters failed replaces nobody") {
     REQUIRE(table.leads("A"));
     table.meet();
     for (const char* name : {"B", "C"}) {
-        Seen failed = seen_of(name, table.at(name).mark());
+        MemberHint failed = seen_of(name, table.at(name).candidate_tag());
         failed.alive = false;
         table.see("A", failed);
     }
@@ -164,7 +164,7 @@ TEST_CASE("F17: who does not vote believes only the voters that it asked") {
     table.start("X");
     table.meet();
     Message forged;
-    forged.head = {ClusterId{77}, VoterId{666}, "B", table.at("X").state().id, 99};
+    forged.header = {ClusterId{77}, VoterId{666}, "B", table.at("X").state().id, 99};
     LeaderAnswer answer;
     answer.leader = VoterId{666};
     answer.leader_term = 99;
@@ -173,16 +173,16 @@ TEST_CASE("F17: who does not vote believes only the voters that it asked") {
     table.deliver({"B", "X", encode(forged)});
     CHECK(!table.at("X").leader(table.local("X")).leader);
     table.give("X", [](Election& election, TimePoint now, Output& out) {
-        election.ask_leader(now, Asked::Three, out);
+        election.query_leader(now, QueryScope::Three, out);
     });
     table.settle();
-    const LeaderView view = table.at("X").leader(table.local("X"));
+    const LeaderStatus view = table.at("X").leader(table.local("X"));
     REQUIRE(view.leader.has_value());
     CHECK(*view.leader == "A");
     CHECK(view.term == table.term("A"));
     // With nobody to ask it says what it knew, and that it is old.
     table.pass(40s);
-    const LeaderView later = table.at("X").leader(table.local("X"));
+    const LeaderStatus later = table.at("X").leader(table.local("X"));
     CHECK(!later.leader);
     CHECK(later.reason ==
           "no voter answers; last known A, term " + std::to_string(table.term("A")) + ", 40 s ago");
@@ -216,17 +216,17 @@ TEST_CASE("F18: that it leads is confirmed by the leader alone, and not by who h
     const auto ask = [&] {
         std::uint64_t question = 0;
         table.give("C", [&](Election& election, TimePoint now, Output& out) {
-            question = election.ask_leader(now, Asked::All, out);
+            question = election.query_leader(now, QueryScope::All, out);
         });
         table.settle();
         return question;
     };
     table.cut("A", "C");
     const std::uint64_t first = ask();  // B says that A leads
-    CHECK(table.at("C").confirmed().question < first);
+    CHECK(table.at("C").confirmed().query_seq < first);
     table.heal();
     const std::uint64_t second = ask();
-    CHECK(table.at("C").confirmed().question == second);
+    CHECK(table.at("C").confirmed().query_seq == second);
     CHECK(table.at("C").confirmed().term == table.term("A"));
 }
 
@@ -250,14 +250,14 @@ TEST_CASE("F20: a cluster that has voters anywhere is led by their vote alone") 
     Seat& seat = table.seat("X");
     seat.config.candidate = false;
     table.start("X");
-    table.see("X", seen_of("X", Mark{}));
-    table.see("X", seen_of("Y", Mark{}));
+    table.see("X", seen_of("X", CandidateTag{}));
+    table.see("X", seen_of("Y", CandidateTag{}));
     CHECK(table.at("X").mode() == Mode::View);
-    const LeaderView view = table.at("X").leader(table.local("X"));
+    const LeaderStatus view = table.at("X").leader(table.local("X"));
     CHECK(view.leader == Bytes("X"));
     CHECK(!view.fenced);
     CHECK(!view.term);
-    Seen failed = seen_of("V", Mark{true, VoterId{5}, ClusterId{9}, 3, 100});
+    MemberHint failed = seen_of("V", CandidateTag{true, VoterId{5}, ClusterId{9}, 3, 100});
     failed.alive = false;
     table.see("X", failed);
     CHECK(table.at("X").mode() == Mode::Quorum);
@@ -310,25 +310,25 @@ TEST_CASE("F12: who follows a holder that vanished has another token") {
 }
 
 TEST_CASE("F22: one bad slot hides nothing that was acknowledged") {
-    State state;
+    HardState state;
     state.name = "A";
     state.id = VoterId{1};
     state.term = 5;
-    State voted = state;
+    HardState voted = state;
     voted.voted_for = VoterId{2};
     const Bytes before = encode_slot(state, 1);
     const Bytes after = encode_slot(voted, 2);
     Bytes rotten = after;
     rotten[200] = static_cast<char>(rotten[200] ^ 1);
     // Acknowledged: both hold it; then either may rot.
-    CHECK(choose(after, rotten, "A").slot->state == voted);
-    CHECK(choose(rotten, after, "A").slot->state == voted);
+    CHECK(choose_slot(after, rotten, "A").slot->state == voted);
+    CHECK(choose_slot(rotten, after, "A").slot->state == voted);
     // Not acknowledged: the first was torn, or the second never begun.
-    CHECK(choose(rotten, before, "A").slot->state == state);
-    const Found found = choose(after, before, "A");
+    CHECK(choose_slot(rotten, before, "A").slot->state == state);
+    const LoadedState found = choose_slot(after, before, "A");
     CHECK(found.slot->state == voted);
-    CHECK(!found.twice);
-    CHECK(found.worse == 1);
+    CHECK(!found.in_both_slots);
+    CHECK(found.stale_slot == 1);
     // What stands in one slot alone is not relied upon until it stands in both again.
     Config config;
     config.name = "A";
@@ -340,11 +340,11 @@ TEST_CASE("F22: one bad slot hides nothing that was acknowledged") {
     CHECK(out.write->first == 1);
     CHECK(decode_slot(out.write->slot)->state == voted);
     // Both bad: another voter, and it says so.
-    const Found lost = choose(rotten, rotten, "A");
+    const LoadedState lost = choose_slot(rotten, rotten, "A");
     CHECK(!lost.slot);
-    CHECK(lost.complaint.find("another voter") != std::string::npos);
-    CHECK(!choose(after, after, "B").slot);
-    CHECK(choose(Bytes(slot_size, '\0'), "", "A").complaint.empty());
+    CHECK(lost.problem.find("another voter") != std::string::npos);
+    CHECK(!choose_slot(after, after, "B").slot);
+    CHECK(choose_slot(Bytes(slot_size, '\0'), "", "A").problem.empty());
 }
 
 TEST_CASE("F23: a recovered cluster begins far above whatever an old side may reach") {
@@ -426,21 +426,21 @@ TEST_CASE("F23: a voter that hears a leader takes no part in a recovery") {
 TEST_CASE("F24: a full table of once keys refuses, and one stepped clock frees nothing") {
     std::vector<OnceKey> keys;
     for (std::uint64_t i = 0; i < max_once; ++i) {
-        CHECK(use_once({i, 1000}, 500, keys).empty());
+        CHECK(add_once_key({i, 1000}, 500, keys).empty());
     }
-    CHECK(use_once({3, 1000}, 500, keys) == "this key has run");
-    CHECK(!use_once({99, 1000}, 500, keys).empty());
+    CHECK(add_once_key({3, 1000}, 500, keys) == "this key has run");
+    CHECK(!add_once_key({99, 1000}, 500, keys).empty());
     CHECK(keys.size() == max_once);
-    CHECK(use_once({99, 1000}, 1001, keys).empty());
+    CHECK(add_once_key({99, 1000}, 1001, keys).empty());
     CHECK(keys.size() == 1);
     // One of three clocks is a day ahead, one is silent.
     CHECK(majority_wall({90000, 100}, 3) == 100);
     CHECK(majority_wall({90000}, 3) == 0);
     CHECK(majority_wall({90000, 100, 101}, 3) == 101);
-    CHECK(middle_wall({90000, 100, 101}) == 101);
-    CHECK(middle_wall({0, 100, 101}) == 100);
-    CHECK(middle_wall({0, 100}) == 100);
-    CHECK(middle_wall({100}) == 100);
+    CHECK(median_wall({90000, 100, 101}) == 101);
+    CHECK(median_wall({0, 100, 101}) == 100);
+    CHECK(median_wall({0, 100}) == 100);
+    CHECK(median_wall({100}) == 100);
 }
 
 TEST_CASE("F24: a key outlasts the clock of a leader that has just booted") {
@@ -452,7 +452,7 @@ TEST_CASE("F24: a key outlasts the clock of a leader that has just booted") {
     const auto set_walls = [&](std::uint64_t of_a) {
         for (const char* name : {"A", "B", "C"}) {
             table.give(name, [&](Election& election, TimePoint, Output&) {
-                election.set_wall(std::string(name) == "A" ? of_a : 1'700'000'000);
+                election.set_wall_clock(std::string(name) == "A" ? of_a : 1'700'000'000);
             });
         }
         table.run({"A"}, 2s);
@@ -481,7 +481,7 @@ TEST_CASE("F24: a key is committed before its command may start, and is used onc
     };
     for (const char* name : {"A", "B", "C"}) {
         table.give(name, [&](Election& election, TimePoint, Output&) {
-            election.set_wall(wall_of(name));
+            election.set_wall_clock(wall_of(name));
         });
     }
     table.run({"A", "B", "C"}, 2s);
@@ -554,8 +554,8 @@ TEST_CASE("no message leaps to the end of all terms") {
     const Term before = table.term("B");
     const auto forge = [&](Term term, Body body) {
         Message message;
-        message.head = {table.at("A").state().record->cluster, table.at("C").state().id, "C",
-                        table.at("B").state().id, term};
+        message.header = {table.at("A").state().record->cluster, table.at("C").state().id, "C",
+                          table.at("B").state().id, term};
         message.body = std::move(body);
         table.deliver({"C", "B", encode(message)});
     };
@@ -573,8 +573,8 @@ TEST_CASE("no message leaps to the end of all terms") {
     Record record = *table.at("B").state().record;
     record.key.term = last;
     Message of_leader;
-    of_leader.head = {record.cluster, table.at("A").state().id, "A", table.at("B").state().id,
-                      before};
+    of_leader.header = {record.cluster, table.at("A").state().id, "A", table.at("B").state().id,
+                        before};
     append.seq = 1000;
     append.key = record.key;
     append.record = record;

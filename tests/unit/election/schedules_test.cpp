@@ -19,14 +19,14 @@ Table led_by_a(Timing timing = standard_timing) {
 
 // Until it is elected, accepted or not.
 void elect(Table& table, const std::string& name) {
-    for (unsigned i = 0; i < 10000 && table.at(name).tenure_term() == 0; ++i) {
+    for (unsigned i = 0; i < 10000 && table.at(name).lease_term() == 0; ++i) {
         table.run({name}, 1ms);
     }
-    REQUIRE(table.at(name).tenure_term() != 0);
+    REQUIRE(table.at(name).lease_term() != 0);
 }
 
 Key committed(Table& table, const std::string& name) {
-    return table.at(name).tenure()->committed;
+    return table.at(name).lease()->committed;
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ TEST_CASE("F2: of five hosts that expect three, two threes do not both found a c
     const auto meet = [&](const std::vector<std::string>& group) {
         for (const std::string& a : group) {
             for (const std::string& b : group) {
-                table.see(a, seen_of(b, table.at(b).mark()));
+                table.see(a, seen_of(b, table.at(b).candidate_tag()));
             }
         }
     };
@@ -72,13 +72,13 @@ TEST_CASE("F2: of five hosts that expect three, two threes do not both found a c
     const std::set<std::string> all(names.begin(), names.end());
     meet({"n1", "n2", "n3"});
     table.give("n3", [](Election& election, TimePoint now, Output& out) {
-        election.gone(now, "n1", /*forced_out=*/false, out);
-        election.gone(now, "n2", /*forced_out=*/false, out);
+        election.remove_member(now, "n1", /*forced_out=*/false, out);
+        election.remove_member(now, "n2", /*forced_out=*/false, out);
     });
     meet({"n4", "n5"});
     for (const char* seen : {"n4", "n5"}) {
-        table.see("n3", seen_of(seen, table.at(seen).mark()));
-        table.see(seen, seen_of("n3", table.at("n3").mark()));
+        table.see("n3", seen_of(seen, table.at(seen).candidate_tag()));
+        table.see(seen, seen_of("n3", table.at("n3").candidate_tag()));
     }
     for (const std::string& a : names) {
         for (const std::string& b : names) {
@@ -109,7 +109,7 @@ TEST_CASE("F2: of five hosts that expect three, two threes do not both found a c
         clusters.insert(again.at(name).state().record->cluster);
     }
     CHECK(clusters.size() == 1);
-    CHECK(!again.at("n5").voter());
+    CHECK(!again.at("n5").is_voter());
 }
 
 TEST_CASE("F3: a change is not committed by the majority of the new set alone") {
@@ -221,7 +221,7 @@ TEST_CASE("F3: nobody is elected by the majority of the new set alone (I1)") {
     // A and D are a majority of {A, C, D}, not of {A, B, C}: that is B and C.
     for (unsigned i = 0; i < 5000; ++i) {
         table.run({"D"}, 1ms);
-        CHECK(table.at("D").tenure_term() == 0);
+        CHECK(table.at("D").lease_term() == 0);
     }
     table.run({"C"}, 5s);
     CHECK(table.leads("C"));
@@ -233,16 +233,16 @@ TEST_CASE("F4: a record of an older term is never committed by counting") {
     table.keep("Append");
     // A leads by B's vote, writes its record to itself only; then C does, by B's vote.
     elect(table, "A");
-    REQUIRE(table.at("A").tenure_term() == 2);
+    REQUIRE(table.at("A").lease_term() == 2);
     table.crash("A");
     elect(table, "C");
-    REQUIRE(table.at("C").tenure_term() == 3);
+    REQUIRE(table.at("C").lease_term() == 3);
     table.crash("C");
     table.start("A");
     CHECK(table.at("A").state().key() == Key{2, 2});
     elect(table, "A");
-    REQUIRE(table.at("A").tenure_term() >= 4);
-    const Term third = table.at("A").tenure_term();
+    REQUIRE(table.at("A").lease_term() >= 4);
+    const Term third = table.at("A").lease_term();
     // What it sends is a record of its own term, and that is what counts.
     CHECK(table.at("A").state().key() == Key{third, 3});
     const auto last = std::find_if(table.kept.rbegin(), table.kept.rend(), [](const Mail& mail) {
@@ -263,14 +263,14 @@ TEST_CASE("F4: an acceptance of an old record is no majority, whoever holds it")
     Record record;
     record.key = {3, 7};
     record.voters = {{"A", VoterId{1}, 1}, {"B", VoterId{2}, 1}, {"C", VoterId{3}, 1}};
-    Tenure tenure(4, TimePoint{});
+    LeaderLease tenure(4, TimePoint{});
     tenure.begin_round(TimePoint{} + 1s, record);
-    tenure.asked(VoterId{2}, TimePoint{} + 1s);
+    tenure.on_sent(VoterId{2}, TimePoint{} + 1s);
     AppendAnswer answer;
     answer.seq = 1;
     answer.key = record.key;
     answer.promised = true;
-    tenure.answered(TimePoint{} + 1s, VoterId{2}, answer);
+    tenure.on_response(TimePoint{} + 1s, VoterId{2}, answer);
     CHECK(!tenure.accepted(record, VoterId{1}, record.key));
 }
 
@@ -287,7 +287,7 @@ TEST_CASE("F4: a vote request that was long on its way elects nobody with an old
     REQUIRE(!table.kept.empty());
     const Mail late = *std::find_if(table.kept.rbegin(), table.kept.rend(),
                                     [](const Mail& mail) { return mail.to == "B"; });
-    REQUIRE(late.message().head.term == 4);
+    REQUIRE(late.message().header.term == 4);
     table.keep_no_more();
     // By B's vote A leads in a lower term, commits its record there, and dies.
     elect(table, "A");
@@ -300,7 +300,7 @@ TEST_CASE("F4: a vote request that was long on its way elects nobody with an old
     REQUIRE(table.at("B").ballot().promise().until <= table.local("B"));
     table.deliver(late);
     CHECK(table.at("B").state().voted_for != table.at("C").state().id);
-    CHECK(table.at("C").tenure_term() == 0);
+    CHECK(table.at("C").lease_term() == 0);
     // With the record that it lacked it may be elected.
     table.run({"C"}, 8s);
     CHECK(table.leads("C"));
@@ -329,7 +329,7 @@ TEST_CASE("F5: a branch that a majority has left behind elects nobody") {
     REQUIRE(table.leads("S2"));
     CHECK(!table.leads("S1"));
     const Key theirs = committed(table, "S2");
-    CHECK(theirs.term == table.at("S2").tenure_term());
+    CHECK(theirs.term == table.at("S2").lease_term());
     // S1 comes back with S5 and S4: more than half of {S1..S5}, but S4 has what S2 has committed.
     table.crash("S2");
     table.crash("S3");
@@ -348,12 +348,12 @@ TEST_CASE("F6: a candidate that returns does not raise the term of a voter under
     const Term term = table.term("A");
     // C's vote request for a much higher term reaches B, which has just promised A.
     Message vote;
-    vote.head = {table.at("C").state().record->cluster, table.at("C").state().id, "C",
-                 table.at("B").state().id, term + 40};
+    vote.header = {table.at("C").state().record->cluster, table.at("C").state().id, "C",
+                   table.at("B").state().id, term + 40};
     vote.body = Vote{{term + 39, 9}, 0};
     table.deliver({"C", "B", encode(vote)});
     CHECK(table.term("B") == term);
-    vote.head.to = table.at("A").state().id;
+    vote.header.to = table.at("A").state().id;
     table.deliver({"C", "A", encode(vote)});
     CHECK(table.leads("A"));
     table.run({"A", "B"}, 10s);
@@ -483,8 +483,8 @@ TEST_CASE("F11: a restart waits for what was promised, whatever it is configured
 TEST_CASE("F11: a voter whose record lags promises for as long as it is asked") {
     Table table = led_by_a();
     Message append;
-    append.head = {ClusterId{77}, table.at("A").state().id, "A", table.at("B").state().id,
-                   table.term("A")};
+    append.header = {ClusterId{77}, table.at("A").state().id, "A", table.at("B").state().id,
+                     table.term("A")};
     Append body;
     body.seq = 900;
     body.promise_ms = 10203;
@@ -510,5 +510,5 @@ TEST_CASE("F12: a lease that has run out once does not come back in its term") {
         table.deliver(answer);
         CHECK(!table.leads("A"));
     }
-    CHECK(table.at("A").tenure_term() != term);
+    CHECK(table.at("A").lease_term() != term);
 }

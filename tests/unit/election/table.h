@@ -23,10 +23,10 @@ namespace muster::election::test {
 
 using namespace std::chrono_literals;
 
-inline Seen seen_of(const std::string& name, const Mark& mark) {
-    Seen seen;
+inline MemberHint seen_of(const std::string& name, const CandidateTag& mark) {
+    MemberHint seen;
     seen.name = name;
-    seen.mark = mark;
+    seen.tag = mark;
     return seen;
 }
 
@@ -78,7 +78,7 @@ public:
             record.voters.push_back({name, VoterId{100 + names_++}, seat(name).config.priority});
         }
         for (const Voter& voter : record.voters) {
-            State state;
+            HardState state;
             state.name = voter.name;
             state.id = voter.id;
             state.term = 1;
@@ -87,14 +87,14 @@ public:
             start(voter.name);
         }
     }
-    void put(const std::string& name, const State& state) {
+    void put(const std::string& name, const HardState& state) {
         Seat& at = seat(name);
         at.slots[0] = at.slots[1] = encode_slot(state, 1);
     }
     void start(const std::string& name) {
         Seat& at = seat(name);
         at.write.reset();
-        at.election.emplace(at.config, choose(at.slots[0], at.slots[1], name), local(name),
+        at.election.emplace(at.config, choose_slot(at.slots[0], at.slots[1], name), local(name),
                             Random(++seed_));
         Output out;
         at.election->start(local(name), out);
@@ -111,15 +111,15 @@ public:
         for (auto& [observer, unused] : seats_) {
             for (auto& [name, at] : seats_) {
                 if (at.election) {
-                    see(observer, seen_of(name, at.election->mark()));
+                    see(observer, seen_of(name, at.election->candidate_tag()));
                 }
             }
         }
     }
-    void see(const std::string& observer, const Seen& seen) {
+    void see(const std::string& observer, const MemberHint& seen) {
         give(observer, [&](Election& election, TimePoint now, Output& out) {
-            election.saw(now, seen, out);
-            election.joined(now, out);
+            election.update_member(now, seen, out);
+            election.set_joined(now, out);
         });
     }
 
@@ -206,9 +206,9 @@ public:
         return TimePoint{} + 1h + now_ + now_ * seat(name).ppm / 1000000;
     }
     Duration now() const { return now_; }
-    State on_disk(const std::string& name) {
-        Found found = choose(seat(name).slots[0], seat(name).slots[1], name);
-        return found.slot ? found.slot->state : State{};
+    HardState on_disk(const std::string& name) {
+        LoadedState found = choose_slot(seat(name).slots[0], seat(name).slots[1], name);
+        return found.slot ? found.slot->state : HardState{};
     }
     std::map<std::string, Seat>& seats() { return seats_; }
 

@@ -62,26 +62,26 @@ TEST_CASE("each change of a member is one sentence with its reason") {
         {event(Kind::Cleared, Status::Alive, Status::Alive, {CauseKind::Refuted, "", {}}),
          "member n2 is no longer suspected: it says itself that it is alive (incarnation 4)"},
     }));
-    CHECK(describe(row.event, "n1") == row.text);
+    CHECK(events::describe(row.event, "n1") == row.text);
 }
 
 TEST_CASE("a name that could be taken for other words stands between quotes") {
-    CHECK(in_words("n2") == "n2");
-    CHECK(in_words("web-1.example.com") == "web-1.example.com");
-    CHECK(in_words("") == "''");
-    CHECK(in_words("n1 failed: no answer") == "'n1 failed: no answer'");
-    CHECK(in_words("n1,") == "'n1,'");
-    CHECK(in_words("it's") == "'it's'");
-    CHECK(in_words("a\nb") == "'a\nb'");
+    CHECK(events::quote_name("n2") == "n2");
+    CHECK(events::quote_name("web-1.example.com") == "web-1.example.com");
+    CHECK(events::quote_name("") == "''");
+    CHECK(events::quote_name("n1 failed: no answer") == "'n1 failed: no answer'");
+    CHECK(events::quote_name("n1,") == "'n1,'");
+    CHECK(events::quote_name("it's") == "'it's'");
+    CHECK(events::quote_name("a\nb") == "'a\nb'");
 }
 
 TEST_CASE("a conflict names both addresses and what to do") {
     NameConflict conflict{"n1", *Endpoint::parse("10.0.0.1:7946", 0),
                           *Endpoint::parse("10.0.0.9:7946", 0)};
-    CHECK(describe(conflict, "n1") ==
+    CHECK(events::describe(conflict, "n1") ==
           "another host calls itself n1 too: it is at 10.0.0.9:7946, we are at 10.0.0.1:7946 (give "
           "one of the two another name, see --node)");
-    CHECK(describe(conflict, "n2") ==
+    CHECK(events::describe(conflict, "n2") ==
           "two hosts call themselves n1: 10.0.0.1:7946 and 10.0.0.9:7946; the first is believed "
           "(rename the other, see --node, or force-leave the first if it has moved)");
 }
@@ -90,10 +90,10 @@ TEST_CASE("the fields of a change are its member, from where to where, and the l
     history::Change change;
     change.kind = history::Kind::MemberFailed;
     change.subject = "n2";
-    change.from = history::Standing::Suspect;
-    change.to = history::Standing::Failed;
+    change.from = history::MemberState::Suspect;
+    change.to = history::MemberState::Failed;
     change.number = 9;
-    LogFields fields = fields_of(change);
+    LogFields fields = events::log_fields_of(change);
     CHECK(fields.event == "member-failed");
     CHECK(fields.member == "n2");
     CHECK(fields.from == "suspect");
@@ -101,7 +101,7 @@ TEST_CASE("the fields of a change are its member, from where to where, and the l
     CHECK_FALSE(fields.term);
 
     change.kind = history::Kind::NewLeader;
-    fields = fields_of(change);
+    fields = events::log_fields_of(change);
     CHECK(fields.event == "new-leader");
     CHECK(fields.member == "n2");
     CHECK(fields.from.empty());
@@ -109,7 +109,7 @@ TEST_CASE("the fields of a change are its member, from where to where, and the l
     CHECK(fields.term == 9);
 
     change.kind = history::Kind::Conflict;
-    fields = fields_of(change);
+    fields = events::log_fields_of(change);
     CHECK(fields.event == "conflict");
     CHECK(fields.to.empty());
     CHECK_FALSE(fields.term);

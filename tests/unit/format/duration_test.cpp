@@ -25,7 +25,7 @@ TEST_CASE("durations are read as people write them") {
         {"9223372036854775807ns", Duration::max()},
     }));
     INFO(text);
-    const Result<Duration> parsed = api::parse_duration(text);
+    const Result<Duration> parsed = format::parse_duration(text);
     REQUIRE(parsed);
     CHECK(*parsed == expected);
 }
@@ -35,7 +35,7 @@ TEST_CASE("what is not a duration is refused, with the form that is expected") {
                                ".s", "1e3s", "9223372036854775808ns", "106752d", "99999999999h",
                                "9223372036s1000000000s", "1.0000001s", "5m\n");
     INFO(text);
-    const Result<Duration> parsed = api::parse_duration(text);
+    const Result<Duration> parsed = format::parse_duration(text);
     REQUIRE_FALSE(parsed);
     CHECK(parsed.error().text ==
           "'" + text + "' is not a duration (write it like 500ms, 3s, 2m, 1h or 1h30m)");
@@ -51,6 +51,6 @@ TEST_CASE("a duration is written so that it reads back exactly") {
         {720h, "720h"},
         {61s, "1m1s"},
     }));
-    CHECK(api::to_string(duration) == expected);
-    CHECK(*api::parse_duration(expected) == duration);
+    CHECK(format::duration_to_string(duration) == expected);
+    CHECK(*format::parse_duration(expected) == duration);
 }

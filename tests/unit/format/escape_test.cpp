@@ -9,13 +9,13 @@ namespace {
 
 std::string json(BytesView bytes) {
     std::string out;
-    append_json_string(bytes, out);
+    format::append_json_string(bytes, out);
     return out;
 }
 
 std::string base64(BytesView bytes) {
     std::string out;
-    append_base64(bytes, out);
+    format::append_base64(bytes, out);
     return out;
 }
 
@@ -44,12 +44,12 @@ TEST_CASE("only strict UTF-8 counts as UTF-8") {
         {"\xe2\x28\xa1", false},
     }));
     CAPTURE(bytes);
-    CHECK(is_utf8(bytes) == valid);
+    CHECK(format::is_utf8(bytes) == valid);
 }
 
 TEST_CASE("every byte that is not UTF-8 is replaced by itself, as Go does it") {
     std::string out;
-    append_utf8("a\xff\xe2\x82z\xc3\xa9", out);
+    format::append_utf8("a\xff\xe2\x82z\xc3\xa9", out);
     CHECK(out == "a\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbdz\xc3\xa9");
 }
 
@@ -66,8 +66,8 @@ TEST_CASE("JSON strings are escaped, and cannot drive a terminal either") {
 
 TEST_CASE("a JSON string says whether bytes had to be replaced") {
     std::string out;
-    CHECK(append_json_string("ok", out));
-    CHECK_FALSE(append_json_string("a\xff", out));
+    CHECK(format::append_json_string("ok", out));
+    CHECK_FALSE(format::append_json_string("a\xff", out));
     CHECK(out == "\"ok\"\"a\xef\xbf\xbd\"");
 }
 
@@ -82,14 +82,14 @@ TEST_CASE("base64 is the standard's, padded, both ways") {
         {"\xfb\xf0", "+/A="},
     }));
     CHECK(base64(bytes) == text);
-    CHECK(decode_base64(text) == bytes);
+    CHECK(format::decode_base64(text) == bytes);
 }
 
 TEST_CASE("what is not base64 is refused") {
     const auto text = GENERATE(as<std::string>(), "Z", "Zg", "Zg=", "Zg==Zg==", "Zm9v!",
                                "====", "Z===", "Zm 9", "=Zm9");
     CAPTURE(text);
-    CHECK_FALSE(decode_base64(text).has_value());
+    CHECK_FALSE(format::decode_base64(text).has_value());
 }
 
 TEST_CASE("no peer can drive a terminal") {
@@ -112,15 +112,15 @@ TEST_CASE("no peer can drive a terminal") {
         {"zero\xe2\x80\x8bwidth", "zero\\xe2\\x80\\x8bwidth"},
         {"\xff\xc3", "\\xff\\xc3"},
     }));
-    CHECK(printable(bytes) == shown);
+    CHECK(format::printable(bytes) == shown);
 }
 
 TEST_CASE("width counts the columns of a terminal, not bytes") {
-    CHECK(width("abc") == 3);
-    CHECK(width("n\xc3\xb6"
-                "de") == 4);
-    CHECK(width("\xf0\x9f\x98\x80") == 2);
-    CHECK(width("\u6f22\u5b57") == 4);
-    CHECK(width("e\u0301") == 1);
-    CHECK(width("\xff") == 1);
+    CHECK(format::display_width("abc") == 3);
+    CHECK(format::display_width("n\xc3\xb6"
+                                "de") == 4);
+    CHECK(format::display_width("\xf0\x9f\x98\x80") == 2);
+    CHECK(format::display_width("\u6f22\u5b57") == 4);
+    CHECK(format::display_width("e\u0301") == 1);
+    CHECK(format::display_width("\xff") == 1);
 }

@@ -23,31 +23,32 @@ TEST_CASE("the distance counts letters changed, added, dropped and swapped") {
         {"kitten", "sitting", 3},
     }));
     CAPTURE(row.a, row.b);
-    CHECK(distance(row.a, row.b) == row.distance);
-    CHECK(distance(row.b, row.a) == row.distance);
+    CHECK(muster::format::edit_distance(row.a, row.b) == row.distance);
+    CHECK(muster::format::edit_distance(row.b, row.a) == row.distance);
 }
 
 TEST_CASE("a flag is no value of the one before it") {
     const std::vector<std::string> arguments{"--join", "--voter", "--tag=--a", "--node", "n1"};
-    CHECK(missing_value(arguments, "--join", {"--voter"}) ==
+    CHECK(muster::format::missing_value_error(arguments, "--join", {"--voter"}) ==
           "--join has no value before --voter (if that is its value: --join=--voter)");
-    CHECK(missing_value(arguments, "--tag", {"--a"}).empty());
-    CHECK(missing_value(arguments, "--node", {"n1"}).empty());
+    CHECK(muster::format::missing_value_error(arguments, "--tag", {"--a"}).empty());
+    CHECK(muster::format::missing_value_error(arguments, "--node", {"n1"}).empty());
 }
 
 TEST_CASE("a whole number has digits alone") {
-    CHECK(not_whole("0").empty());
-    CHECK(not_whole("18446744073709551615").empty());
+    CHECK(muster::format::whole_number_error("0").empty());
+    CHECK(muster::format::whole_number_error("18446744073709551615").empty());
     for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", " 1"})
-        CHECK(not_whole(text) == "'" + std::string(text) + "' is not a whole number from 0 on");
+        CHECK(muster::format::whole_number_error(text) ==
+              "'" + std::string(text) + "' is not a whole number from 0 on");
 }
 
 TEST_CASE("the nearest word is proposed, and none that nobody meant") {
     const std::vector<std::string> words{"bind", "node", "probe_interval", "probe_timeout"};
-    CHECK(nearest("bnid", words) == "bind");
-    CHECK(nearest("probe_intervall", words) == "probe_interval");
-    CHECK(nearest("probe_time_out", words) == "probe_timeout");
-    CHECK(nearest("colour", words).empty());
-    CHECK(nearest("x", words).empty());
-    CHECK(nearest("", words).empty());
+    CHECK(muster::format::closest_match("bnid", words) == "bind");
+    CHECK(muster::format::closest_match("probe_intervall", words) == "probe_interval");
+    CHECK(muster::format::closest_match("probe_time_out", words) == "probe_timeout");
+    CHECK(muster::format::closest_match("colour", words).empty());
+    CHECK(muster::format::closest_match("x", words).empty());
+    CHECK(muster::format::closest_match("", words).empty());
 }

@@ -19,7 +19,7 @@ Endpoint address() {
 }
 
 // A step of n3, so long ago.
-Change step(Kind kind, Standing from, Standing to, Bytes cause = {}, std::int64_t ago = 0) {
+Change step(Kind kind, MemberState from, MemberState to, Bytes cause = {}, std::int64_t ago = 0) {
     Change change;
     change.kind = kind;
     change.subject = "n3";
@@ -33,41 +33,42 @@ Change step(Kind kind, Standing from, Standing to, Bytes cause = {}, std::int64_
 }
 
 Change joined(std::int64_t ago) {
-    return step(Kind::MemberJoin, Standing::None, Standing::Alive, "alive", ago);
+    return step(Kind::MemberJoin, MemberState::None, MemberState::Alive, "alive", ago);
 }
 
 Change suspected(std::int64_t ago, Bytes cause = "probe-failed", Bytes by = "n1") {
     Change change =
-        step(Kind::MemberSuspect, Standing::Alive, Standing::Suspect, std::move(cause), ago);
+        step(Kind::MemberSuspect, MemberState::Alive, MemberState::Suspect, std::move(cause), ago);
     change.by = std::move(by);
     return change;
 }
 
 Change cleared(std::int64_t ago) {
-    return step(Kind::MemberCleared, Standing::Suspect, Standing::Alive, "refuted", ago);
+    return step(Kind::MemberCleared, MemberState::Suspect, MemberState::Alive, "refuted", ago);
 }
 
 Change failed(std::int64_t ago, Bytes by = "n1", std::vector<Bytes> others = {}) {
-    Change change = step(Kind::MemberFailed, Standing::Suspect, Standing::Failed, "timed-out", ago);
+    Change change =
+        step(Kind::MemberFailed, MemberState::Suspect, MemberState::Failed, "timed-out", ago);
     change.by = std::move(by);
     change.others = std::move(others);
     return change;
 }
 
-Live is(Standing standing) {
-    Live live;
-    live.standing = standing;
+LiveStatus is(MemberState standing) {
+    LiveStatus live;
+    live.state = standing;
     live.since_ns = now - 5 * second;
     live.incarnation = 4;
     live.endpoint = address();
     return live;
 }
 
-std::optional<Story> told(const std::vector<Change>& changes, const Live& live) {
-    return tell("n3", changes, live, {.self = "n1", .now_ns = now});
+std::optional<Explanation> told(const std::vector<Change>& changes, const LiveStatus& live) {
+    return explain("n3", changes, live, {.self = "n1", .now_ns = now});
 }
 
-bool says(const Story& story, const std::string& sentence) {
+bool says(const Explanation& story, const std::string& sentence) {
     const auto found = std::find(story.sentences.begin(), story.sentences.end(), sentence);
     if (found == story.sentences.end()) {
         for (const std::string& each : story.sentences)
@@ -89,8 +90,8 @@ std::string of_row(const Change& change) {
 TEST_CASE("whoever copies a command that is told runs nothing that is in a name") {
     Change strange = joined(hour);
     strange.subject = "-\x1b'$(id)\n";
-    const auto story = tell(strange.subject, std::vector{strange}, is(Standing::Failed),
-                            {.self = "n1", .now_ns = now});
+    const auto story = explain(strange.subject, std::vector{strange}, is(MemberState::Failed),
+                               {.self = "n1", .now_ns = now});
     REQUIRE(story);
     CHECK_THAT(story->sentences.back(),
                Catch::EndsWith("muster force-leave -- $'-\\x1b\\x27\\x24\\x28id\\x29\\x0a'."));
@@ -99,8 +100,8 @@ TEST_CASE("whoever copies a command that is told runs nothing that is in a name"
 TEST_CASE("a failure is told from the first silence on, with who accused and who confirmed") {
     Change first = suspected(20 * second);
     first.health = 2;
-    const auto story =
-        told({joined(hour), first, failed(10 * second, "n1", {"n2", "n5"})}, is(Standing::Failed));
+    const auto story = told({joined(hour), first, failed(10 * second, "n1", {"n2", "n5"})},
+                            is(MemberState::Failed));
     REQUIRE(story);
     CHECK(story->member == "n3");
     CHECK(story->status == "failed");
@@ -127,7 +128,7 @@ TEST_CASE("each kind of row has its sentence") {
         change.by = std::move(by);
         return change;
     };
-    using S = Standing;
+    using S = MemberState;
     const auto [change, words] = GENERATE_COPY(table<Change, std::string>({
         {joined(0), "it joined at 10.0.0.3:7946."},
         {accused(step(Kind::MemberJoin, S::None, S::Alive, "push-pull"), "n2"),
@@ -176,16 +177,17 @@ TEST_CASE("nothing is told of a name that nobody has had") {
     for (Change& each : others)
         each.subject = "n3";
     CHECK_FALSE(told(others, {}));
-    const auto alive = told(others, is(Standing::Alive));
+    const auto alive = told(others, is(MemberState::Alive));
     REQUIRE(alive);
     CHECK(alive->evidence.empty());
 }
 
 TEST_CASE("a member that is only in the history is told from it") {
-    const auto story = told(
-        {joined(hour), step(Kind::MemberLeave, Standing::Alive, Standing::Left, "left", 2 * minute),
-         step(Kind::MemberReap, Standing::Left, Standing::None, "reaped", minute)},
-        {});
+    const auto story =
+        told({joined(hour),
+              step(Kind::MemberLeave, MemberState::Alive, MemberState::Left, "left", 2 * minute),
+              step(Kind::MemberReap, MemberState::Left, MemberState::None, "reaped", minute)},
+             {});
     REQUIRE(story);
     CHECK(story->status == "none");
     CHECK(story->since_ns == now - minute);
@@ -197,9 +199,9 @@ TEST_CASE("a member that is only in the history is told from it") {
 }
 
 TEST_CASE("an agent's memory begins with its start: since when is the journal's") {
-    Live live = is(Standing::Alive);
-    CHECK(told({joined(hour),
-                step(Kind::MemberUpdate, Standing::Alive, Standing::Alive, "updated", minute)},
+    LiveStatus live = is(MemberState::Alive);
+    CHECK(told({joined(hour), step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
+                                   "updated", minute)},
                live)
               ->since_ns == now - hour);
     CHECK(told({}, live)->since_ns == live.since_ns);
@@ -216,22 +218,22 @@ TEST_CASE("how often it came back is counted by the hour and by the day") {
         changes.push_back(suspected(ago + 10 * second));
         changes.push_back(cleared(ago));
     }
-    const auto story = told(changes, is(Standing::Alive));
+    const auto story = told(changes, is(MemberState::Alive));
     CHECK(says(*story,
                "It was suspected or failed, and came back, 3 times in the last hour and 4 times in "
                "the last day."));
     CHECK(says(*story,
                "What to do: it comes and goes: look at the load and the network of its host "
                "(muster doctor there)."));
-    CHECK(returns_after(changes, now - 48 * hour) == 5);
-    const auto once = told({suspected(5 * hour), cleared(4 * hour)}, is(Standing::Alive));
+    CHECK(count_recoveries(changes, now - 48 * hour) == 5);
+    const auto once = told({suspected(5 * hour), cleared(4 * hour)}, is(MemberState::Alive));
     CHECK(says(*once,
                "It was suspected or failed, and came back, 0 times in the last hour and 1 "
                "time in the last day."));
 }
 
 TEST_CASE("what each way to it last did is told, and a blocked UDP port is named") {
-    Live live = is(Standing::Alive);
+    LiveStatus live = is(MemberState::Alive);
     live.direct_ns = now - 200'000'000;
     live.probe_time = std::chrono::microseconds(410);
     live.distance = std::chrono::microseconds(640);
@@ -261,12 +263,14 @@ TEST_CASE("what each way to it last did is told, and a blocked UDP port is named
 }
 
 TEST_CASE("what to do depends on how it stands") {
-    const auto last = [](const Live& live) { return told({joined(hour)}, live)->sentences.back(); };
-    CHECK(last(is(Standing::Suspect)) ==
+    const auto last = [](const LiveStatus& live) {
+        return told({joined(hour)}, live)->sentences.back();
+    };
+    CHECK(last(is(MemberState::Suspect)) ==
           "What to do: wait; within the suspicion's time it refutes it, or fails.");
-    CHECK(last(is(Standing::Left)) ==
+    CHECK(last(is(MemberState::Left)) ==
           "What to do: nothing; it is alive again when its musterd is started.");
-    Live held = is(Standing::Failed);
+    LiveStatus held = is(MemberState::Failed);
     held.held_until_ns = now + minute;
     CHECK(last(held) ==
           "What to do: find out on its host why it failed; it counts again by itself.");
@@ -279,25 +283,26 @@ TEST_CASE("what to do depends on how it stands") {
                "It answers again, and is held out because it failed before: it is "
                "reported failed until it is no longer suspected, and quiet for a "
                "while."));
-    Live sick = is(Standing::Suspect);
+    LiveStatus sick = is(MemberState::Suspect);
     sick.health = 3;
     CHECK(says(*told({}, sick),
                "What to do: look at this agent first (muster doctor): its own "
                "health score is 3 (0 is healthy), and what it sees may be its own "
                "fault."));
-    Live locked = is(Standing::Alive);
-    locked.undeciphered = 7;
+    LiveStatus locked = is(MemberState::Alive);
+    locked.decrypt_failures = 7;
     CHECK(last(locked) ==
           "What to do: 7 packets from it cannot be decrypted here: compare the keys "
           "(muster keys status).");
 }
 
 TEST_CASE("a conflict of today is told, whatever came after it") {
-    const Change old = step(Kind::Conflict, Standing::None, Standing::None, "conflict", 30 * hour);
-    Change fresh = step(Kind::Conflict, Standing::None, Standing::None, "conflict", hour);
+    const Change old =
+        step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", 30 * hour);
+    Change fresh = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", hour);
     fresh.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     const auto story = told({joined(40 * hour), old, fresh, suspected(minute), cleared(second)},
-                            is(Standing::Alive));
+                            is(MemberState::Alive));
     REQUIRE(story->evidence.size() == 3);
     CHECK(story->evidence[0].wall_ns == fresh.wall_ns);
     CHECK(
@@ -307,14 +312,15 @@ TEST_CASE("a conflict of today is told, whatever came after it") {
 }
 
 TEST_CASE("a host that took the place of another of its name has no conflict with it any more") {
-    const Change claimed = step(Kind::Conflict, Standing::None, Standing::None, "conflict", minute);
+    const Change claimed =
+        step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
     const auto story =
-        told({joined(hour), failed(2 * minute), claimed, joined(second)}, is(Standing::Alive));
-    REQUIRE(claimed.endpoint == is(Standing::Alive).endpoint);
+        told({joined(hour), failed(2 * minute), claimed, joined(second)}, is(MemberState::Alive));
+    REQUIRE(claimed.endpoint == is(MemberState::Alive).endpoint);
     // Nor has one that left: its name is free.
     Change other = claimed;
     other.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    CHECK(told({joined(hour), other}, is(Standing::Left))->sentences.back() ==
+    CHECK(told({joined(hour), other}, is(MemberState::Left))->sentences.back() ==
           "What to do: nothing; it is alive again when its musterd is started.");
     CHECK(story->sentences.back() == "What to do: nothing.");
     CHECK(std::none_of(story->sentences.begin(), story->sentences.end(), [](const auto& sentence) {
@@ -325,17 +331,17 @@ TEST_CASE("a host that took the place of another of its name has no conflict wit
 TEST_CASE("of a long episode its begin and its end are told") {
     std::vector<Change> changes{joined(hour)};
     for (std::int64_t i = 0; i < 40; ++i)
-        changes.push_back(step(Kind::MemberUpdate, Standing::Alive, Standing::Alive, "updated",
-                               (40 - i) * second));
-    const auto story = told(changes, is(Standing::Alive));
-    REQUIRE(story->evidence.size() == most_evidence);
+        changes.push_back(step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
+                               "updated", (40 - i) * second));
+    const auto story = told(changes, is(MemberState::Alive));
+    REQUIRE(story->evidence.size() == max_evidence);
     CHECK(story->evidence[0].kind == Kind::MemberJoin);
     CHECK(story->evidence[1].wall_ns == now - 15 * second);
     CHECK(story->evidence.back().wall_ns == now - second);
 }
 
 TEST_CASE("of itself an agent tells neither probes nor distance") {
-    Live self = is(Standing::Alive);
+    LiveStatus self = is(MemberState::Alive);
     self.self = true;
     const auto story = told({joined(hour)}, self);
     CHECK(story->sentences.front() ==
@@ -355,8 +361,8 @@ TEST_CASE("lengths of time are told in one unit") {
         {47 * hour, "47 h"},
         {48 * hour, "2 d"},
     }));
-    CHECK(length_text(Duration(length)) == text);
-    CHECK(moment_text(-1) == "1969-12-31 23:59:59 UTC");
+    CHECK(duration_text(Duration(length)) == text);
+    CHECK(timestamp_text(-1) == "1969-12-31 23:59:59 UTC");
 }
 
 }  // namespace muster::history

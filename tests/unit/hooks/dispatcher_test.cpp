@@ -27,7 +27,7 @@ Spec shell_hook(const std::string& name, const std::string& on, const std::strin
     Spec spec;
     spec.name = name;
     spec.on_text = on;
-    spec.on = *hooks::Interest::parse(on);
+    spec.on = *hooks::EventSet::parse(on);
     spec.arguments = {"/bin/sh", "-c", command};
     spec.shell = true;
     return spec;
@@ -37,8 +37,8 @@ Change failed(const std::string& member) {
     Change change;
     change.kind = Kind::MemberFailed;
     change.subject = member;
-    change.from = history::Standing::Alive;
-    change.to = history::Standing::Failed;
+    change.from = history::MemberState::Alive;
+    change.to = history::MemberState::Failed;
     return change;
 }
 
@@ -46,7 +46,7 @@ Change joined(const std::string& member) {
     Change change;
     change.kind = Kind::MemberJoin;
     change.subject = member;
-    change.to = history::Standing::Alive;
+    change.to = history::MemberState::Alive;
     return change;
 }
 
@@ -62,29 +62,29 @@ struct HookWorld : World {
     explicit HookWorld(const std::string& its_directory, const std::vector<Spec>& specs)
         : World(its_directory) {
         open();
-        hooking.emplace(
-            clock, *journaling,
-            Hooking::Surroundings{.caller =
-                                      [] {
-                                          hooks::Caller caller;
-                                          caller.name = "self";
-                                          caller.api = "/a.sock";
-                                          return caller;
-                                      },
-                                  .conditions = [this] { return conditions; },
-                                  .members = [this] { return view; },
-                                  .respond =
-                                      [this](cluster::QueryHandle, const Bytes& payload) {
-                                          answers.push_back(payload);
-                                          return std::optional<Error>();
-                                      },
-                                  .say =
-                                      [this](Notice::Level level, const std::string& text) {
-                                          if (level != Notice::Level::Debug)
-                                              notes.push_back(text);
-                                      },
-                                  .changed = [] {}},
-            1);
+        hooking.emplace(clock, *journaling,
+                        hooks::Dispatcher::Dependencies{
+                            .caller =
+                                [] {
+                                    hooks::Caller caller;
+                                    caller.name = "self";
+                                    caller.api = "/a.sock";
+                                    return caller;
+                                },
+                            .conditions = [this] { return conditions; },
+                            .members = [this] { return view; },
+                            .respond =
+                                [this](cluster::QueryHandle, const Bytes& payload) {
+                                    answers.push_back(payload);
+                                    return std::optional<Error>();
+                                },
+                            .log =
+                                [this](Notice::Level level, const std::string& text) {
+                                    if (level != Notice::Level::Debug)
+                                        notes.push_back(text);
+                                },
+                            .on_deadline_changed = [] {}},
+                        1);
         REQUIRE_FALSE(hooking->open(specs));
         until([this] { return journaling->is_idle(); });
     }
@@ -97,10 +97,10 @@ struct HookWorld : World {
             REQUIRE(std::chrono::steady_clock::now() < deadline);
             pollfd wanted{hooking->descriptor(), POLLIN, 0};
             if (poll(&wanted, 1, 2) > 0)
-                hooking->serve();
+                hooking->on_readable();
             posts.run_all();
-            if (journaling->next_deadline() <= clock.now() + Journaling::gathering)
-                World::pass(Journaling::gathering);
+            if (journaling->next_deadline() <= clock.now() + journal::Journal::batch_interval)
+                World::pass(journal::Journal::batch_interval);
         }
     }
     void happens(Change change) {
@@ -112,11 +112,11 @@ struct HookWorld : World {
     }
     void pass(Duration time) {
         World::pass(time);
-        hooking->turn(clock.now());
+        hooking->tick(clock.now());
     }
     hooks::HookStatus status(std::size_t which = 0) const { return hooking->status().at(which); }
-    std::vector<journal::DeadLetter> dead() {
-        std::optional<Result<std::vector<journal::DeadLetter>>> found;
+    std::vector<history::DeadLetter> dead() {
+        std::optional<Result<std::vector<history::DeadLetter>>> found;
         journaling->dead("", [&](const auto& letters) { found.emplace(letters); });
         until([&] { return found.has_value(); });
         REQUIRE(*found);
@@ -126,7 +126,7 @@ struct HookWorld : World {
     hooks::Conditions conditions;
     std::vector<Bytes> answers;
     std::vector<std::string> notes;
-    std::optional<Hooking> hooking;
+    std::optional<hooks::Dispatcher> hooking;
 };
 
 std::vector<std::string> lines_of(const std::filesystem::path& path) {
@@ -169,7 +169,7 @@ TEST_CASE("a hook that fails is tried again, then set aside with what it wrote, 
     world.until([&] { return world.status().dead == 1; });
     world.rest();
     REQUIRE(world.dead().size() == 1);
-    const journal::DeadLetter letter = world.dead().front();
+    const history::DeadLetter letter = world.dead().front();
     CHECK(letter.output == "broken\n");
     CHECK(letter.status == 1);
     CHECK(letter.why == "exit status 1");
@@ -321,7 +321,7 @@ TEST_CASE("hooks are changed while they run: nothing is run again, and what is g
     world.happens(fired("one"));
     world.until([&] { return world.status(0).done == 1 && world.status(1).failed == 1; });
     const std::vector<Spec> specs{shell_hook("new", "user", "echo new >> " + out), stays};
-    CHECK(world.hooking->changes(specs) ==
+    CHECK(world.hooking->describe_changes(specs) ==
           std::vector<std::string>{"hook new is new", "hook goes is gone"});
     REQUIRE_FALSE(world.hooking->configure(specs));
     world.pass(10s);
@@ -362,12 +362,12 @@ TEST_CASE("a query is answered by what the hook writes, if it ends well and in t
     HookWorld world(directory.path, {spec, shell_hook("bad", "query:bad", "echo no; exit 3"),
                                      shell_hook("slow", "query:slow", "exec sleep 1000")});
     const auto ask = [&](const char* name) {
-        world.hooking->hear({.handle = 1,
-                             .ltime = 7,
-                             .name = name,
-                             .payload = "how",
-                             .source = "n9",
-                             .deadline = world.clock.now() + 10s});
+        world.hooking->handle_query({.handle = 1,
+                                     .ltime = 7,
+                                     .name = name,
+                                     .payload = "how",
+                                     .source = "n9",
+                                     .deadline = world.clock.now() + 10s});
     };
     ask("load");
     world.until([&] { return world.answers.size() == 1; });

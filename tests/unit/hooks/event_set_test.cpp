@@ -10,28 +10,28 @@ using history::Kind;
 
 namespace {
 
-Interest parsed(std::string_view text) {
-    const Result<Interest> interest = Interest::parse(text);
+EventSet parsed(std::string_view text) {
+    const Result<EventSet> interest = EventSet::parse(text);
     INFO(text);
     REQUIRE(interest);
     return *interest;
 }
 
 std::string error(std::string_view text) {
-    const Result<Interest> interest = Interest::parse(text);
+    const Result<EventSet> interest = EventSet::parse(text);
     INFO(text);
     REQUIRE_FALSE(interest);
     return interest.error().text;
 }
 
 // The names of the kinds that it is for, whatever their subject.
-std::string kinds_of(const Interest& interest) {
+std::string kinds_of(const EventSet& interest) {
     std::string out;
     for (unsigned kind = 1; kind <= static_cast<unsigned>(history::last_kind); ++kind) {
-        if (interest.wants(static_cast<Kind>(kind), "x"))
+        if (interest.contains(static_cast<Kind>(kind), "x"))
             out += (out.empty() ? "" : " ") + std::string(to_string(static_cast<Kind>(kind)));
     }
-    return out + (interest.wants_query("x") ? " query" : "");
+    return out + (interest.contains_query("x") ? " query" : "");
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ TEST_CASE("each kind of the history is an event by its own name") {
         static_cast<Kind>(GENERATE(range(1U, static_cast<unsigned>(history::last_kind) + 1)));
     CAPTURE(to_string(kind));
     CHECK(kinds_of(parsed(to_string(kind))) == to_string(kind));
-    CHECK_FALSE(parsed(to_string(kind)).wants_any_query());
+    CHECK_FALSE(parsed(to_string(kind)).has_queries());
 }
 
 TEST_CASE("what is for many") {
@@ -56,15 +56,15 @@ TEST_CASE("what is for many") {
 }
 
 TEST_CASE("user events and queries by name") {
-    const Interest some = parsed("user:deploy,query:load,user:a:b,user:deploy");
-    CHECK(some.wants(Kind::UserEvent, "deploy"));
-    CHECK(some.wants(Kind::UserEvent, "a:b"));
-    CHECK_FALSE(some.wants(Kind::UserEvent, "deploy2"));
-    CHECK_FALSE(some.wants(Kind::UserEvent, ""));
-    CHECK(some.wants_query("load"));
-    CHECK_FALSE(some.wants_query("deploy"));
-    CHECK(some.wants_any_query());
-    CHECK_FALSE(parsed("user:x").wants_any_query());
+    const EventSet some = parsed("user:deploy,query:load,user:a:b,user:deploy");
+    CHECK(some.contains(Kind::UserEvent, "deploy"));
+    CHECK(some.contains(Kind::UserEvent, "a:b"));
+    CHECK_FALSE(some.contains(Kind::UserEvent, "deploy2"));
+    CHECK_FALSE(some.contains(Kind::UserEvent, ""));
+    CHECK(some.contains_query("load"));
+    CHECK_FALSE(some.contains_query("deploy"));
+    CHECK(some.has_queries());
+    CHECK_FALSE(parsed("user:x").has_queries());
     // As in Serf.
     CHECK(parsed("user:") == parsed("user"));
     CHECK(parsed("query:x,query") == parsed("query"));
@@ -72,12 +72,12 @@ TEST_CASE("user events and queries by name") {
 }
 
 TEST_CASE("of a list each is one filter, commas and spaces and all") {
-    const Result<Interest> interest = Interest::parse(std::vector<std::string>{"user:a, b", "gap"});
+    const Result<EventSet> interest = EventSet::parse(std::vector<std::string>{"user:a, b", "gap"});
     REQUIRE(interest);
-    CHECK(interest->wants(Kind::UserEvent, "a, b"));
-    CHECK_FALSE(interest->wants(Kind::UserEvent, "a"));
-    CHECK_FALSE(Interest::parse(std::vector<std::string>{"a,b"}));
-    CHECK_FALSE(Interest::parse(std::vector<std::string>{" gap"}));
+    CHECK(interest->contains(Kind::UserEvent, "a, b"));
+    CHECK_FALSE(interest->contains(Kind::UserEvent, "a"));
+    CHECK_FALSE(EventSet::parse(std::vector<std::string>{"a,b"}));
+    CHECK_FALSE(EventSet::parse(std::vector<std::string>{" gap"}));
 }
 
 TEST_CASE("what is no event is named, with what it may be and what was probably meant") {
@@ -93,12 +93,12 @@ TEST_CASE("what is no event is named, with what it may be and what was probably 
     CHECK_THAT(error("users"), Contains("did you mean 'user'?"));
     CHECK_THAT(error("Member-Join"), Contains("did you mean 'member-join'?"));
     CHECK_THAT(error("a\x1b\n"), StartsWith("'a\\x1b\\x0a' is not an event"));
-    CHECK(Interest::parse(std::vector<std::string>{}).error().text ==
+    CHECK(EventSet::parse(std::vector<std::string>{}).error().text ==
           "no event is named (name some, or write * for Serf's and all for every one)");
     std::string many = "gap";
-    for (std::size_t i = 1; i < Interest::max_filters; ++i)
+    for (std::size_t i = 1; i < EventSet::max_filters; ++i)
         many += ",gap";
-    CHECK(Interest::parse(many));
+    CHECK(EventSet::parse(many));
     CHECK(error(many + ",gap") ==
           "65 events are named, at most 64 are possible (write all for every one)");
 }

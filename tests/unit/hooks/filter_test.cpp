@@ -23,7 +23,7 @@ Change change(Kind kind, Bytes subject, const cluster::Tags& tags = {}) {
 Spec spec(const char* on) {
     Spec spec;
     spec.name = "h";
-    spec.on = *Interest::parse(on);
+    spec.on = *EventSet::parse(on);
     return spec;
 }
 
@@ -54,8 +54,8 @@ TEST_CASE("a name is matched as a whole") {
     CAPTURE(expression, name);
     Spec wanted = spec("all");
     wanted.member = expression;
-    CHECK(filter(wanted).wants(change(Kind::MemberFailed, name)) == matches);
-    CHECK(filter(wanted).wants(change(Kind::Conflict, name)) == matches);
+    CHECK(filter(wanted).matches(change(Kind::MemberFailed, name)) == matches);
+    CHECK(filter(wanted).matches(change(Kind::Conflict, name)) == matches);
 }
 
 TEST_CASE("whose it is") {
@@ -67,26 +67,26 @@ TEST_CASE("whose it is") {
     Spec wanted = spec("all");
     wanted.whose = whose;
     for (const Kind kind : {Kind::MemberJoin, Kind::MemberReap, Kind::Conflict}) {
-        CHECK(filter(wanted).wants(change(kind, "self")) == of_self);
-        CHECK(filter(wanted).wants(change(kind, "n2")) == of_others);
+        CHECK(filter(wanted).matches(change(kind, "self")) == of_self);
+        CHECK(filter(wanted).matches(change(kind, "n2")) == of_others);
     }
 }
 
 TEST_CASE("an absent tag is an empty one") {
     Spec wanted = spec("all");
     wanted.tags = {{"role", "web|db"}};
-    CHECK(filter(wanted).wants(change(Kind::MemberJoin, "n", {{"role", "db"}})));
-    CHECK_FALSE(filter(wanted).wants(change(Kind::MemberJoin, "n", {{"role", "dbs"}})));
-    CHECK_FALSE(filter(wanted).wants(change(Kind::MemberJoin, "n", {{"dc", "web"}})));
-    CHECK_FALSE(filter(wanted).wants(change(Kind::MemberJoin, "n")));
+    CHECK(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}})));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "dbs"}})));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"dc", "web"}})));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, "n")));
     wanted.tags = {{"role", ""}};
-    CHECK(filter(wanted).wants(change(Kind::MemberJoin, "n")));
-    CHECK_FALSE(filter(wanted).wants(change(Kind::MemberJoin, "n", {{"role", "db"}})));
+    CHECK(filter(wanted).matches(change(Kind::MemberJoin, "n")));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}})));
     wanted.tags = {{"role", "db"}, {"dc", "e.*"}};
-    CHECK(filter(wanted).wants(change(Kind::MemberJoin, "n", {{"role", "db"}, {"dc", "east"}})));
-    CHECK_FALSE(filter(wanted).wants(change(Kind::MemberJoin, "n", {{"role", "db"}})));
+    CHECK(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}, {"dc", "east"}})));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}})));
     // A claim to a name comes without tags: they say nothing against it.
-    CHECK(filter(wanted).wants(change(Kind::Conflict, "n")));
+    CHECK(filter(wanted).matches(change(Kind::Conflict, "n")));
 }
 
 TEST_CASE("what is of no member passes the filters for members") {
@@ -98,27 +98,27 @@ TEST_CASE("what is of no member passes the filters for members") {
     for (const Kind kind : {Kind::Start, Kind::UserEvent, Kind::NewLeader, Kind::QuorumLost,
                             Kind::Ring, Kind::Gap, Kind::MembersMissing, Kind::MembersBack}) {
         CAPTURE(to_string(kind));
-        CHECK(compiled.wants(change(kind, kind == Kind::Gap ? "" : "self")));
+        CHECK(compiled.matches(change(kind, kind == Kind::Gap ? "" : "self")));
     }
-    CHECK_FALSE(compiled.wants(change(Kind::MemberJoin, "self")));
-    CHECK(compiled.wants_query("any"));
+    CHECK_FALSE(compiled.matches(change(Kind::MemberJoin, "self")));
+    CHECK(compiled.matches_query("any"));
 }
 
 TEST_CASE("only what it is for") {
     const Filter compiled = filter(spec("member-failed,user:deploy,query:load"));
-    CHECK(compiled.wants(change(Kind::MemberFailed, "n")));
-    CHECK_FALSE(compiled.wants(change(Kind::MemberJoin, "n")));
-    CHECK(compiled.wants(change(Kind::UserEvent, "deploy")));
-    CHECK_FALSE(compiled.wants(change(Kind::UserEvent, "n")));
-    CHECK(compiled.wants_query("load"));
-    CHECK_FALSE(compiled.wants_query("deploy"));
+    CHECK(compiled.matches(change(Kind::MemberFailed, "n")));
+    CHECK_FALSE(compiled.matches(change(Kind::MemberJoin, "n")));
+    CHECK(compiled.matches(change(Kind::UserEvent, "deploy")));
+    CHECK_FALSE(compiled.matches(change(Kind::UserEvent, "n")));
+    CHECK(compiled.matches_query("load"));
+    CHECK_FALSE(compiled.matches_query("deploy"));
 }
 
 TEST_CASE("the gap of one hook is for no other") {
     const Filter compiled = filter(spec("gap"));
-    CHECK(compiled.wants(change(Kind::Gap, "")));
-    CHECK(compiled.wants(change(Kind::Gap, "h")));
-    CHECK_FALSE(compiled.wants(change(Kind::Gap, "other")));
+    CHECK(compiled.matches(change(Kind::Gap, "")));
+    CHECK(compiled.matches(change(Kind::Gap, "h")));
+    CHECK_FALSE(compiled.matches(change(Kind::Gap, "other")));
 }
 
 TEST_CASE("a wrong expression is named by its key") {
@@ -143,5 +143,5 @@ TEST_CASE("a wrong expression is named by its key") {
 TEST_CASE("an expression that makes others backtrack for ever is answered at once") {
     Spec wanted = spec("*");
     wanted.member = "(a*)*b";
-    CHECK_FALSE(filter(wanted).wants(change(Kind::MemberJoin, Bytes(100'000, 'a'))));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, Bytes(100'000, 'a'))));
 }

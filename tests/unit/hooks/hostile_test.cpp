@@ -42,7 +42,7 @@ std::string with_zeros_shown(const Bytes& value) {
     return out;
 }
 
-std::set<std::string> names(const Given& given) {
+std::set<std::string> names(const Invocation& given) {
     std::set<std::string> out;
     for (const auto& [name, value] : variables(given))
         out.insert(name);
@@ -69,9 +69,9 @@ TEST_CASE("a hostile member is values and columns, and nothing else") {
     it.by = bytes;
     it.others = {bytes};
     Spec wanted = spec("h");
-    wanted.json = Json::Descriptor;
-    const Given got = given_for(call_of({it}), wanted, caller());
-    const Given plain = given_for(call_of({failed("n3", {})}), wanted, caller());
+    wanted.json = Json::Fd3;
+    const Invocation got = make_invocation(call_of({it}), wanted, caller());
+    const Invocation plain = make_invocation(call_of({failed("n3", {})}), wanted, caller());
     CHECK(names(got) == names(plain));
     const auto have = variables(got);
     CHECK(have.at("MUSTER_MEMBER") == with_zeros_shown(bytes));
@@ -82,9 +82,9 @@ TEST_CASE("a hostile member is values and columns, and nothing else") {
         CHECK(entry.find('\0') == std::string::npos);
     CHECK(lines(got.input) == 1);
     CHECK(std::count(got.input.begin(), got.input.end(), '\t') == 3);
-    REQUIRE(got.second_input);
-    CHECK(lines(*got.second_input) == 1);
-    const auto json = nlohmann::json::parse(*got.second_input);
+    REQUIRE(got.fd3_input);
+    CHECK(lines(*got.fd3_input) == 1);
+    const auto json = nlohmann::json::parse(*got.fd3_input);
     if (!json.contains("member_base64") && bytes.find('\xff') == Bytes::npos)
         CHECK(json.at("member").get<std::string>() == bytes);
 }
@@ -93,17 +93,17 @@ TEST_CASE("a hostile list of members is a line for each") {
     Call call = call_of({change(Kind::Start, "n1")});
     call.members.emplace();
     for (const Bytes& bytes : hostile) {
-        history::Entry entry;
+        history::MemberEntry entry;
         entry.endpoint = *Endpoint::parse("10.0.0.3:7946", 0);
         entry.tags = encoded(tags_of(bytes));
         (*call.members)[bytes] = entry;
     }
     Spec wanted = spec("h");
-    wanted.json = Json::Descriptor;
-    const Given got = given_for(call, wanted, caller());
+    wanted.json = Json::Fd3;
+    const Invocation got = make_invocation(call, wanted, caller());
     CHECK(lines(got.input) == hostile.size());
-    REQUIRE(got.second_input);
-    CHECK(lines(*got.second_input) == hostile.size() + 1);
+    REQUIRE(got.fd3_input);
+    CHECK(lines(*got.fd3_input) == hostile.size() + 1);
     CHECK(names(got).contains("MUSTER_VERSION"));
     CHECK_FALSE(names(got).contains("LD_PRELOAD"));
 }
@@ -113,17 +113,19 @@ TEST_CASE("a hostile user event or query is values, and its payload is untouched
     CAPTURE(bytes);
     history::Change event = change(Kind::UserEvent, bytes);
     event.payload = bytes;
-    const Given got = given_for(call_of({event}), spec("h"), caller());
-    const Given plain = given_for(call_of({change(Kind::UserEvent, "e")}), spec("h"), caller());
+    const Invocation got = make_invocation(call_of({event}), spec("h"), caller());
+    const Invocation plain =
+        make_invocation(call_of({change(Kind::UserEvent, "e")}), spec("h"), caller());
     CHECK(names(got) == names(plain));
     CHECK(variables(got).at("SERF_USER_EVENT") == with_zeros_shown(bytes));
     CHECK(got.input.substr(0, bytes.size()) == bytes);
 
-    const QueryCall query{.name = bytes, .payload = bytes, .source = bytes, .ltime = 1, .left = {}};
-    const Given asked = given_for(query, spec("h"), caller());
+    const QueryCall query{
+        .name = bytes, .payload = bytes, .source = bytes, .ltime = 1, .time_left = {}};
+    const Invocation asked = make_invocation(query, spec("h"), caller());
     CHECK(names(asked) ==
-          names(given_for(
-              QueryCall{.name = "q", .payload = "", .source = "n2", .ltime = 1, .left = {}},
+          names(make_invocation(
+              QueryCall{.name = "q", .payload = "", .source = "n2", .ltime = 1, .time_left = {}},
               spec("h"), caller())));
     CHECK(variables(asked).at("MUSTER_QUERY_FROM") == with_zeros_shown(bytes));
     CHECK(asked.input.substr(0, bytes.size()) == bytes);
@@ -135,11 +137,11 @@ TEST_CASE("a hostile leader's or ring's name is a value") {
     led.leader = bytes;
     for (const Kind kind : {Kind::NewLeader, Kind::Ring, Kind::Conflict, Kind::MembersMissing}) {
         CAPTURE(bytes, to_string(kind));
-        CHECK(names(given_for(call_of({change(kind, bytes)}), spec("h"), led)) ==
-              names(given_for(call_of({change(kind, "x")}), spec("h"), caller())));
+        CHECK(names(make_invocation(call_of({change(kind, bytes)}), spec("h"), led)) ==
+              names(make_invocation(call_of({change(kind, "x")}), spec("h"), caller())));
     }
-    CHECK(variables(given_for(call_of({failed("n", {})}), spec("h"), led)).at("MUSTER_LEADER") ==
-          with_zeros_shown(bytes));
+    CHECK(variables(make_invocation(call_of({failed("n", {})}), spec("h"), led))
+              .at("MUSTER_LEADER") == with_zeros_shown(bytes));
 }
 
 TEST_CASE("tags of this member are variables as Serf makes them") {
@@ -158,17 +160,18 @@ TEST_CASE("tags of this member are variables as Serf makes them") {
     CAPTURE(key);
     Caller self = caller();
     self.tags = {{key, "v$(x)\n=;"}};
-    const auto have = variables(given_for(call_of({failed("n3", {})}), spec("h"), self));
+    const auto have = variables(make_invocation(call_of({failed("n3", {})}), spec("h"), self));
     CHECK(have.at(variable) == "v$(x)\n=;");
 }
 
 TEST_CASE("of two tags of one variable the later one in their order counts") {
     Caller self = caller();
     self.tags = {{"a-b", "1"}, {"a.b", "2"}, {"a_b", "3"}, {"role", "x"}};
-    const auto have = variables(given_for(call_of({failed("n3", {})}), spec("h"), self));
+    const auto have = variables(make_invocation(call_of({failed("n3", {})}), spec("h"), self));
     CHECK(have.at("SERF_TAG_A_B") == "3");
     CHECK(have.at("SERF_SELF_ROLE") == "x");
     self.tags = {{"x", Bytes("\0", 1)}};
-    CHECK(variables(given_for(call_of({failed("n3", {})}), spec("h"), self)).at("SERF_TAG_X") ==
-          "\\x00");
+    CHECK(
+        variables(make_invocation(call_of({failed("n3", {})}), spec("h"), self)).at("SERF_TAG_X") ==
+        "\\x00");
 }

@@ -59,8 +59,8 @@ TEST_CASE("each other kind has its own fields") {
 }
 
 TEST_CASE("a member of a full list, with how it stands") {
-    history::Entry entry;
-    entry.standing = history::Standing::Failed;
+    history::MemberEntry entry;
+    entry.state = history::MemberState::Failed;
     entry.endpoint = Endpoint::parse("10.0.0.3:7946", 0)->mapped();
     entry.tags = encoded({{"role", "db"}});
     entry.incarnation = 3;

@@ -6,7 +6,7 @@ using namespace muster;
 using namespace muster::hooks;
 using namespace std::chrono_literals;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 using Variables = std::map<std::string, std::string>;
 
 namespace {
@@ -34,23 +34,23 @@ Variables with_every_change(Variables more) {
     return with_every_call(std::move(more));
 }
 
-Given given(const Call& call) {
-    return given_for(call, spec("h"), caller());
+Invocation given(const Call& call) {
+    return make_invocation(call, spec("h"), caller());
 }
 
-history::View view() {
-    history::Entry entry;
+history::MemberSnapshot view() {
+    history::MemberEntry entry;
     entry.endpoint = *Endpoint::parse("10.0.0.1:7946", 0);
     entry.tags = encoded({{"role", "web"}, {"dc", "east"}});
     entry.incarnation = 2;
-    history::View view;
+    history::MemberSnapshot view;
     view["n1"] = entry;
     entry.tags = {};
-    entry.standing = Standing::Suspect;
+    entry.state = MemberState::Suspect;
     view["n2"] = entry;
-    entry.standing = Standing::Failed;
+    entry.state = MemberState::Failed;
     view["n3"] = entry;
-    entry.standing = Standing::Left;
+    entry.state = MemberState::Left;
     view["n4"] = entry;
     return view;
 }
@@ -58,7 +58,7 @@ history::View view() {
 }  // namespace
 
 TEST_CASE("a member's change, in Serf's words and in ours") {
-    const Given got = given(call_of({failed("n3", {{"role", "db"}, {"dc", "east"}})}));
+    const Invocation got = given(call_of({failed("n3", {{"role", "db"}, {"dc", "east"}})}));
     CHECK(variables(got) == with_every_change({{"SERF_EVENT", "member-failed"},
                                                {"MUSTER_EVENT", "member-failed"},
                                                {"MUSTER_MEMBER", "n3"},
@@ -69,7 +69,7 @@ TEST_CASE("a member's change, in Serf's words and in ours") {
                                                {"MUSTER_CAUSE", "accused"},
                                                {"MUSTER_CAUSE_BY", "n2"}}));
     CHECK(got.input == "n3\t10.0.0.3\tdb\tdc=east,role=db\n");
-    CHECK_FALSE(got.second_input);
+    CHECK_FALSE(got.fd3_input);
 }
 
 TEST_CASE("each event of Serf's has Serf's name, and each other one ours") {
@@ -84,7 +84,7 @@ TEST_CASE("several members are several lines, and no variable names one of them"
     history::Change second = failed("n4", {});
     second.seq = 15;
     second.endpoint = *Endpoint::parse("[fd00::4]:7946", 0);
-    const Given got = given(call_of({failed("n3", {{"role", "db"}}), second}));
+    const Invocation got = given(call_of({failed("n3", {{"role", "db"}}), second}));
     CHECK(got.input == "n3\t10.0.0.3\tdb\trole=db\nn4\tfd00::4\t\t\n");
     const Variables have = variables(got);
     CHECK(have.at("MUSTER_COUNT") == "2");
@@ -112,7 +112,7 @@ TEST_CASE("a user event's payload is the input, with an end of its line") {
     history::Change event = change(Kind::UserEvent, "deploy");
     event.number = 41;
     event.payload = payload;
-    const Given got = given(call_of({event}));
+    const Invocation got = given(call_of({event}));
     CHECK(got.input == input);
     CHECK(variables(got) == with_every_change({{"SERF_EVENT", "user"},
                                                {"SERF_USER_EVENT", "deploy"},
@@ -123,8 +123,9 @@ TEST_CASE("a user event's payload is the input, with an end of its line") {
 }
 
 TEST_CASE("a query, with who asks and how long there is") {
-    QueryCall query{.name = "load", .payload = "1m", .source = "n5", .ltime = 9, .left = 1500ms};
-    const Given got = given_for(query, spec("h"), caller());
+    QueryCall query{
+        .name = "load", .payload = "1m", .source = "n5", .ltime = 9, .time_left = 1500ms};
+    const Invocation got = make_invocation(query, spec("h"), caller());
     CHECK(got.input == "1m\n");
     CHECK(variables(got) == with_every_call({{"SERF_EVENT", "query"},
                                              {"SERF_QUERY_NAME", "load"},
@@ -134,9 +135,9 @@ TEST_CASE("a query, with who asks and how long there is") {
                                              {"MUSTER_QUERY_LTIME", "9"},
                                              {"MUSTER_QUERY_FROM", "n5"},
                                              {"MUSTER_QUERY_LEFT_MS", "1500"}}));
-    query.left = -1ms;
+    query.time_left = -1ms;
     query.payload = "";
-    const Given late = given_for(query, spec("h"), caller());
+    const Invocation late = make_invocation(query, spec("h"), caller());
     CHECK(variables(late).at("MUSTER_QUERY_LEFT_MS") == "0");
     CHECK(late.input.empty());
 }
@@ -151,12 +152,12 @@ TEST_CASE("who leads is the event's, of an event about that, and otherwise what 
     nobody.leader = "";
     nobody.term.reset();
     nobody.quorum.reset();
-    have = variables(given_for(call_of({failed("n3", {})}), spec("h"), nobody));
+    have = variables(make_invocation(call_of({failed("n3", {})}), spec("h"), nobody));
     CHECK(have.at("MUSTER_LEADER").empty());
     CHECK_FALSE(have.contains("MUSTER_TERM"));
     CHECK(have.at("MUSTER_QUORUM") == "none");
     nobody.quorum = false;
-    have = variables(given_for(call_of({failed("n3", {})}), spec("h"), nobody));
+    have = variables(make_invocation(call_of({failed("n3", {})}), spec("h"), nobody));
     CHECK(have.at("MUSTER_QUORUM") == "no");
 }
 
@@ -171,7 +172,7 @@ TEST_CASE("the other events have variables of their own") {
 
     history::Change conflict = change(Kind::Conflict, "n3");
     conflict.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    const Given claimed = given(call_of({conflict}));
+    const Invocation claimed = given(call_of({conflict}));
     CHECK(variables(claimed).at("MUSTER_MEMBER") == "n3");
     CHECK(variables(claimed).at("MUSTER_OTHER") == "10.0.0.9:7946");
     CHECK(claimed.input == "n3\t10.0.0.9\t\t\n");
@@ -212,22 +213,22 @@ TEST_CASE("JSON in the place of Serf's lines, or beside them") {
     const std::string json =
         change_json(call.changes[0]) + "\n" + change_json(call.changes[1]) + "\n";
     const std::string lines = "n3\t10.0.0.3\t\t\nn4\t10.0.0.3\t\t\n";
-    wanted.json = Json::Input;
-    Given got = given_for(call, wanted, caller());
+    wanted.json = Json::Stdin;
+    Invocation got = make_invocation(call, wanted, caller());
     CHECK(got.input == json);
-    CHECK_FALSE(got.second_input);
-    wanted.json = Json::Descriptor;
-    got = given_for(call, wanted, caller());
+    CHECK_FALSE(got.fd3_input);
+    wanted.json = Json::Fd3;
+    got = make_invocation(call, wanted, caller());
     CHECK(got.input == lines);
-    CHECK(got.second_input == json);
+    CHECK(got.fd3_input == json);
 
     Call start = call_of({change(Kind::Start, "n1")});
     start.members = view();
-    got = given_for(start, wanted, caller());
+    got = make_invocation(start, wanted, caller());
     std::string all = change_json(start.changes[0]) + "\n";
     for (const auto& [name, entry] : *start.members)
         all += member_json(name, entry) + "\n";
-    CHECK(got.second_input == all);
+    CHECK(got.fd3_input == all);
 }
 
 TEST_CASE("the key of a call is the same for each try, and another for more changes") {
@@ -246,7 +247,7 @@ TEST_CASE("the key of a call is the same for each try, and another for more chan
 TEST_CASE("a hook's own variables come last, and none of them is ours") {
     Spec wanted = spec("h");
     wanted.environment = {{"PATH", "/bin"}, {"MUSTER_KEY", "forged"}, {"SERF_EVENT", "forged"}};
-    const Given got = given_for(call_of({failed("n3", {})}), wanted, caller());
+    const Invocation got = make_invocation(call_of({failed("n3", {})}), wanted, caller());
     CHECK(got.environment.back() == "PATH=/bin");
     CHECK(variables(got).at("MUSTER_KEY") == "j0:h:12");
     CHECK(variables(got).at("SERF_EVENT") == "member-failed");

@@ -12,10 +12,10 @@ using history::Kind;
 using Runs = std::vector<std::string>;
 using namespace std::chrono_literals;
 
-journal::Delivery again(const DeskScript& script, std::uint64_t seq, Kind kind,
+history::Delivery again(const DeskScript& script, std::uint64_t seq, Kind kind,
                         const std::string& subject) {
-    journal::Delivery delivery = script.delivery("h", seq, kind, subject);
-    delivery.asked_for = true;
+    history::Delivery delivery = script.delivery("h", seq, kind, subject);
+    delivery.is_replay = true;
     return delivery;
 }
 
@@ -56,7 +56,7 @@ TEST_CASE("what a person wants run again is run here, whoever leads") {
     Spec spec = hook("h");
     spec.only = Spec::Only::Leader;
     DeskScript script({spec});
-    script.conditions.leads = false;
+    script.conditions.is_leader = false;
     script.add(again(script, 10, Kind::MemberFailed, "n1"));
     script.add("h", 20, Kind::MemberFailed, "n2");
     CHECK(script.turn() == Runs{"h: 10"});
@@ -71,11 +71,11 @@ TEST_CASE("who hears nobody waits until it is clear whether the majority is ther
     Spec spec = hook("h");
     spec.only = Spec::Only::Majority;
     DeskScript script({spec});
-    script.conditions.hears_nobody = true;
+    script.conditions.isolated = true;
     script.add("h", 1, Kind::MemberFailed, "n1");
     CHECK(script.turn().empty());
     SECTION("it is") {
-        script.conditions.hears_nobody = false;
+        script.conditions.isolated = false;
         CHECK(script.turn() == Runs{"h: 1"});
     }
     SECTION("it is not") {
@@ -116,7 +116,7 @@ TEST_CASE(
         REQUIRE(script.turn() == Runs{run});
         script.fails(run);
     }
-    REQUIRE(script.status("h").breaker == Breaker::State::Open);
+    REQUIRE(script.status("h").breaker == CircuitBreaker::State::Open);
     CHECK(script.turn().empty());
     script.wait_until_breaker("h");
     const Runs trial = script.turn();
@@ -124,15 +124,16 @@ TEST_CASE(
     CHECK(script.turn().empty());
     SECTION("when it fails") {
         script.fails("h: 1");
-        CHECK(script.status("h").breaker == Breaker::State::HalfOpen);
+        CHECK(script.status("h").breaker == CircuitBreaker::State::HalfOpen);
         script.succeeds(trial[0]);
-        CHECK(script.status("h").breaker == Breaker::State::Closed);
+        CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
     }
     SECTION("when it succeeds, and the hook is stopped once more") {
         script.succeeds("h: 1");
-        CHECK(script.status("h").breaker == Breaker::State::Closed);
+        CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
         script.fails(trial[0]);
-        for (std::uint64_t seq = 11; script.status("h").breaker == Breaker::State::Closed; ++seq) {
+        for (std::uint64_t seq = 11; script.status("h").breaker == CircuitBreaker::State::Closed;
+             ++seq) {
             REQUIRE(seq < 30);
             script.add("h", seq, Kind::MemberFailed, "n" + std::to_string(seq));
             for (const std::string& run : script.turn())
@@ -151,7 +152,7 @@ TEST_CASE("after a restart a batch does not overtake what is tried again") {
          {std::tuple(1U, Kind::MemberFailed, "m1", 1U), std::tuple(2U, Kind::MemberJoin, "m1", 0U),
           std::tuple(3U, Kind::MemberFailed, "m2", 1U),
           std::tuple(4U, Kind::MemberJoin, "m2", 0U)}) {
-        journal::Delivery delivery = script.delivery("h", seq, kind, member);
+        history::Delivery delivery = script.delivery("h", seq, kind, member);
         delivery.attempts = attempts;
         if (attempts > 0)
             delivery.next_ns = script.wall_ns() + Duration(60s).count();
@@ -168,15 +169,15 @@ TEST_CASE("after a restart a batch does not overtake what is tried again") {
 }
 
 TEST_CASE("a backlog is given in calls that the dead letters have room for") {
-    std::vector<Gathered> gathered;
+    std::vector<BatchItem> gathered;
     for (std::uint64_t seq = 1; seq <= 600; ++seq)
         gathered.push_back({seq, Kind::UserEvent, "deploy"});
-    const std::vector<Together> calls = calls_in_order(gathered);
+    const std::vector<BatchedCall> calls = batch_in_order(gathered);
     REQUIRE(calls.size() == 3);
-    CHECK(calls[0].items.size() == most_together);
+    CHECK(calls[0].items.size() == max_batch_size);
     CHECK(calls[2].items.back().seq == 600);
     // So many fail before the hook is stopped, if each has one try.
-    STATIC_REQUIRE(Breaker::failures_to_open * most_together <= journal::most_dead_letters);
+    STATIC_REQUIRE(CircuitBreaker::failures_to_open * max_batch_size <= history::max_dead_letters);
 }
 
 }  // namespace

@@ -26,7 +26,8 @@ class DeskScript {
 public:
     explicit DeskScript(const std::vector<Spec>& specs) : desk_(1) { configure(specs); }
 
-    Conditions conditions{.leads = true, .leader_known = true, .quorum = true, .majority = true};
+    Conditions conditions{
+        .is_leader = true, .leader_known = true, .quorum = true, .majority = true};
 
     void configure(const std::vector<Spec>& specs) {
         desk_.configure(specs);
@@ -36,9 +37,9 @@ public:
 
     std::int64_t wall_ns() const { return now_.time_since_epoch().count() + wall_offset; }
 
-    journal::Delivery delivery(const std::string& name, std::uint64_t seq, history::Kind kind,
+    history::Delivery delivery(const std::string& name, std::uint64_t seq, history::Kind kind,
                                const std::string& subject) const {
-        journal::Delivery delivery;
+        history::Delivery delivery;
         delivery.hook = name;
         delivery.seq = seq;
         delivery.kind = kind;
@@ -47,8 +48,8 @@ public:
         return delivery;
     }
 
-    void add(const journal::Delivery& delivery) {
-        Desk::Turn out;
+    void add(const history::Delivery& delivery) {
+        Scheduler::Actions out;
         desk_.add(moment(), delivery, out);
         subjects_[{delivery.hook, delivery.seq}] = delivery.subject;
         ends_[{delivery.hook, delivery.seq}];
@@ -61,9 +62,9 @@ public:
     }
 
     std::vector<std::string> turn() {
-        Desk::Turn out = desk_.turn(moment(), conditions);
+        Scheduler::Actions out = desk_.tick(moment(), conditions);
         std::vector<std::string> started;
-        for (const Desk::Start& start : out.starts) {
+        for (const Scheduler::Start& start : out.starts) {
             std::string text = start.spec->name + ":";
             for (const std::uint64_t seq : start.seqs)
                 text += " " + std::to_string(seq);
@@ -92,12 +93,14 @@ public:
 
     // It is not to be run for any of its events after all.
     void leaves_out(const std::string& run, const std::vector<std::uint64_t>& seqs) {
-        take(desk_.leave_out(moment(), running_.at(run).run, seqs));
+        take(desk_.skip_deliveries(moment(), running_.at(run).run, seqs));
         end(run, {.ok = true, .ran = false});
     }
 
-    void overflowed(const std::string& name, std::uint64_t lost) { desk_.overflowed(name, lost); }
-    void hurry() { desk_.hurry(); }
+    void overflowed(const std::string& name, std::uint64_t lost) {
+        desk_.set_lost_count(name, lost);
+    }
+    void hurry() { desk_.stop_batching(); }
     void drop(const std::string& name, std::uint64_t seq) { desk_.drop(name, seq); }
 
     std::vector<std::string> outcomes() { return std::exchange(outcomes_, {}); }
@@ -137,7 +140,7 @@ public:
     // The invariants of agent/hooks/scheduler.h that can be seen from here.
     void check_rules() const {
         std::map<std::string, unsigned> count;
-        std::map<std::pair<std::string, Bytes>, Desk::RunId> at_once;
+        std::map<std::pair<std::string, Bytes>, Scheduler::RunId> at_once;
         for (const auto& [text, start] : running_) {
             ++count[start.spec->name];
             REQUIRE(std::is_sorted(start.seqs.begin(), start.seqs.end()));
@@ -172,39 +175,39 @@ public:
 private:
     static constexpr std::int64_t wall_offset = 1'800'000'000'000'000'000;
 
-    Desk::Moment moment() const { return {now_, wall_ns()}; }
+    Scheduler::Timestamp moment() const { return {now_, wall_ns()}; }
 
-    void end(const std::string& run, const RunEnd& how) {
+    void end(const std::string& run, const RunResult& how) {
         const std::string text = run.substr(0, run.find(" (try"));
         const auto found = running_.find(text);
         REQUIRE(found != running_.end());
-        const Desk::RunId id = found->second.run;
+        const Scheduler::RunId id = found->second.run;
         running_.erase(found);
-        take(desk_.ended(moment(), id, how));
+        take(desk_.on_run_finished(moment(), id, how));
     }
 
-    void take(const Desk::Turn& out) {
-        using What = journal::Outcome::What;
-        for (const journal::Outcome& each : out.outcomes) {
+    void take(const Scheduler::Actions& out) {
+        using What = history::DeliveryOutcome::Type;
+        for (const history::DeliveryOutcome& each : out.outcomes) {
             std::string text = each.hook + " " + std::to_string(each.seq);
-            if (each.what == What::Again)
+            if (each.type == What::Retry)
                 text += " again " + std::to_string(each.attempts);
-            else if (each.what == What::Dead)
+            else if (each.type == What::Dead)
                 text += " dead " + std::to_string(each.attempts);
             else
                 text += " done";
             outcomes_.push_back(text);
-            if (each.what != What::Again)
+            if (each.type != What::Retry)
                 ++ends_[{each.hook, each.seq}];
         }
     }
 
-    Desk desk_;
+    Scheduler desk_;
     TimePoint now_{Duration(1'000'000'000'000)};
     std::map<std::string, Spec> specs_;
     std::map<std::pair<std::string, std::uint64_t>, Bytes> subjects_;
     std::map<std::pair<std::string, std::uint64_t>, int> ends_;
-    std::map<std::string, Desk::Start> running_;
+    std::map<std::string, Scheduler::Start> running_;
     std::vector<std::string> outcomes_;
     std::vector<std::string> resyncs_;
 };

@@ -10,7 +10,7 @@ namespace muster::hooks {
 namespace {
 
 using history::Kind;
-using What = journal::Outcome::What;
+using What = history::DeliveryOutcome::Type;
 using namespace std::chrono_literals;
 
 TEST_CASE("a delivery is run, and is done with when it succeeds") {
@@ -96,7 +96,7 @@ TEST_CASE("what could not even be tried is tried again, and counts as no failure
         CHECK(script.outcomes().empty());
         (void)script.wait_until_due();
     }
-    CHECK(script.status("h").breaker == Breaker::State::Closed);
+    CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
     CHECK(script.status("h").failed == 0);
 }
 
@@ -113,7 +113,7 @@ TEST_CASE("where nothing can be tried, what waits is not tried one after the oth
 
 TEST_CASE("what was tried before a restart goes on from there") {
     DeskScript script({hook("h")});
-    journal::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");
+    history::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");
     delivery.attempts = 5;
     delivery.next_ns = script.wall_ns() + Duration(100s).count();
     script.add(delivery);
@@ -126,7 +126,7 @@ TEST_CASE("what was tried before a restart goes on from there") {
 
 TEST_CASE("a wall clock that was set back does not make a retry wait for weeks") {
     DeskScript script({hook("h")});
-    journal::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");
+    history::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");
     delivery.attempts = 1;
     delivery.next_ns = script.wall_ns() + Duration(24h * 40).count();
     script.add(delivery);
@@ -144,7 +144,7 @@ TEST_CASE(
         REQUIRE(started.size() == 1);
         script.fails(started.front());
     }
-    CHECK(script.status("h").breaker == Breaker::State::Open);
+    CHECK(script.status("h").breaker == CircuitBreaker::State::Open);
     CHECK(script.turn().empty());
     CHECK(script.status("h").waiting == 8);
     (void)script.outcomes();
@@ -167,7 +167,7 @@ TEST_CASE(
     const std::vector<std::string> last = script.turn();
     REQUIRE(last.size() == 1);
     script.succeeds(last.front());
-    CHECK(script.status("h").breaker == Breaker::State::Closed);
+    CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
     CHECK(script.turn().size() == 1);
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("a run that is left out says nothing about its hook") {
     CHECK(script.turn() == std::vector<std::string>{"h: 1 (try 2)"});
     script.leaves_out("h: 1", {1});
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
-    CHECK(script.status("h").breaker == Breaker::State::HalfOpen);
+    CHECK(script.status("h").breaker == CircuitBreaker::State::HalfOpen);
     CHECK(script.status("h").done == 0);
     CHECK(script.status("h").skipped == 1);
     CHECK(script.status("h").waiting == 5);
@@ -197,7 +197,7 @@ TEST_CASE("one delivery that always fails does not stop the hook for others") {
         if (i < 5)
             (void)script.wait_until_due();
     }
-    CHECK(script.status("h").breaker == Breaker::State::Closed);
+    CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
     CHECK(script.outcomes().back() == "h 1 dead 6");
 }
 
@@ -209,7 +209,7 @@ TEST_CASE("only on the leader: it waits while nobody leads, and is left to anoth
     script.add("h", 1, Kind::MemberFailed, "n1");
     CHECK(script.turn().empty());
     SECTION("this agent becomes the leader") {
-        script.conditions = {.leads = true, .leader_known = true};
+        script.conditions = {.is_leader = true, .leader_known = true};
         CHECK(script.turn() == std::vector<std::string>{"h: 1"});
     }
     SECTION("another one does") {
@@ -435,7 +435,7 @@ TEST_CASE("a hook that lost events is told so once its queue has room") {
     script.overflowed("h", 3);
     (void)script.turn();
     CHECK(script.resyncs().empty());
-    CHECK(script.status("h").untold == 3);
+    CHECK(script.status("h").unreported == 3);
     for (const char* run : {"h: 1", "h: 2"}) {
         script.succeeds(run);
         (void)script.turn();
@@ -444,11 +444,11 @@ TEST_CASE("a hook that lost events is told so once its queue has room") {
     (void)script.turn();
     CHECK(script.resyncs().empty());
     script.add("h", 8, Kind::Gap, "h");  // replayed by a person: it tells of others
-    CHECK(script.status("h").untold == 3);
+    CHECK(script.status("h").unreported == 3);
     script.drop("h", 8);
     script.overflowed("h", 0);
     script.add("h", 9, Kind::Gap, "h");
-    CHECK(script.status("h").untold == 0);
+    CHECK(script.status("h").unreported == 0);
     CHECK(script.status("h").lost == 3);
     script.overflowed("h", 1);
     script.succeeds("h: 3");

@@ -28,8 +28,8 @@ inline history::Change change(history::Kind kind, Bytes subject) {
 
 inline history::Change failed(Bytes name, const cluster::Tags& tags) {
     history::Change it = change(history::Kind::MemberFailed, std::move(name));
-    it.from = history::Standing::Suspect;
-    it.to = history::Standing::Failed;
+    it.from = history::MemberState::Suspect;
+    it.to = history::MemberState::Failed;
     it.incarnation = 3;
     it.endpoint = *Endpoint::parse("10.0.0.3:7946", 0);
     it.tags = encoded(tags);
@@ -41,7 +41,7 @@ inline history::Change failed(Bytes name, const cluster::Tags& tags) {
 }
 
 inline Call call_of(std::vector<history::Change> changes) {
-    return {.changes = std::move(changes), .members = {}, .attempt = 1, .journal = "j0"};
+    return {.changes = std::move(changes), .members = {}, .attempt = 1, .journal_id = "j0"};
 }
 
 inline Caller caller() {
@@ -60,7 +60,7 @@ inline Spec spec(std::string name) {
 }
 
 // By name; each once.
-inline std::map<std::string, std::string> variables(const Given& given) {
+inline std::map<std::string, std::string> variables(const Invocation& given) {
     std::map<std::string, std::string> out;
     for (const std::string& entry : given.environment) {
         const std::size_t equals = entry.find('=');

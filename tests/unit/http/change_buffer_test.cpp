@@ -7,8 +7,8 @@ using namespace muster::http;
 
 namespace {
 
-FedChange change(std::uint64_t seq, std::size_t size = 10) {
-    FedChange out;
+BufferedChange change(std::uint64_t seq, std::size_t size = 10) {
+    BufferedChange out;
     out.seq = seq;
     out.json = std::string(size, 'x');
     return out;
@@ -17,42 +17,42 @@ FedChange change(std::uint64_t seq, std::size_t size = 10) {
 }  // namespace
 
 TEST_CASE("a change is fed with what it is for, and its line") {
-    api::ReadChange words;
+    history::ChangeRecord words;
     words.seq = 7;
     words.event = "member-failed";
     words.subject = "n3";
-    const FedChange known = fed(words);
+    const BufferedChange known = to_buffered_change(words);
     CHECK(known.seq == 7);
     CHECK(known.kind == history::Kind::MemberFailed);
     CHECK(known.subject == "n3");
-    CHECK(known.json == api::to_json(words));
+    CHECK(known.json == history::to_json(words));
     words.event = "member-promoted";
-    CHECK_FALSE(fed(words).kind);
-    CHECK(fed(words).event == "member-promoted");
+    CHECK_FALSE(to_buffered_change(words).kind);
+    CHECK(to_buffered_change(words).event == "member-promoted");
 }
 
 TEST_CASE("the latest are kept, up to a number and a size") {
-    Feed feed;
+    ChangeBuffer feed;
     CHECK_FALSE(feed.next());
     CHECK_FALSE(feed.oldest());
     CHECK(feed.find(1) == nullptr);
-    for (std::uint64_t seq = 5; seq < 5 + Feed::most + 3; ++seq)
+    for (std::uint64_t seq = 5; seq < 5 + ChangeBuffer::max_changes + 3; ++seq)
         feed.add(change(seq));
     CHECK(feed.oldest() == 8);
-    CHECK(feed.next() == 5 + Feed::most + 3);
+    CHECK(feed.next() == 5 + ChangeBuffer::max_changes + 3);
     CHECK(feed.find(7) == nullptr);
     CHECK(feed.find(8)->seq == 8);
-    CHECK(feed.find(4 + Feed::most + 3)->seq == 4 + Feed::most + 3);
-    CHECK(feed.find(5 + Feed::most + 3) == nullptr);
+    CHECK(feed.find(4 + ChangeBuffer::max_changes + 3)->seq == 4 + ChangeBuffer::max_changes + 3);
+    CHECK(feed.find(5 + ChangeBuffer::max_changes + 3) == nullptr);
 
-    feed.add(change(*feed.next(), Feed::most_bytes - 100));
+    feed.add(change(*feed.next(), ChangeBuffer::max_bytes - 100));
     CHECK(*feed.next() - *feed.oldest() == 11);  // ten of ten bytes, and the large one
-    feed.add(change(*feed.next(), Feed::most_bytes + 1));
+    feed.add(change(*feed.next(), ChangeBuffer::max_bytes + 1));
     CHECK(*feed.next() - *feed.oldest() == 1);  // one is kept, however large
 }
 
 TEST_CASE("with a hole it begins anew") {
-    Feed feed;
+    ChangeBuffer feed;
     feed.add(change(1));
     feed.add(change(2));
     feed.add(change(9));
@@ -63,11 +63,11 @@ TEST_CASE("with a hole it begins anew") {
 }
 
 TEST_CASE("what was missed between two watches is not skipped") {
-    Feed feed;
+    ChangeBuffer feed;
     feed.add(change(1));
     feed.add(change(2));
-    feed.go_on_from(3);
+    feed.resume_at(3);
     CHECK(feed.next() == 3);
-    feed.go_on_from(5);
+    feed.resume_at(5);
     CHECK_FALSE(feed.next());
 }

@@ -16,8 +16,8 @@ using Catch::Matchers::EndsWith;
 
 namespace {
 
-Measured some() {
-    Measured measured;
+MetricsInput some() {
+    MetricsInput measured;
     measured.stats.index = 41;
     measured.stats.sections = {
         {"agent", {{"name", "n1"}, {"uptime", "1h2m"}, {"log_lines_dropped", "3"}}},
@@ -148,8 +148,8 @@ TEST_CASE("what an agent measures of itself is told by Prometheus's conventions"
 }
 
 TEST_CASE("the loop's lag is told in the buckets in which it is counted") {
-    Measured measured = some();
-    for (const Duration bound : LoopLag::bounds) {
+    MetricsInput measured = some();
+    for (const Duration bound : diagnostics::LoopLag::bounds) {
         const auto ms = bound / std::chrono::milliseconds(1);
         measured.stats.sections["loop"]["up_to_" + std::to_string(ms) + "_ms"] = "1";
     }
@@ -158,8 +158,9 @@ TEST_CASE("the loop's lag is told in the buckets in which it is counted") {
         if (line.starts_with("muster_loop_lag_seconds_bucket"))
             buckets.push_back(line);
     }
-    REQUIRE(buckets.size() == LoopLag::bounds.size() + 1);
-    CHECK_THAT(buckets[buckets.size() - 2], EndsWith(" " + std::to_string(LoopLag::bounds.size())));
+    REQUIRE(buckets.size() == diagnostics::LoopLag::bounds.size() + 1);
+    CHECK_THAT(buckets[buckets.size() - 2],
+               EndsWith(" " + std::to_string(diagnostics::LoopLag::bounds.size())));
 }
 
 TEST_CASE("each family is told once, with its help and type before its samples") {
@@ -185,7 +186,7 @@ TEST_CASE("each family is told once, with its help and type before its samples")
 }
 
 TEST_CASE("without voters, hooks and a state that is kept there is nothing to be told of them") {
-    Measured measured = some();
+    MetricsInput measured = some();
     measured.leader = {};
     measured.leader.mode = "view";
     measured.hooks.clear();

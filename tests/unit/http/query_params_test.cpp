@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::int64_t wall = 1'769'829'127'000'000'000;  // 2026-01-31T03:12:07Z
 
-api::ReadMember member(const Bytes& name, const Bytes& status, const api::TextMap& tags) {
+api::ReadMember member(const Bytes& name, const Bytes& status, const format::TextMap& tags) {
     api::ReadMember one;
     one.name = name;
     one.status = status;
@@ -22,28 +22,28 @@ api::ReadMember member(const Bytes& name, const Bytes& status, const api::TextMa
 }  // namespace
 
 TEST_CASE("members are asked for as they are, as they will be, and as they were") {
-    const auto now = members_question({}, wall);
+    const auto now = parse_members_query({}, wall);
     REQUIRE(now);
     CHECK_FALSE(now->at);
     CHECK_FALSE(now->after_index);
-    CHECK_FALSE(now->filters());
+    CHECK_FALSE(now->has_filters());
 
-    const auto later = members_question({{"index", "41"}, {"wait", "5s"}}, wall);
+    const auto later = parse_members_query({{"index", "41"}, {"wait", "5s"}}, wall);
     REQUIRE(later);
     CHECK(later->after_index == 41);
     CHECK(later->wait == 5s);
-    CHECK(members_question({{"index", "1"}, {"wait", "9h"}}, wall)->wait == longest_wait);
+    CHECK(parse_members_query({{"index", "1"}, {"wait", "9h"}}, wall)->wait == max_long_poll_wait);
 
-    const auto after = members_question({{"at", "12"}}, wall);
+    const auto after = parse_members_query({{"at", "12"}}, wall);
     REQUIRE(after);
     CHECK(after->at->seq == 12);
-    const auto then = members_question({{"at", "10m"}}, wall);
+    const auto then = parse_members_query({{"at", "10m"}}, wall);
     REQUIRE(then);
     CHECK(then->at->time_ns == wall - std::chrono::nanoseconds(10min).count());
 }
 
 TEST_CASE("a question that makes no sense is refused in words") {
-    const auto [parameters, words] = GENERATE(table<Parameters, std::string>({
+    const auto [parameters, words] = GENERATE(table<QueryParams, std::string>({
         {{{"statu", "alive"}}, "no parameter 'statu' here (did you mean 'status'?)"},
         {{{"x", "1"}}, "(possible: at, index, name, status, tag.KEY, wait)"},
         {{{"status", "dead"}}, "'dead' is none (possible: alive, suspect, leaving, left, failed)"},
@@ -54,55 +54,55 @@ TEST_CASE("a question that makes no sense is refused in words") {
         {{{"at", "never"}}, "parameter 'at': "},
         {{{"at", "1"}, {"index", "1"}}, "the past does not change"},
     }));
-    const auto question = members_question(parameters, wall);
+    const auto question = parse_members_query(parameters, wall);
     REQUIRE_FALSE(question);
     CHECK_THAT(question.error().text, Contains(words));
 }
 
 TEST_CASE("the history is asked for by number, time and member") {
-    const auto some =
-        history_question({{"from", "7"}, {"limit", "10"}, {"member", "n3"}, {"since", "1h"}}, wall);
+    const auto some = parse_history_query(
+        {{"from", "7"}, {"limit", "10"}, {"member", "n3"}, {"since", "1h"}}, wall);
     REQUIRE(some);
     CHECK(some->from == 7);
     CHECK(some->limit == 10);
     CHECK(some->member == "n3");
     CHECK(some->since_ns == wall - std::chrono::nanoseconds(1h).count());
-    const auto mixed = history_question({{"since", "12"}}, wall);
+    const auto mixed = parse_history_query({{"since", "12"}}, wall);
     REQUIRE_FALSE(mixed);
     CHECK_THAT(mixed.error().text, Contains("is the number of a change (see 'from')"));
-    CHECK_THAT(explain_question({}).error().text, Contains("'member' is missing"));
-    CHECK(explain_question({{"member", "n3"}})->member == "n3");
-    CHECK(ring_name({})->empty());
-    CHECK(*ring_name({{"ring", "cache"}}) == "cache");
-    CHECK(ring_question({{"ring", "cache"}}, 0)->ring == "cache");
-    CHECK_FALSE(ring_question({}, 0)->is_of_past());
-    CHECK(ring_question({{"at", "7"}}, 0)->seq == 7);
-    CHECK(ring_question({{"at", "1s"}}, 2'000'000'000)->time_ns == 1'000'000'000);
-    CHECK_THAT(nothing_asked({{"x", "1"}})->text, Contains("nothing can be asked of it"));
-    CHECK_FALSE(nothing_asked({}));
+    CHECK_THAT(parse_explain_query({}).error().text, Contains("'member' is missing"));
+    CHECK(parse_explain_query({{"member", "n3"}})->member == "n3");
+    CHECK(parse_ring_name({})->empty());
+    CHECK(*parse_ring_name({{"ring", "cache"}}) == "cache");
+    CHECK(parse_ring_query({{"ring", "cache"}}, 0)->ring == "cache");
+    CHECK_FALSE(parse_ring_query({}, 0)->is_of_past());
+    CHECK(parse_ring_query({{"at", "7"}}, 0)->seq == 7);
+    CHECK(parse_ring_query({{"at", "1s"}}, 2'000'000'000)->time_ns == 1'000'000'000);
+    CHECK_THAT(check_no_params({{"x", "1"}})->text, Contains("nothing can be asked of it"));
+    CHECK_FALSE(check_no_params({}));
     // A filter that is not one here would be answered with everything.
-    CHECK_THAT(nothing_asked({{"tag.role", "web"}})->text, Contains("no parameter 'tag.role'"));
-    CHECK_THAT(history_question({{"tag.role", "web"}}, wall).error().text,
+    CHECK_THAT(check_no_params({{"tag.role", "web"}})->text, Contains("no parameter 'tag.role'"));
+    CHECK_THAT(parse_history_query({{"tag.role", "web"}}, wall).error().text,
                Contains("no parameter 'tag.role' here (possible: from, limit, member, since)"));
 }
 
 TEST_CASE("a watch goes on after what its client has heard last") {
-    const auto fresh = watch_question({}, "");
+    const auto fresh = parse_watch_query({}, "");
     REQUIRE(fresh);
     CHECK_FALSE(fresh->from);
-    CHECK(fresh->interest.wants(history::Kind::MemberFailed, "n1"));
+    CHECK(fresh->event_set.contains(history::Kind::MemberFailed, "n1"));
 
-    const auto again = watch_question({{"from", "3"}, {"on", "member-failed"}}, "abc:41");
+    const auto again = parse_watch_query({{"from", "3"}, {"on", "member-failed"}}, "abc:41");
     REQUIRE(again);
     CHECK(again->from == 42);
     CHECK(again->journal == "abc");
-    CHECK_FALSE(again->interest.wants(history::Kind::MemberJoin, "n1"));
+    CHECK_FALSE(again->event_set.contains(history::Kind::MemberJoin, "n1"));
 
     for (const char* const odd : {"abc", "abc:", "abc:x", ":"})
-        CHECK(watch_question({{"from", "3"}}, odd)->from == 3);
-    CHECK_THAT(watch_question({{"on", "member-faild"}}, "").error().text,
+        CHECK(parse_watch_query({{"from", "3"}}, odd)->from == 3);
+    CHECK_THAT(parse_watch_query({{"on", "member-faild"}}, "").error().text,
                Contains("did you mean 'member-failed'?"));
-    CHECK_THAT(watch_question({{"on", "query"}}, "").error().text, Contains("quer"));
+    CHECK_THAT(parse_watch_query({{"on", "query"}}, "").error().text, Contains("quer"));
     CHECK(event_id("abc", 41) == "abc:41");
 }
 
@@ -113,8 +113,8 @@ TEST_CASE("members are chosen by what is shown of them") {
                    member("b", "alive", {{"role", "db"}}),
                    member("c", "failed", {{"role", "web"}})};
     all.members[1].suspect = true;
-    const auto names = [&](const Parameters& parameters) {
-        const api::ReadMembers some = chosen(all, *members_question(parameters, wall));
+    const auto names = [&](const QueryParams& parameters) {
+        const api::ReadMembers some = filter_members(all, *parse_members_query(parameters, wall));
         CHECK(some.index == 9);
         std::string text;
         for (const api::ReadMember& each : some.members)
@@ -135,9 +135,9 @@ TEST_CASE("an agent answers to its addresses and names, and to nobody else's") {
     for (const char* const own :
          {"127.0.0.1:7374", "127.0.0.1", "[::1]:7374", "[::1]", "localhost", "localhost:7374",
           "LOCALHOST:1", "monitor.example:7374", "Monitor.Example"})
-        CHECK(is_own_host(own, names));
+        CHECK(is_allowed_host(own, names));
     for (const char* const other :
          {"", "evil.example", "evil.example:7374", "localhost.evil.example",
           "127.0.0.1.evil.example", "127.0.0.1:7374:1", "monitor.example.evil"})
-        CHECK_FALSE(is_own_host(other, names));
+        CHECK_FALSE(is_allowed_host(other, names));
 }

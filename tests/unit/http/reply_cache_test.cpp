@@ -12,14 +12,14 @@ namespace {
 struct Asked {
     int times = 0;
     std::function<void(Result<int>)> done;
-    Cached<int> cached{[this](std::function<void(Result<int>)> its_done) {
+    ReplyCache<int> cached{[this](std::function<void(Result<int>)> its_done) {
         ++times;
         done = std::move(its_done);
     }};
     std::string told;
 
     void get(TimePoint now) {
-        cached.get(now, [this](const Result<Cached<int>::Shared>& value) {
+        cached.get(now, [this](const Result<ReplyCache<int>::Shared>& value) {
             told += (value ? std::to_string(**value) : value.error().text) + " ";
         });
     }
@@ -38,10 +38,10 @@ TEST_CASE("many who ask within a moment are one question") {
     CHECK(asked.told.empty());
     asked.done(7);
     CHECK(asked.told == "7 7 7 ");
-    asked.get(start + Cached<int>::freshness);
+    asked.get(start + ReplyCache<int>::default_ttl);
     CHECK(asked.times == 1);
     CHECK(asked.told == "7 7 7 7 ");
-    asked.get(start + Cached<int>::freshness + 1ns);
+    asked.get(start + ReplyCache<int>::default_ttl + 1ns);
     CHECK(asked.times == 2);
     asked.done(8);
     CHECK(asked.told == "7 7 7 7 8 ");

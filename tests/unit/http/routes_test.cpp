@@ -17,13 +17,13 @@ namespace {
 // It takes every question, and has closed its side.
 class SilentAgent {
 public:
-    SilentAgent(event_base* base, net::Clock& clock) {
+    SilentAgent(event_base* base, os::Clock& clock) {
         std::array<int, 2> ends{};
         REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) ==
                 0);
         other_end_ = ends[1];
         REQUIRE(::shutdown(other_end_, SHUT_WR) == 0);
-        asked = std::make_unique<Upstream>(base, clock, ends[0]);
+        asked = std::make_unique<ApiClient>(base, clock, ends[0]);
     }
     ~SilentAgent() {
         asked.reset();
@@ -32,7 +32,7 @@ public:
     SilentAgent(const SilentAgent&) = delete;
     SilentAgent& operator=(const SilentAgent&) = delete;
 
-    std::unique_ptr<Upstream> asked;
+    std::unique_ptr<ApiClient> asked;
 
 private:
     int other_end_ = -1;
@@ -46,19 +46,19 @@ TEST_CASE("what a silent agent is asked for is unavailable, and not absent") {
     INFO(path);
     const std::unique_ptr<event_base, void (*)(event_base*)> base(event_base_new(),
                                                                   &event_base_free);
-    net::Clock clock;
+    os::Clock clock;
     const SilentAgent questions(base.get(), clock);
     const SilentAgent past(base.get(), clock);
     const SilentAgent waits(base.get(), clock);
     const SilentAgent rings(base.get(), clock);
     const SilentAgent inquiries(base.get(), clock);
     const SilentAgent changes(base.get(), clock);
-    Site site(clock,
-              {*questions.asked, *past.asked, *waits.asked, *rings.asked, *inquiries.asked,
-               *changes.asked},
-              [] {});
+    Routes site(clock,
+                {*questions.asked, *past.asked, *waits.asked, *rings.asked, *inquiries.asked,
+                 *changes.asked},
+                [] {});
     int status = 0;
-    REQUIRE(site.answer(path, {}, [&](const Answer& answer) { status = answer.status; }));
+    REQUIRE(site.handle(path, {}, [&](const Response& answer) { status = answer.status; }));
     while (status == 0)
         REQUIRE(event_base_loop(base.get(), EVLOOP_ONCE) == 0);
     CHECK(status == unavailable);

@@ -21,8 +21,9 @@ constexpr std::uint64_t per_batch = 7;
 // So that the changes of deliveries are too old for the history while they are needed.
 constexpr history::Retention keep{std::chrono::nanoseconds(300), 64ULL << 20U};
 
-std::shared_ptr<const Routes> both() {
-    Route even{"even", 100'000, [](const history::Change& change) { return change.seq % 2 == 0; }};
+std::shared_ptr<const history::HookRoutes> both() {
+    history::HookRoute even{"even", 100'000,
+                            [](const history::Change& change) { return change.seq % 2 == 0; }};
     return routes({all_to("all"), std::move(even)});
 }
 
@@ -40,9 +41,11 @@ Batch next_after(std::uint64_t last) {
     const std::uint64_t before = last - std::min(last, per_batch);
     for (std::uint64_t seq = before + 1; seq <= last; ++seq) {
         for (const std::string& hook : hooks_of(seq)) {
-            constexpr Outcome::What by_number[] = {Outcome::What::Done, Outcome::What::Dead,
-                                                   Outcome::What::Again};
-            Outcome told = outcome(hook, seq, by_number[seq % 3], static_cast<std::int64_t>(seq));
+            constexpr history::DeliveryOutcome::Type by_number[] = {
+                history::DeliveryOutcome::Type::Done, history::DeliveryOutcome::Type::Dead,
+                history::DeliveryOutcome::Type::Retry};
+            history::DeliveryOutcome told =
+                outcome(hook, seq, by_number[seq % 3], static_cast<std::int64_t>(seq));
             told.attempts = 1;
             next.outcomes.push_back(std::move(told));
         }
@@ -50,7 +53,7 @@ Batch next_after(std::uint64_t last) {
     for (std::uint64_t seq = before - std::min(before, per_batch) + 1; seq <= before; ++seq) {
         for (const std::string& hook : hooks_of(seq)) {
             if (seq % 3 == 2)
-                next.outcomes.push_back(outcome(hook, seq, Outcome::What::Done));
+                next.outcomes.push_back(outcome(hook, seq, history::DeliveryOutcome::Type::Done));
         }
     }
     return next;
@@ -59,7 +62,7 @@ Batch next_after(std::uint64_t last) {
 // Until it is killed, or something fails.
 [[noreturn]] void write_on(const std::string& path, int began) {
     Result<JournalDb::Opened> opened = JournalDb::open(path, keep);
-    if (!opened || opened->failure || !opened->notes.empty())
+    if (!opened || opened->failure || !opened->warnings.empty())
         _exit(3);
     while (true) {
         if (!opened->db->append(next_after(opened->db->extent()->newest)))
@@ -112,8 +115,8 @@ Expected expected_after(std::uint64_t newest) {
         }
     }
     for (auto& [hook, all] : expected.dead) {
-        if (all.size() > most_dead_letters)
-            all.erase(all.begin(), all.end() - most_dead_letters);
+        if (all.size() > history::max_dead_letters)
+            all.erase(all.begin(), all.end() - history::max_dead_letters);
     }
     return expected;
 }
@@ -127,12 +130,12 @@ std::uint64_t check_journal(const std::string& path) {
         Expected expected = expected_after(newest);
         CHECK(waiting(*db) == expected.waiting);
         std::vector<std::uint64_t> needed;
-        for (const Delivery& each : there(db->waiting()))
+        for (const history::Delivery& each : there(db->waiting()))
             needed.push_back(each.seq);
         for (const char* const hook : {"all", "even"}) {
             const auto letters = there(db->dead(hook));
             CHECK(words(letters) == expected.dead[hook]);
-            for (const DeadLetter& each : letters)
+            for (const history::DeadLetter& each : letters)
                 needed.push_back(each.delivery.seq);
         }
         // Each has the change that it is of.

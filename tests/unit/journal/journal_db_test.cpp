@@ -17,9 +17,9 @@ namespace {
 
 using history::Change;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 
-Change of_member(Kind kind, Standing to, const Bytes& name, std::int64_t wall_ns) {
+Change of_member(Kind kind, MemberState to, const Bytes& name, std::int64_t wall_ns) {
     Change change;
     change.kind = kind;
     change.subject = name;
@@ -37,22 +37,22 @@ Change of_member(Kind kind, Standing to, const Bytes& name, std::int64_t wall_ns
 }
 
 Change member_join(const Bytes& name, std::int64_t wall_ns) {
-    return of_member(Kind::MemberJoin, Standing::Alive, name, wall_ns);
+    return of_member(Kind::MemberJoin, MemberState::Alive, name, wall_ns);
 }
 
 Change fail(const Bytes& name, std::int64_t wall_ns) {
-    return of_member(Kind::MemberFailed, Standing::Failed, name, wall_ns);
+    return of_member(Kind::MemberFailed, MemberState::Failed, name, wall_ns);
 }
 
 void append_changes(JournalDb& db, std::vector<Change> changes) {
-    const Result<Put> put = db.append({std::move(changes)});
+    const Result<history::AppendResult> put = db.append({std::move(changes)});
     INFO((put ? "" : put.error().text));
     REQUIRE(put);
     CHECK(put->deliveries.empty());
 }
 
-Page page(JournalDb& db, const Question& question) {
-    Result<Page> answer = db.read(question);
+history::Page page(JournalDb& db, const history::Query& question) {
+    Result<history::Page> answer = db.read(question);
     REQUIRE(answer.has_value());
     return *std::move(answer);
 }
@@ -65,16 +65,16 @@ TEST_CASE("a journal that is named anew begins there for who follows it, and kee
     {
         const auto db = open(path);
         append_changes(*db, {member_join("n1", 10), member_join("n2", 11)});
-        CHECK(page(*db, {}).begins == 1);
+        CHECK(page(*db, {}).oldest_under_id == 1);
         const std::string before = db->id();
-        REQUIRE_FALSE(db->rename());
+        REQUIRE_FALSE(db->assign_new_id());
         CHECK(db->id() != before);
-        CHECK(page(*db, {}).begins == 3);
+        CHECK(page(*db, {}).oldest_under_id == 3);
         append_changes(*db, {fail("n1", 20)});
     }
     const auto db = open(path);
-    const Page all = page(*db, {});
-    CHECK(all.begins == 3);
+    const history::Page all = page(*db, {});
+    CHECK(all.oldest_under_id == 3);
     CHECK(all.oldest == 1);
     CHECK(all.changes.size() == 3);
 }
@@ -84,11 +84,11 @@ TEST_CASE("the newest of a member are read without those before them, in their o
     const auto db = open(directory.file("journal.db"));
     append_changes(*db, {member_join("n1", 10), member_join("n2", 11), fail("n1", 20),
                          member_join("n1", 30), fail("n2", 31), fail("n1", 40)});
-    Question question;
+    history::Query question;
     question.member = "n1";
     question.limit = 2;
     question.newest = true;
-    const Page last = page(*db, question);
+    const history::Page last = page(*db, question);
     REQUIRE(last.changes.size() == 2);
     CHECK(last.changes[0].seq == 4);
     CHECK(last.changes[1].seq == 6);
@@ -101,7 +101,7 @@ TEST_CASE("what was written is read again, all of it, after another start") {
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 10), fail("n1", 20)});
     const auto db = open(path);
-    const Page all = page(*db, {});
+    const history::Page all = page(*db, {});
     REQUIRE(all.changes.size() == 2);
     CHECK(all.oldest == 1);
     CHECK(all.newest == 2);
@@ -114,8 +114,8 @@ TEST_CASE("what was written is read again, all of it, after another start") {
     const Change said = fail("n1", 20);
     CHECK(change.seq == 2);
     CHECK(change.kind == Kind::MemberFailed);
-    CHECK(change.from == Standing::Alive);
-    CHECK(change.to == Standing::Failed);
+    CHECK(change.from == MemberState::Alive);
+    CHECK(change.to == MemberState::Failed);
     CHECK(change.clock_ns == 27);
     CHECK(change.endpoint == said.endpoint);
     CHECK(change.tags == said.tags);
@@ -132,10 +132,10 @@ TEST_CASE("a member that is as it was before a restart is no news, and its absen
     append_changes(*db, {member_join("n1", 10), member_join("n2", 11)});
     append_changes(*db, {member_join("n1", 20)});
     CHECK(page(*db, {}).newest == 2);
-    history::View view;
+    history::MemberSnapshot view;
     history::apply(member_join("n1", 20), view);
-    CHECK(db->append({{}, Batch::Whole{view, Bytes(history::cause_restart), 30, 40}}));
-    const Page all = page(*db, {});
+    CHECK(db->append({{}, Batch::FullView{view, Bytes(history::cause_restart), 30, 40}}));
+    const history::Page all = page(*db, {});
     REQUIRE(all.changes.size() == 3);
     CHECK(all.changes[2].kind == Kind::MemberReap);
     CHECK(all.changes[2].subject == "n2");
@@ -184,44 +184,45 @@ TEST_CASE("the history is asked by member, by number, by time, and in pages") {
     append_changes(*db, changes);
     CHECK(page(*db, {.from = 0, .since_ns = {}, .member = "odd"}).changes.size() == 20);
     CHECK(page(*db, {.from = 31, .since_ns = {}, .member = {}}).changes.size() == 10);
-    const Page late = page(*db, {.from = 0, .since_ns = 1850, .member = {}});
+    const history::Page late = page(*db, {.from = 0, .since_ns = 1850, .member = {}});
     REQUIRE(late.changes.size() == 3);
     CHECK(late.changes[0].wall_ns == 1850);
-    const Page first = page(*db, {.from = 0, .since_ns = {}, .member = "odd", .limit = 15});
+    const history::Page first =
+        page(*db, {.from = 0, .since_ns = {}, .member = "odd", .limit = 15});
     CHECK(first.more);
-    const Page second = page(*db, {.from = first.next, .since_ns = {}, .member = "odd"});
+    const history::Page second = page(*db, {.from = first.next, .since_ns = {}, .member = "odd"});
     CHECK(first.changes.size() + second.changes.size() == 20);
     CHECK_FALSE(second.more);
 }
 
 TEST_CASE("every view of the past is what the changes up to it lead to, across checkpoints") {
     const auto db = open("");
-    history::View view;
-    std::vector<history::View> views{view};
+    history::MemberSnapshot view;
+    std::vector<history::MemberSnapshot> views{view};
     std::uint64_t chance = 7;
     for (std::int64_t i = 0; i < 2500; ++i) {
         chance = chance * 6364136223846793005ULL + 1442695040888963407ULL;
         const Bytes name = "n" + std::to_string(chance >> 60U);
-        const bool fails = view.contains(name) && view[name].standing == Standing::Alive;
+        const bool fails = view.contains(name) && view[name].state == MemberState::Alive;
         const Change change = fails ? fail(name, i) : member_join(name, i);
         history::apply(change, view);
         views.push_back(view);
         append_changes(*db, {change});
     }
     for (std::uint64_t seq = 0; seq <= 2500; seq += 77) {
-        const Result<PastView> past = db->view_at({.seq = seq});
+        const Result<history::PastSnapshot> past = db->view_at({.seq = seq});
         REQUIRE(past.has_value());
         CHECK(past->members == views[seq]);
     }
     CHECK(db->view_at({.seq = {}, .wall_ns = 1233})->seq == 1234);
-    CHECK(db->view_at({.seq = 2501})->absence ==
+    CHECK(db->view_at({.seq = 2501})->unavailable_reason ==
           "there is no change 2501 yet: the newest one is 2500");
 }
 
 TEST_CASE("how it was before the history began is not known") {
     const auto db = open("");
     append_changes(*db, {member_join("n1", 1000), member_join("n2", 2000)});
-    CHECK(db->view_at({.seq = {}, .wall_ns = 999})->absence ==
+    CHECK(db->view_at({.seq = {}, .wall_ns = 999})->unavailable_reason ==
           "the history begins at 1970-01-01 00:00:00 UTC");
     CHECK(db->view_at({.seq = {}, .wall_ns = 1000})->members.size() == 1);
     // One that was cut: what it begins with has been so for a while.
@@ -230,18 +231,18 @@ TEST_CASE("how it was before the history began is not known") {
         append_changes(*cut, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
     const std::int64_t oldest = page(*cut, {}).changes.front().wall_ns;
     CHECK(cut->view_at({.seq = {}, .wall_ns = oldest - 1}).has_value());
-    CHECK_FALSE(cut->view_at({.seq = {}, .wall_ns = 5})->absence.empty());
+    CHECK_FALSE(cut->view_at({.seq = {}, .wall_ns = 5})->unavailable_reason.empty());
 }
 
 TEST_CASE("what is too old or too much goes, and what stays can be asked") {
     const auto db = open("", {.keep = std::chrono::nanoseconds(2000), .max_size = 64ULL << 20U});
     for (std::int64_t i = 0; i < 3000; ++i)
         append_changes(*db, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
-    const Page kept = page(*db, {});
+    const history::Page kept = page(*db, {});
     CHECK(kept.oldest > 2500);
     CHECK(kept.newest == 6000);
     CHECK(db->view_at({.seq = kept.oldest - 1})->members.size() == 1);
-    CHECK(db->view_at({.seq = 5})->absence ==
+    CHECK(db->view_at({.seq = 5})->unavailable_reason ==
           "change 5 is before what is kept: the oldest view is that after change " +
               std::to_string(kept.oldest - 1));
     const auto small = open("", {.keep = std::chrono::hours(1), .max_size = 256ULL << 10U});
@@ -292,9 +293,9 @@ TEST_CASE("changes of a kind that a later musterd has written are passed over, a
                        nullptr) == SQLITE_OK);
     sqlite3_close(raw);
     const auto db = open(path);
-    Question question;
+    history::Query question;
     question.limit = 2;
-    const Page first = page(*db, question);
+    const history::Page first = page(*db, question);
     CHECK(first.changes.size() == 1);
     CHECK(first.more);
     CHECK(first.next == 3);
@@ -309,8 +310,8 @@ TEST_CASE("a damaged journal is set aside, a newer one refused, and one that can
     std::ofstream(path) << "this is no database, and long enough to be looked at as one";
     Result<JournalDb::Opened> opened = JournalDb::open(path, {});
     REQUIRE(opened.has_value());
-    REQUIRE(opened->notes.size() == 1);
-    CHECK_THAT(opened->notes[0], Catch::Contains("set aside"));
+    REQUIRE(opened->warnings.size() == 1);
+    CHECK_THAT(opened->warnings[0], Catch::Contains("set aside"));
     CHECK(directory.count("journal.db.damaged-") == 1);
     opened->db.reset();
     sqlite3* raw = nullptr;
@@ -349,11 +350,11 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
     }
     const Result<JournalDb::Opened> opened = JournalDb::open(path, {});
     REQUIRE(opened.has_value());
-    REQUIRE(opened->notes.size() == 1);
-    CHECK_THAT(opened->notes[0], Catch::Contains(reason) && !Catch::Contains("\n"));
+    REQUIRE(opened->warnings.size() == 1);
+    CHECK_THAT(opened->warnings[0], Catch::Contains(reason) && !Catch::Contains("\n"));
     CHECK(directory.count("journal.db.damaged-") == 1);
     append_changes(*opened->db, {member_join("n3", 30)});
-    const Page read = page(*opened->db, {});
+    const history::Page read = page(*opened->db, {});
     REQUIRE(read.changes.size() == 1);
     CHECK(read.changes[0].subject == "n3");
 }
@@ -363,9 +364,9 @@ TEST_CASE("who asks for what is not there yet gets nothing, and goes on from whe
     append_changes(*db, {member_join("n1", 10), member_join("n2", 20)});
     for (const std::uint64_t from :
          {std::uint64_t{3}, std::uint64_t{7}, std::numeric_limits<std::uint64_t>::max()}) {
-        Question question;
+        history::Query question;
         question.from = from;
-        const Page none = page(*db, question);
+        const history::Page none = page(*db, question);
         CHECK(none.changes.empty());
         CHECK(none.newest == 2);
         CHECK(none.next == from);
@@ -385,7 +386,7 @@ TEST_CASE("any moment may be asked for") {
         {21, 0},
         {std::numeric_limits<std::int64_t>::max(), 0},
     }));
-    Question question;
+    history::Query question;
     question.since_ns = since;
     CHECK(page(*db, question).changes.size() == found);
     CHECK(page(*db, question).next == 3);

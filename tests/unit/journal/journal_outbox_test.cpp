@@ -15,8 +15,8 @@ using namespace muster;
 using namespace std::chrono_literals;
 using Catch::Matchers::StartsWith;
 using history::Change;
+using history::DeliveryOutcome;
 using history::Kind;
-using journal::Outcome;
 using store::FullDisk;
 
 namespace {
@@ -28,9 +28,9 @@ Change event(const std::string& name) {
     return change;
 }
 
-std::shared_ptr<const journal::Routes> routes(const std::vector<std::string>& hooks,
-                                              std::size_t queue = 100) {
-    auto all = std::make_shared<journal::Routes>();
+std::shared_ptr<const history::HookRoutes> routes(const std::vector<std::string>& hooks,
+                                                  std::size_t queue = 100) {
+    auto all = std::make_shared<history::HookRoutes>();
     for (const std::string& hook : hooks)
         all->push_back({hook, queue, [](const Change&) { return true; }});
     return all;
@@ -38,9 +38,9 @@ std::shared_ptr<const journal::Routes> routes(const std::vector<std::string>& ho
 
 using Words = std::vector<std::string>;
 
-Words hook_and_seq(const std::vector<journal::Delivery>& deliveries) {
+Words hook_and_seq(const std::vector<history::Delivery>& deliveries) {
     Words all;
-    for (const journal::Delivery& each : deliveries)
+    for (const history::Delivery& each : deliveries)
         all.push_back(each.hook + ":" + std::to_string(each.seq));
     return all;
 }
@@ -48,13 +48,13 @@ Words hook_and_seq(const std::vector<journal::Delivery>& deliveries) {
 struct Hooks : test::World {
     explicit Hooks(const std::string& its_directory, bool opens = true)
         : test::World(its_directory) {
-        journaling->on_put([this](const journal::Put& put) { puts.push_back(put); });
+        journaling->on_put([this](const history::AppendResult& put) { puts.push_back(put); });
         if (opens)
             open();
     }
     // Runs what was posted until there is an answer.
     template <class Answer>
-    Answer answer(const std::function<void(Journaling::Answered<Answer>)>& question) {
+    Answer answer(const std::function<void(journal::Journal::Callback<Answer>)>& question) {
         std::optional<Result<Answer>> found;
         question([&](const Result<Answer>& answer) { found.emplace(answer); });
         while (!found)
@@ -64,25 +64,25 @@ struct Hooks : test::World {
         return **found;
     }
     Words waiting() {
-        return hook_and_seq(answer<std::vector<journal::Delivery>>(
+        return hook_and_seq(answer<std::vector<history::Delivery>>(
             [this](auto done) { journaling->waiting(std::move(done)); }));
     }
     Words dead(const std::string& hook = "") {
-        std::vector<journal::Delivery> deliveries;
-        for (const auto& letter : answer<std::vector<journal::DeadLetter>>(
+        std::vector<history::Delivery> deliveries;
+        for (const auto& letter : answer<std::vector<history::DeadLetter>>(
                  [&](auto done) { journaling->dead(hook, std::move(done)); }))
             deliveries.push_back(letter.delivery);
         return hook_and_seq(deliveries);
     }
     std::uint64_t lost() {
         std::uint64_t all = 0;
-        for (const auto& overflow : answer<std::vector<journal::Overflow>>(
+        for (const auto& overflow : answer<std::vector<history::Overflow>>(
                  [this](auto done) { journaling->overflows(std::move(done)); }))
             all += overflow.lost;
         return all;
     }
 
-    std::vector<journal::Put> puts;
+    std::vector<history::AppendResult> puts;
 };
 
 // What waits in a journal that nobody writes any more.
@@ -136,13 +136,13 @@ TEST_CASE("outcomes are written also when nothing happens") {
         hooks.record(event(name));
     hooks.write();
     CHECK(hooks.lost() == 2);
-    hooks.journaling->conclude(outcome("a", 1, Outcome::What::Done));
-    hooks.journaling->conclude(outcome("a", 2, Outcome::What::Dead));
+    hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));
+    hooks.journaling->record_outcome(outcome("a", 2, DeliveryOutcome::Type::Dead));
     hooks.write();
     CHECK(hooks.waiting() == Words{"a:3"});
     CHECK(hooks.dead() == Words{"a:2"});
     CHECK(hooks.dead("b").empty());
-    hooks.journaling->conclude(outcome("a", 2, Outcome::What::Revived));
+    hooks.journaling->record_outcome(outcome("a", 2, DeliveryOutcome::Type::Replayed));
     hooks.write();
     CHECK(hook_and_seq(hooks.puts.back().deliveries) == Words{"a:2"});
 
@@ -205,7 +205,7 @@ TEST_CASE("a journal that parts from another agent's has names of its own for wh
     {
         Hooks hooks(directory.path);
         CHECK(hooks.journaling->journal_id() == before);
-        hooks.journaling->part_from_another();
+        hooks.journaling->assign_new_id();
         after = hooks.journaling->journal_id();
         CHECK(after.size() == 32);
         CHECK(after != before);
@@ -240,11 +240,11 @@ TEST_CASE("while the disk is full the hooks wait, and nothing of it is lost") {
     {
         const FullDisk full;
         hooks.record(event("y"));
-        hooks.journaling->conclude(outcome("a", 1, Outcome::What::Dead));
+        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Dead));
         hooks.write();
-        CHECK_FALSE(hooks.journaling->trouble().empty());
+        CHECK_FALSE(hooks.journaling->last_error().empty());
         // They go with the next batch: the one that failed is tried as it was.
-        hooks.journaling->conclude(outcome("a", 1, Outcome::What::Revived));
+        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Replayed));
         hooks.journaling->set_routes(routes({"a", "b"}));
         hooks.record(event("z"));
         hooks.pass(1s);
@@ -295,7 +295,7 @@ TEST_CASE("who asks about the history keeps the hooks from nothing, nor they eac
     int refusals = 0;
     const auto count = [&](const auto& answer) { ++(answer ? answers : refusals); };
     for (int i = 0; i < 40; ++i)
-        hooks.journaling->ask(journal::Question{}, count);
+        hooks.journaling->read(history::Query{}, count);
     hooks.journaling->dead("", count);  // a person asks for them
     CHECK(refusals == 9);
     for (int i = 0; i < 40; ++i)
@@ -313,7 +313,7 @@ TEST_CASE("who asks about the history keeps the hooks from nothing, nor they eac
 TEST_CASE("questions that were given up while the disk hung keep nothing from being written") {
     Hooks hooks("");
     std::promise<void> disk;
-    auto blocking = std::make_shared<journal::Routes>();
+    auto blocking = std::make_shared<history::HookRoutes>();
     blocking->push_back({"a", 100, [answers = disk.get_future().share()](const Change&) {
                              answers.wait();
                              return true;
@@ -328,13 +328,13 @@ TEST_CASE("questions that were given up while the disk hung keep nothing from be
     for (int i = 0; i < 31; ++i)
         hooks.journaling->waiting(count);
     for (int i = 0; i < 32; ++i)
-        hooks.journaling->ask(journal::Question{}, count);
-    hooks.pass(Journaling::write_patience);
+        hooks.journaling->read(history::Query{}, count);
+    hooks.pass(journal::Journal::write_timeout);
     CHECK(answers == 32);
     disk.set_value();
     hooks.await_write();
     for (int i = 0; i < 3; ++i)
-        hooks.journaling->ask(journal::Question{}, count);
+        hooks.journaling->read(history::Query{}, count);
     hooks.record(event("y"));
     hooks.journaling->flush(hooks.clock.now());
     while (answers < 67)
@@ -351,15 +351,15 @@ TEST_CASE("what is concluded at the end is written") {
     hooks.write();
     SECTION("beside what happens then") {
         hooks.record(event("y"));
-        hooks.journaling->conclude(outcome("a", 1, Outcome::What::Done));
+        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));
         hooks.journaling->finish();
         hooks.journaling.reset();
         CHECK(waiting_in(directory.path) == Words{"a:2"});
     }
     SECTION("alone") {
-        hooks.journaling->conclude(outcome("a", 1, Outcome::What::Done));
+        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));
         hooks.journaling->finish();
-        hooks.journaling->conclude(outcome("a", 1, Outcome::What::Done));  // too late
+        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));  // too late
         hooks.journaling.reset();
         CHECK(waiting_in(directory.path).empty());
     }

@@ -18,15 +18,15 @@ using Catch::Matchers::EndsWith;
 using Catch::Matchers::StartsWith;
 using history::Change;
 using history::Kind;
-using history::Standing;
+using history::MemberState;
 using store::FullDisk;
 using test::since_1970;
 using test::World;
 
 namespace {
 
-journal::Question from(std::uint64_t seq, std::uint64_t limit = journal::max_page) {
-    journal::Question question;
+history::Query from(std::uint64_t seq, std::uint64_t limit = history::max_page_size) {
+    history::Query question;
     question.from = seq;
     question.limit = limit;
     return question;
@@ -39,7 +39,7 @@ Change event(const std::string& name) {
     return change;
 }
 
-Change of_member(Kind kind, Standing to, const Bytes& name) {
+Change of_member(Kind kind, MemberState to, const Bytes& name) {
     Change change;
     change.kind = kind;
     change.subject = name;
@@ -48,9 +48,9 @@ Change of_member(Kind kind, Standing to, const Bytes& name) {
     return change;
 }
 
-history::Entry standing(Standing standing) {
-    history::Entry entry;
-    entry.standing = standing;
+history::MemberEntry standing(MemberState standing) {
+    history::MemberEntry entry;
+    entry.state = standing;
     return entry;
 }
 
@@ -128,10 +128,10 @@ TEST_CASE("a burst is written in few batches, and who asks meanwhile is told all
     }
     const TimePoint due = world.journaling->next_deadline();
     CHECK(due > world.clock.now());
-    CHECK(due <= world.clock.now() + Journaling::gathering);
+    CHECK(due <= world.clock.now() + journal::Journal::batch_interval);
     SECTION("time passes") {
         world.source.now += due - world.clock.now();
-        world.journaling->turn(world.clock.now());
+        world.journaling->tick(world.clock.now());
         world.await_write();
     }
     CHECK(world.all().size() == 101);
@@ -142,30 +142,30 @@ TEST_CASE("a burst is written in few batches, and who asks meanwhile is told all
 TEST_CASE("what does not fit becomes a gap, and the whole view follows it") {
     World world("");
     world.open();
-    world.record(of_member(Kind::MemberJoin, Standing::Alive, "n1"));
-    world.record(of_member(Kind::MemberJoin, Standing::Alive, "n2"));
-    world.record(of_member(Kind::MemberJoin, Standing::Alive, "n4"));
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n2"));
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n4"));
     world.write();
-    for (std::size_t i = 0; i < Journaling::most_waiting; ++i)
+    for (std::size_t i = 0; i < journal::Journal::max_pending_changes; ++i)
         world.record(event("e"));
     CHECK(world.errors.empty());
     // Five more, of which three change the view.
-    world.record(of_member(Kind::MemberFailed, Standing::Failed, "n1"));
-    world.record(of_member(Kind::MemberReap, Standing::None, "n2"));
-    world.record(of_member(Kind::MemberJoin, Standing::Alive, "n3"));
+    world.record(of_member(Kind::MemberFailed, MemberState::Failed, "n1"));
+    world.record(of_member(Kind::MemberReap, MemberState::None, "n2"));
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n3"));
     world.record(event("lost"));
     world.record(event("lost"));
-    world.view = {{"n1", standing(Standing::Failed)},
-                  {"n3", standing(Standing::Alive)},
-                  {"n4", standing(Standing::Alive)}};
+    world.view = {{"n1", standing(MemberState::Failed)},
+                  {"n3", standing(MemberState::Alive)},
+                  {"n4", standing(MemberState::Alive)}};
     REQUIRE(world.errors.size() == 1);
     CHECK_THAT(world.errors[0], StartsWith("the history is written too slowly"));
     CHECK(world.journaling->lost() == 5);
-    CHECK(world.journaling->recorded() == 3 + Journaling::most_waiting);
+    CHECK(world.journaling->recorded() == 3 + journal::Journal::max_pending_changes);
     world.source.now += 7s;
     world.write();
     CHECK(world.looks == 1);
-    const auto tail = world.ask(from(3 + Journaling::most_waiting));
+    const auto tail = world.ask(from(3 + journal::Journal::max_pending_changes));
     REQUIRE(tail);
     REQUIRE(subjects(tail->changes) == std::vector<Bytes>{"e", "", "n2", "n1", "n3"});
     const Change& gap = tail->changes[1];
@@ -174,8 +174,8 @@ TEST_CASE("what does not fit becomes a gap, and the whole view follows it") {
     CHECK(gap.clock_ns == Duration(107s).count());
     CHECK(tail->changes[2].kind == Kind::MemberReap);
     CHECK(tail->changes[3].kind == Kind::MemberFailed);
-    CHECK(tail->changes[3].from == Standing::Alive);
-    CHECK(tail->changes[3].to == Standing::Failed);
+    CHECK(tail->changes[3].from == MemberState::Alive);
+    CHECK(tail->changes[3].to == MemberState::Failed);
     CHECK(tail->changes[4].kind == Kind::MemberJoin);
     for (std::size_t i = 2; i < 5; ++i) {
         CHECK(tail->changes[i].cause == history::cause_resync);
@@ -194,10 +194,10 @@ TEST_CASE("a second gap counts anew and is said again") {
     World world("");
     world.open();
     for (const std::uint64_t lost : {2U, 3U}) {
-        for (std::size_t i = 0; i < Journaling::most_waiting + lost; ++i)
+        for (std::size_t i = 0; i < journal::Journal::max_pending_changes + lost; ++i)
             world.record(event("e"));
         world.write();
-        const journal::Page end = *world.ask(from(~0ULL));
+        const history::Page end = *world.ask(from(~0ULL));
         const Change gap = world.ask(from(end.newest))->changes.at(0);
         CHECK(gap.kind == Kind::Gap);
         CHECK(gap.number == lost);
@@ -211,9 +211,9 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
     World world(directory.file("later"));
     world.open();
     const std::string words = "cannot write " + directory.file("later/journal.db") + ": ";
-    CHECK_THAT(world.journaling->trouble(), StartsWith(words + "unable to open database file"));
+    CHECK_THAT(world.journaling->last_error(), StartsWith(words + "unable to open database file"));
     REQUIRE(world.errors.size() == 1);
-    CHECK(world.errors[0] == world.journaling->trouble() +
+    CHECK(world.errors[0] == world.journaling->last_error() +
                                  "; membership goes on, and the history is written once that is "
                                  "possible");
     world.record(event("a"));
@@ -230,7 +230,7 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
         CHECK(world.journaling->next_deadline() == world.clock.now() + 1ns);
         world.pass(1ns);
         CHECK(world.journaling->next_deadline() ==
-              world.clock.now() + Journaling::write_patience);  // it is being tried
+              world.clock.now() + journal::Journal::write_timeout);  // it is being tried
         world.await_write();
         CHECK(world.journaling->failures() == ++failures);
     }
@@ -242,7 +242,7 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
     std::filesystem::create_directory(directory.file("later"));
     world.pass(60s);
     world.await_write();
-    CHECK(world.journaling->trouble().empty());
+    CHECK(world.journaling->last_error().empty());
     CHECK(world.said ==
           std::vector<std::string>{directory.file("later/journal.db") + " can be written again"});
     world.await_write();  // "b" follows by itself
@@ -259,26 +259,27 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
     world.open();
     world.record(event("a"));
     world.journaling->flush(world.clock.now());
-    CHECK(world.journaling->next_deadline() == world.clock.now() + Journaling::write_patience);
-    std::optional<Result<journal::Page>> early;
-    world.journaling->ask(from(0), [&](const Result<journal::Page>& page) { early.emplace(page); });
-    std::optional<Result<std::vector<journal::Delivery>>> of_hooks;
+    CHECK(world.journaling->next_deadline() == world.clock.now() + journal::Journal::write_timeout);
+    std::optional<Result<history::Page>> early;
+    world.journaling->read(from(0),
+                           [&](const Result<history::Page>& page) { early.emplace(page); });
+    std::optional<Result<std::vector<history::Delivery>>> of_hooks;
     world.journaling->waiting([&](const auto& found) { of_hooks.emplace(found); });
-    world.pass(Journaling::write_patience - 1ns);
-    CHECK(world.journaling->trouble().empty());
+    world.pass(journal::Journal::write_timeout - 1ns);
+    CHECK(world.journaling->last_error().empty());
     CHECK_FALSE(early);
 
     world.pass(1ns);  // whatever the thread has done: nothing of it was told
     const std::string trouble = "a write to " + directory.file("journal.db") +
                                 " has not ended for 10 s (does the disk answer?)";
-    CHECK(world.journaling->trouble() == trouble);
+    CHECK(world.journaling->last_error() == trouble);
     CHECK(world.errors == std::vector<std::string>{
                               trouble + "; membership goes on, and the history waits in memory"});
     REQUIRE(early);
     CHECK(early->error().text == trouble);
     CHECK_FALSE(of_hooks);  // their answers are theirs whenever they come
-    std::optional<Result<journal::Page>> late;
-    world.journaling->ask(from(0), [&](const Result<journal::Page>& page) { late.emplace(page); });
+    std::optional<Result<history::Page>> late;
+    world.journaling->read(from(0), [&](const Result<history::Page>& page) { late.emplace(page); });
     REQUIRE(late);
     CHECK(late->error().text == trouble);
     world.record(event("b"));
@@ -286,7 +287,7 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
     CHECK(world.journaling->next_deadline() == never);
 
     world.await_write();
-    CHECK(world.journaling->trouble().empty());
+    CHECK(world.journaling->last_error().empty());
     CHECK(world.said ==
           std::vector<std::string>{directory.file("journal.db") + " can be written again"});
     world.await_write();  // "b" follows by itself
@@ -302,7 +303,7 @@ TEST_CASE("a disk that fills up holds up the history, which goes on where it sto
     world.open();
     world.record(event("a"));
     world.write();
-    CHECK(world.journaling->trouble().empty());
+    CHECK(world.journaling->last_error().empty());
     {
         const FullDisk full;
         world.record(event("b"));
@@ -315,13 +316,13 @@ TEST_CASE("a disk that fills up holds up the history, which goes on where it sto
         CHECK(subjects(world.all()) == std::vector<Bytes>{"a"});
     }
     CHECK(world.journaling->failures() == 2);
-    CHECK_THAT(world.journaling->trouble(),
+    CHECK_THAT(world.journaling->last_error(),
                StartsWith("cannot write " + directory.file("journal.db") + ": "));
     CHECK_FALSE(world.errors.empty());
     CHECK_THAT(world.errors[0], EndsWith("; membership goes on, and the write is tried again"));
     world.pass(2s);
     world.await_write();
-    CHECK(world.journaling->trouble().empty());
+    CHECK(world.journaling->last_error().empty());
     CHECK(world.said.size() == 1);
     world.await_write();
     const std::vector<Change> all = world.all();
@@ -342,19 +343,19 @@ TEST_CASE("what does not fit while the disk is full becomes a gap when it is not
     const store::Directory directory;
     World world(directory.file("later"));
     world.open();
-    world.record(of_member(Kind::MemberJoin, Standing::Alive, "n1"));
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
     world.write();
-    for (std::size_t i = 0; i < Journaling::most_waiting + 4; ++i)
+    for (std::size_t i = 0; i < journal::Journal::max_pending_changes + 4; ++i)
         world.record(event("e"));
     CHECK(world.journaling->lost() == 4);
-    world.view = {{"n1", standing(Standing::Left)}};
+    world.view = {{"n1", standing(MemberState::Left)}};
     std::filesystem::create_directory(directory.file("later"));
     world.pass(1s);
     world.await_write();
     world.await_write();
     const auto head = world.ask(from(1, 2));
     CHECK(subjects(head->changes) == std::vector<Bytes>{"n1", "e"});
-    const auto tail = world.ask(from(2 + Journaling::most_waiting));
+    const auto tail = world.ask(from(2 + journal::Journal::max_pending_changes));
     REQUIRE(subjects(tail->changes) == std::vector<Bytes>{"", "n1"});
     CHECK(tail->changes[0].number == 4);
     CHECK(tail->changes[1].kind == Kind::MemberLeave);
@@ -364,12 +365,12 @@ TEST_CASE("what does not fit while the disk is full becomes a gap when it is not
 TEST_CASE("questions are answered after what was handed on before them") {
     World world("");
     world.open();
-    world.record(of_member(Kind::MemberJoin, Standing::Alive, "n1"));
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
     world.journaling->flush(world.clock.now());
     CHECK(subjects(world.ask()->changes) == std::vector<Bytes>{"n1"});
-    std::optional<journal::PastView> past;
-    world.journaling->ask(journal::Moment{.seq = 1, .wall_ns = 0},
-                          [&](const Result<journal::PastView>& view) { past = *view; });
+    std::optional<history::PastSnapshot> past;
+    world.journaling->read(history::PointInTime{.seq = 1, .wall_ns = 0},
+                           [&](const Result<history::PastSnapshot>& view) { past = *view; });
     CHECK_FALSE(past);
     while (!past)
         world.posts.run_one();
@@ -384,7 +385,7 @@ TEST_CASE("who asks when too many do is told so at once, and all others are answ
     world.journaling->flush(world.clock.now());
     std::vector<std::string> answers;
     const auto ask = [&] {
-        world.journaling->ask(journal::Question{}, [&](const Result<journal::Page>& page) {
+        world.journaling->read(history::Query{}, [&](const Result<history::Page>& page) {
             answers.push_back(page ? page->changes.at(0).subject : page.error().text);
         });
     };
@@ -409,7 +410,7 @@ TEST_CASE("without a journal nothing is kept, and who asks is told at once") {
     World world("");
     const auto refusal = [&] {
         std::string text;
-        world.journaling->ask(journal::Question{}, [&](const Result<journal::Page>& page) {
+        world.journaling->read(history::Query{}, [&](const Result<history::Page>& page) {
             text = page ? "" : page.error().text;
         });
         return text;
@@ -430,26 +431,26 @@ TEST_CASE("after a restart the members are looked at once, and only differences 
     {
         World before(directory.path);
         before.open();
-        before.record(of_member(Kind::MemberJoin, Standing::Alive, "n1"));
-        before.record(of_member(Kind::MemberJoin, Standing::Alive, "n2"));
+        before.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
+        before.record(of_member(Kind::MemberJoin, MemberState::Alive, "n2"));
         before.journaling->finish();
     }
     World world(directory.path);
     world.open();
-    world.view = {{"n1", standing(Standing::Alive)}, {"n2", standing(Standing::Failed)}};
-    world.journaling->look_again_at(world.clock.now() + 10s);
+    world.view = {{"n1", standing(MemberState::Alive)}, {"n2", standing(MemberState::Failed)}};
+    world.journaling->reconcile_at(world.clock.now() + 10s);
     CHECK(world.journaling->next_deadline() == world.clock.now() + 10s);
     world.pass(10s - 1ns);
     CHECK(world.looks == 0);
     world.pass(1ns);
     CHECK(world.looks == 1);
-    CHECK(world.journaling->next_deadline() == world.clock.now() + Journaling::write_patience);
+    CHECK(world.journaling->next_deadline() == world.clock.now() + journal::Journal::write_timeout);
     world.await_write();
     const std::vector<Change> all = world.all();
     REQUIRE(subjects(all) == std::vector<Bytes>{"n1", "n2", "n2"});
     CHECK(all[2].kind == Kind::MemberFailed);
     CHECK(all[2].cause == history::cause_restart);
-    CHECK(all[2].from == Standing::Alive);
+    CHECK(all[2].from == MemberState::Alive);
 }
 
 TEST_CASE("at the end all that waits is written, also what had failed") {
@@ -479,13 +480,13 @@ TEST_CASE("at the end a gap is written too") {
     const store::Directory directory;
     World world(directory.path);
     world.open();
-    for (std::size_t i = 0; i < Journaling::most_waiting + 3; ++i)
+    for (std::size_t i = 0; i < journal::Journal::max_pending_changes + 3; ++i)
         world.record(event("e"));
     world.journaling->finish();
     world.journaling.reset();
     const auto opened = journal::JournalDb::open(directory.file("journal.db"), {});
     REQUIRE(opened);
-    const auto page = opened->db->read(from(Journaling::most_waiting));
+    const auto page = opened->db->read(from(journal::Journal::max_pending_changes));
     REQUIRE(page);
     REQUIRE(subjects(page->changes) == std::vector<Bytes>{"e", ""});
     CHECK(page->changes[1].kind == Kind::Gap);
@@ -512,7 +513,7 @@ TEST_CASE(
     {
         World before(directory.path);
         before.open();
-        before.record(of_member(Kind::MemberJoin, Standing::Alive, "n1"));
+        before.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
         before.write();
         before.source.now += 24h * 60;
         before.record(event("b"));
@@ -525,7 +526,7 @@ TEST_CASE(
     sqlite3_close(raw);
 
     World world(directory.path);
-    world.view = {{"n1", standing(Standing::Alive)}, {"n2", standing(Standing::Alive)}};
+    world.view = {{"n1", standing(MemberState::Alive)}, {"n2", standing(MemberState::Alive)}};
     world.source.now += 24h * 62;  // what is so old is to go, for which the view is needed
     world.open();
     world.record(event("a"));

@@ -19,7 +19,7 @@ using history::Change;
 inline constexpr Duration since_1970 = 1'700'000'000s;  // when the clock was 0
 inline constexpr auto patience = 60s;  // for another thread, which has nothing to wait for
 
-class SetClock final : public net::ClockSource {
+class SetClock final : public os::ClockSource {
 public:
     Duration read(clockid_t clock) override {
         return clock == CLOCK_REALTIME ? since_1970 + now + wall_error : now;
@@ -89,27 +89,28 @@ struct World {
         await_write();
     }
     void await_write() {
-        if (journaling->next_deadline() <= clock.now() + Journaling::gathering)
-            pass(Journaling::gathering);
+        if (journaling->next_deadline() <= clock.now() + journal::Journal::batch_interval)
+            pass(journal::Journal::batch_interval);
         for (const int before = writes; writes == before;)
             posts.run_one();
     }
     void pass(Duration time) {
         source.now += time;
-        journaling->turn(clock.now());
+        journaling->tick(clock.now());
     }
-    Result<journal::Page> ask(const journal::Question& question = {}) {
-        std::optional<Result<journal::Page>> answer;
-        journaling->ask(question, [&](const Result<journal::Page>& page) { answer.emplace(page); });
+    Result<history::Page> ask(const history::Query& question = {}) {
+        std::optional<Result<history::Page>> answer;
+        journaling->read(question,
+                         [&](const Result<history::Page>& page) { answer.emplace(page); });
         while (!answer)
             posts.run_one();
         return *answer;
     }
     std::vector<Change> all() {
         std::vector<Change> changes;
-        journal::Question question;
+        history::Query question;
         while (true) {
-            const Result<journal::Page> page = ask(question);
+            const Result<history::Page> page = ask(question);
             REQUIRE(page);
             changes.insert(changes.end(), page->changes.begin(), page->changes.end());
             if (!page->more)
@@ -120,14 +121,14 @@ struct World {
 
     std::string directory;
     SetClock source;
-    net::Clock clock{source};
+    os::Clock clock{source};
     Posts posts;
     std::vector<std::string> errors;
     std::vector<std::string> said;
-    history::View view;
+    history::MemberSnapshot view;
     int looks = 0;
     int writes = 0;
-    std::optional<Journaling> journaling;  // the first to go
+    std::optional<journal::Journal> journaling;  // the first to go
 };
 
 }  // namespace muster::test

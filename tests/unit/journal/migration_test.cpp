@@ -62,7 +62,7 @@ void make_version_1(const std::string& path) {
     const Raw raw(path);
     raw.run("PRAGMA journal_mode = WAL");
     raw.run(version_1);
-    const std::string nobody = history::encode({});
+    const std::string nobody = history::encode_snapshot({});
     store::Statement row(raw.db, "INSERT INTO checkpoints VALUES (0, ?1)");
     REQUIRE(row.bind(1, nobody).run());
     raw.run(its_rows);
@@ -84,7 +84,7 @@ TEST_CASE("a journal of version 1 keeps its history, and gets an outbox") {
         CHECK(waiting(*db).empty());
         CHECK(dead(*db).empty());
         CHECK(there(db->overflows()).empty());
-        const Page page = there(db->read({}));
+        const history::Page page = there(db->read({}));
         REQUIRE(page.changes.size() == 2);
         CHECK(page.changes[0].subject == "n1");
         CHECK(page.changes[0].endpoint == *Endpoint::parse("10.0.0.1:7946", 0));
@@ -95,7 +95,8 @@ TEST_CASE("a journal of version 1 keeps its history, and gets an outbox") {
         known.endpoint = page.changes[0].endpoint;
         known.versions = page.changes[0].versions;
         known.incarnation = 3;
-        const Put put = append(*db, batch(routes({all_to("a")}), {known, join("n2")}));
+        const history::AppendResult put =
+            append(*db, batch(routes({all_to("a")}), {known, join("n2")}));
         CHECK(words(put.deliveries) == Words{"a:3:0"});
     }
     const auto db = open(path);
@@ -127,7 +128,7 @@ TEST_CASE("a journal that cannot be made one of now stays what it was") {
         const Result<JournalDb::Opened> opened = JournalDb::open(path, {});
         REQUIRE(opened);
         CHECK(opened->failure);
-        CHECK(opened->notes.empty());
+        CHECK(opened->warnings.empty());
     }
     CHECK(Raw(path).column("PRAGMA user_version") == Words{"1"});
     CHECK(Raw(path).column("SELECT name FROM sqlite_master WHERE name = 'held'").empty());

@@ -23,44 +23,46 @@ inline history::Change event(const Bytes& name, std::int64_t wall_ns = 1) {
 inline history::Change join(const Bytes& name, std::int64_t wall_ns = 1) {
     history::Change change;
     change.kind = history::Kind::MemberJoin;
-    change.to = history::Standing::Alive;
+    change.to = history::MemberState::Alive;
     change.subject = name;
     change.wall_ns = wall_ns;
     return change;
 }
 
-inline Route all_to(const std::string& hook, std::size_t queue = 100'000) {
+inline history::HookRoute all_to(const std::string& hook, std::size_t queue = 100'000) {
     return {hook, queue, [](const history::Change&) { return true; }};
 }
 
-inline Route joins_to(const std::string& hook) {
+inline history::HookRoute joins_to(const std::string& hook) {
     return {hook, 100'000,
             [](const history::Change& change) { return change.kind == history::Kind::MemberJoin; }};
 }
 
-inline std::shared_ptr<const Routes> routes(Routes all) {
-    return std::make_shared<const Routes>(std::move(all));
+inline std::shared_ptr<const history::HookRoutes> routes(history::HookRoutes all) {
+    return std::make_shared<const history::HookRoutes>(std::move(all));
 }
 
-inline Batch batch(std::shared_ptr<const Routes> to, std::vector<history::Change> changes) {
+inline Batch batch(std::shared_ptr<const history::HookRoutes> to,
+                   std::vector<history::Change> changes) {
     Batch made;
     made.changes = std::move(changes);
     made.routes = std::move(to);
     return made;
 }
 
-inline Batch concluding(std::vector<Outcome> outcomes) {
+inline Batch concluding(std::vector<history::DeliveryOutcome> outcomes) {
     Batch made;
     made.outcomes = std::move(outcomes);
     return made;
 }
 
-inline Outcome outcome(const std::string& hook, std::uint64_t seq, Outcome::What what,
-                       std::int64_t at_ns = 0) {
-    Outcome made;
+inline history::DeliveryOutcome outcome(const std::string& hook, std::uint64_t seq,
+                                        history::DeliveryOutcome::Type what,
+                                        std::int64_t at_ns = 0) {
+    history::DeliveryOutcome made;
     made.hook = hook;
     made.seq = seq;
-    made.what = what;
+    made.type = what;
     made.at_ns = at_ns;
     return made;
 }
@@ -74,8 +76,8 @@ inline std::unique_ptr<JournalDb> open(const std::string& path,
     return std::move(opened->db);
 }
 
-inline Put append(JournalDb& db, const Batch& batch) {
-    Result<Put> put = db.append(batch);
+inline history::AppendResult append(JournalDb& db, const Batch& batch) {
+    Result<history::AppendResult> put = db.append(batch);
     INFO((put ? "" : put.error().text));
     REQUIRE(put);
     return *std::move(put);
@@ -89,26 +91,26 @@ Answer there(Result<Answer> answer) {
 }
 
 // "HOOK:SEQ:ATTEMPTS", in the order given.
-inline std::vector<std::string> words(const std::vector<Delivery>& deliveries) {
+inline std::vector<std::string> words(const std::vector<history::Delivery>& deliveries) {
     std::vector<std::string> all;
     all.reserve(deliveries.size());
-    for (const Delivery& each : deliveries)
+    for (const history::Delivery& each : deliveries)
         all.push_back(each.hook + ":" + std::to_string(each.seq) + ":" +
                       std::to_string(each.attempts));
     return all;
 }
-inline std::vector<std::string> words(const std::vector<DeadLetter>& letters) {
-    std::vector<Delivery> deliveries;
+inline std::vector<std::string> words(const std::vector<history::DeadLetter>& letters) {
+    std::vector<history::Delivery> deliveries;
     deliveries.reserve(letters.size());
-    for (const DeadLetter& each : letters)
+    for (const history::DeadLetter& each : letters)
         deliveries.push_back(each.delivery);
     return words(deliveries);
 }
 // "HOOK:LOST".
-inline std::vector<std::string> words(const std::vector<Overflow>& overflows) {
+inline std::vector<std::string> words(const std::vector<history::Overflow>& overflows) {
     std::vector<std::string> all;
     all.reserve(overflows.size());
-    for (const Overflow& each : overflows)
+    for (const history::Overflow& each : overflows)
         all.push_back(each.hook + ":" + std::to_string(each.lost));
     return all;
 }

@@ -11,7 +11,7 @@
 
 namespace muster::journal {
 
-using What = Outcome::What;
+using What = history::DeliveryOutcome::Type;
 using Catch::Matchers::StartsWith;
 using history::Change;
 using history::Kind;
@@ -19,8 +19,8 @@ using history::Kind;
 namespace {
 
 // A journal on a disk, or in memory: it makes no difference.
-struct Journal {
-    explicit Journal(bool on_disk, const history::Retention& a_keep = {})
+struct TestJournal {
+    explicit TestJournal(bool on_disk, const history::Retention& a_keep = {})
         : path(on_disk ? directory.file("journal.db") : ""), keep(a_keep), db(open(path, keep)) {}
     // Of one on a disk: closed and opened again.
     void restart() {
@@ -53,9 +53,10 @@ void pass_time(JournalDb& db) {
 }  // namespace
 
 TEST_CASE("each change that is written becomes a delivery of every hook that wants it") {
-    Journal journal(GENERATE(false, true));
+    TestJournal journal(GENERATE(false, true));
     const auto to = routes({all_to("every"), joins_to("joins")});
-    const Put first = append(*journal.db, batch(to, {join("n1", 10), event("deploy", 20)}));
+    const history::AppendResult first =
+        append(*journal.db, batch(to, {join("n1", 10), event("deploy", 20)}));
     CHECK(words(first.deliveries) == Words{"every:1:0", "joins:1:0", "every:2:0"});
     CHECK(first.overflows.empty());
     CHECK(first.deliveries[1].kind == Kind::MemberJoin);
@@ -65,7 +66,7 @@ TEST_CASE("each change that is written becomes a delivery of every hook that wan
     // What is no news is no delivery either; what the whole view differs in is.
     CHECK(append(*journal.db, batch(to, {join("n1", 30)})).deliveries.empty());
     Batch whole = batch(to, {});
-    whole.whole = Batch::Whole{{{"n2", {}}}, "restart", 40, 40};
+    whole.full_view = Batch::FullView{{{"n2", {}}}, "restart", 40, 40};
     CHECK(words(append(*journal.db, whole).deliveries) ==
           Words{"every:3:0", "every:4:0", "joins:4:0"});
     // Without hooks none.
@@ -84,14 +85,15 @@ TEST_CASE("each change that is written becomes a delivery of every hook that wan
 }
 
 TEST_CASE("what is done goes, what failed waits for its next try, and told twice is told once") {
-    Journal journal(GENERATE(false, true));
+    TestJournal journal(GENERATE(false, true));
     const auto to = routes({all_to("a"), all_to("b")});
     append(*journal.db, batch(to, {event("x"), event("y")}));
-    Outcome again = outcome("a", 2, What::Again);
+    history::DeliveryOutcome again = outcome("a", 2, What::Retry);
     again.attempts = 3;
     again.next_ns = 77;
     for (int twice = 0; twice < 2; ++twice) {
-        const Put put = append(*journal.db, concluding({outcome("a", 1, What::Done), again}));
+        const history::AppendResult put =
+            append(*journal.db, concluding({outcome("a", 1, What::Done), again}));
         CHECK(put.deliveries.empty());
         CHECK(waiting(*journal.db) == Words{"b:1:0", "a:2:3", "b:2:0"});
         journal.restart();
@@ -99,16 +101,16 @@ TEST_CASE("what is done goes, what failed waits for its next try, and told twice
     CHECK(there(journal.db->waiting())[1].next_ns == 77);
     // Of what is not there.
     append(*journal.db, concluding({outcome("nobody", 1, What::Done), outcome("a", 9, What::Dead),
-                                    outcome("a", 1, What::Again), outcome("b", 1, What::Revived),
+                                    outcome("a", 1, What::Retry), outcome("b", 1, What::Replayed),
                                     outcome("b", 9, What::Dropped)}));
     CHECK(waiting(*journal.db) == Words{"b:1:0", "a:2:3", "b:2:0"});
     CHECK(dead(*journal.db).empty());
 }
 
 TEST_CASE("a dead letter keeps why, and is revived or dropped") {
-    Journal journal(GENERATE(false, true));
+    TestJournal journal(GENERATE(false, true));
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}), {event("x", 5), event("y", 6)}));
-    Outcome dies = outcome("a", 1, What::Dead, 1000);
+    history::DeliveryOutcome dies = outcome("a", 1, What::Dead, 1000);
     dies.attempts = 6;
     dies.status = 3;
     dies.why = "exit status 3";
@@ -128,11 +130,12 @@ TEST_CASE("a dead letter keeps why, and is revived or dropped") {
     CHECK(letters[0].delivery.event_ns == 5);
     CHECK(there(journal.db->dead("c")).empty());
 
-    const Put put = append(*journal.db, concluding({outcome("a", 1, What::Revived)}));
+    const history::AppendResult put =
+        append(*journal.db, concluding({outcome("a", 1, What::Replayed)}));
     REQUIRE(words(put.deliveries) == Words{"a:1:0"});
     CHECK(put.deliveries[0].subject == "x");
     CHECK(put.deliveries[0].event_ns == 5);
-    CHECK(append(*journal.db, concluding({outcome("a", 1, What::Revived)})).deliveries.empty());
+    CHECK(append(*journal.db, concluding({outcome("a", 1, What::Replayed)})).deliveries.empty());
     append(*journal.db,
            concluding({outcome("b", 2, What::Dropped), outcome("b", 1, What::Dropped)}));
     journal.restart();
@@ -141,18 +144,18 @@ TEST_CASE("a dead letter keeps why, and is revived or dropped") {
 }
 
 TEST_CASE("of one hook's dead letters the oldest go") {
-    Journal journal(GENERATE(false, true));
-    constexpr std::size_t too_many = most_dead_letters + 5;
+    TestJournal journal(GENERATE(false, true));
+    constexpr std::size_t too_many = history::max_dead_letters + 5;
     std::vector<Change> changes(too_many, event("x"));
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}), std::move(changes)));
-    std::vector<Outcome> outcomes{outcome("b", 1, What::Dead, 1)};
+    std::vector<history::DeliveryOutcome> outcomes{outcome("b", 1, What::Dead, 1)};
     // Before the last the clock was set back: those of a time that is yet to come go first.
     for (std::uint64_t seq = 1; seq <= too_many; ++seq)
         outcomes.push_back(outcome("a", seq, What::Dead, seq == too_many ? 1 : 1000));
     append(*journal.db, concluding(std::move(outcomes)));
     journal.restart();
     const auto letters = there(journal.db->dead("a"));
-    REQUIRE(letters.size() == most_dead_letters);
+    REQUIRE(letters.size() == history::max_dead_letters);
     CHECK(letters.front().delivery.seq == 6);
     CHECK(letters.back().delivery.seq == too_many);
     CHECK(there(journal.db->dead("b")).size() == 1);
@@ -160,13 +163,13 @@ TEST_CASE("of one hook's dead letters the oldest go") {
 }
 
 TEST_CASE("of one hook's dead letters the latest hundred keep their output") {
-    Journal journal(GENERATE(false, true));
-    constexpr std::size_t count = most_outputs + 20;
+    TestJournal journal(GENERATE(false, true));
+    constexpr std::size_t count = history::max_outputs + 20;
     std::vector<Change> changes(count, event("x"));
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}), std::move(changes)));
-    std::vector<Outcome> outcomes;
+    std::vector<history::DeliveryOutcome> outcomes;
     for (std::uint64_t seq = 1; seq <= count; ++seq) {
-        Outcome dead = outcome("a", seq, What::Dead, 1000);
+        history::DeliveryOutcome dead = outcome("a", seq, What::Dead, 1000);
         dead.output = "it failed";
         outcomes.push_back(std::move(dead));
     }
@@ -174,15 +177,16 @@ TEST_CASE("of one hook's dead letters the latest hundred keep their output") {
     outcomes.back().hook = "b";
     append(*journal.db, concluding(std::move(outcomes)));
     journal.restart();
-    for (const DeadLetter& letter : there(journal.db->dead("a")))
+    for (const history::DeadLetter& letter : there(journal.db->dead("a")))
         CHECK(letter.output == (letter.delivery.seq <= 20 ? "" : "it failed"));
     CHECK(there(journal.db->dead("b")).front().output == "it failed");
 }
 
 TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
-    Journal journal(GENERATE(false, true));
+    TestJournal journal(GENERATE(false, true));
     const auto to = routes({all_to("small", 3), all_to("big")});
-    const Put put = append(*journal.db, batch(to, std::vector<Change>(5, event("x"))));
+    const history::AppendResult put =
+        append(*journal.db, batch(to, std::vector<Change>(5, event("x"))));
     CHECK(put.deliveries.size() == 8);
     CHECK(words(put.overflows) == Words{"small:2"});
     journal.restart();
@@ -200,7 +204,7 @@ TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
     tells.resync = {"small", "big"};
     tells.wall_ns = 70;
     tells.clock_ns = 80;
-    const Put told = append(*journal.db, tells);
+    const history::AppendResult told = append(*journal.db, tells);
     CHECK(words(told.deliveries) == Words{"big:8:0", "small:9:0"});
     CHECK(words(told.overflows) == Words{"small:0"});
     journal.restart();
@@ -222,13 +226,13 @@ TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
 }
 
 TEST_CASE("the dead make room in the queue, and the revived are above it") {
-    Journal journal(true);
+    TestJournal journal(true);
     const auto to = routes({all_to("a", 2)});
     append(*journal.db, batch(to, {event("x"), event("x")}));
     Batch dies = batch(to, {event("x"), event("x")});
     dies.outcomes = {outcome("a", 1, What::Dead)};
     CHECK(words(append(*journal.db, dies).overflows) == Words{"a:1"});
-    append(*journal.db, concluding({outcome("a", 1, What::Revived)}));
+    append(*journal.db, concluding({outcome("a", 1, What::Replayed)}));
     CHECK(waiting(*journal.db) == Words{"a:1:0", "a:2:0", "a:3:0"});
     Batch done = batch(to, {event("x")});
     done.outcomes = {outcome("a", 2, What::Dropped)};
@@ -239,19 +243,19 @@ TEST_CASE("the dead make room in the queue, and the revived are above it") {
 }
 
 TEST_CASE("what a delivery is of outlives the history, until the last that needs it is gone") {
-    Journal journal(GENERATE(false, true),
-                    {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
+    TestJournal journal(GENERATE(false, true),
+                        {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}),
                               {event("old", 1), event("dead", 2), event("done", 3)}));
     append(*journal.db, concluding({outcome("a", 2, What::Dead), outcome("b", 2, What::Done),
                                     outcome("a", 3, What::Done), outcome("b", 3, What::Done)}));
     pass_time(*journal.db);
     journal.restart();
-    const Page kept = there(journal.db->read({}));
+    const history::Page kept = there(journal.db->read({}));
     CHECK(kept.oldest > 3);
     CHECK(kept.changes.front().seq == kept.oldest);
     CHECK(there(journal.db->extent()).oldest == kept.oldest);
-    Question member;
+    history::Query member;
     member.member = "old";
     CHECK(there(journal.db->read(member)).changes.empty());
     const std::vector<std::uint64_t> some{1, 2, 3, 4, 1000};
@@ -264,7 +268,7 @@ TEST_CASE("what a delivery is of outlives the history, until the last that needs
     CHECK(numbers(there(journal.db->changes(some))) == std::vector<std::uint64_t>{1, 2, 1000});
     append(*journal.db, concluding({outcome("b", 1, What::Dead)}));
     CHECK(numbers(there(journal.db->changes(some))) == std::vector<std::uint64_t>{1, 2, 1000});
-    append(*journal.db, concluding({outcome("b", 1, What::Revived)}));
+    append(*journal.db, concluding({outcome("b", 1, What::Replayed)}));
     append(*journal.db, concluding({outcome("b", 1, What::Done)}));
     CHECK(numbers(there(journal.db->changes(some))) == std::vector<std::uint64_t>{2, 1000});
     append(*journal.db, concluding({outcome("a", 2, What::Dropped)}));
@@ -272,8 +276,8 @@ TEST_CASE("what a delivery is of outlives the history, until the last that needs
 }
 
 TEST_CASE("what there is of hooks that are no more goes, with what was held for them") {
-    Journal journal(GENERATE(false, true),
-                    {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
+    TestJournal journal(GENERATE(false, true),
+                        {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
     const auto before =
         routes({all_to("stays"), all_to("waits"), all_to("died"), all_to("lost", 0)});
     append(*journal.db, batch(before, {event("old", 1), event("older", 2)}));
@@ -284,7 +288,7 @@ TEST_CASE("what there is of hooks that are no more goes, with what was held for 
     Batch now = batch(routes({all_to("stays")}), {event("x", 2000)});
     append(*journal.db, now);
     CHECK(waiting(*journal.db) == Words{"stays:1:0", "waits:1:0", "waits:2:0", "stays:1003:0"});
-    now.forgets_others = true;
+    now.prune_hooks = true;
     append(*journal.db, now);
     journal.restart();
     CHECK(waiting(*journal.db) == Words{"stays:1:0", "stays:1003:0", "stays:1004:0"});
@@ -294,17 +298,17 @@ TEST_CASE("what there is of hooks that are no more goes, with what was held for 
 }
 
 TEST_CASE("a burst is put whole") {
-    Journal journal(GENERATE(false, true));
+    TestJournal journal(GENERATE(false, true));
     std::vector<Change> changes(10'000, event("x"));
     const auto to = routes({all_to("a"), all_to("b", 9'000), all_to("c")});
-    const Put put = append(*journal.db, batch(to, std::move(changes)));
+    const history::AppendResult put = append(*journal.db, batch(to, std::move(changes)));
     CHECK(put.deliveries.size() == 29'000);
     CHECK(words(put.overflows) == Words{"b:1000"});
     CHECK(there(journal.db->waiting()).size() == 29'000);
 }
 
 TEST_CASE("a disk that is full leaves neither a change nor a delivery nor an outcome") {
-    Journal journal(true);
+    TestJournal journal(true);
     const auto to = routes({all_to("a", 2)});
     append(*journal.db, batch(to, {event("x"), event("y"), event("z")}));
     Batch next = batch(to, {event("more")});
@@ -312,7 +316,7 @@ TEST_CASE("a disk that is full leaves neither a change nor a delivery nor an out
     next.resync = {"a"};
     {
         const store::FullDisk full;
-        const Result<Put> put = journal.db->append(next);
+        const Result<history::AppendResult> put = journal.db->append(next);
         REQUIRE_FALSE(put);
         CHECK_THAT(put.error().text, StartsWith("cannot write " + journal.path + ": "));
         CHECK(waiting(*journal.db) == Words{"a:1:0", "a:2:0"});
@@ -328,8 +332,8 @@ TEST_CASE("a disk that is full leaves neither a change nor a delivery nor an out
 }
 
 TEST_CASE("a journal has an id of its own for as long as it is one") {
-    Journal one(true);
-    const Journal other(GENERATE(false, true));
+    TestJournal one(true);
+    const TestJournal other(GENERATE(false, true));
     const std::string id = one.db->id();
     CHECK(id.size() == 32);
     CHECK(id.find_first_not_of("0123456789abcdef") == std::string::npos);
@@ -340,7 +344,7 @@ TEST_CASE("a journal has an id of its own for as long as it is one") {
 }
 
 TEST_CASE("a journal that is damaged on the way is followed by one whose numbers go on") {
-    Journal journal(true);
+    TestJournal journal(true);
     const auto to = routes({all_to("a")});
     append(*journal.db, batch(to, {join("n1"), event("x")}));
     const std::string id = journal.db->id();
@@ -352,7 +356,7 @@ TEST_CASE("a journal that is damaged on the way is followed by one whose numbers
     std::filesystem::remove(journal.path + "-wal");
     std::ofstream(journal.path + "-other") << std::string(5000, 'x');
     std::filesystem::rename(journal.path + "-other", journal.path);
-    const Result<Put> put = journal.db->append(batch(to, {event("y")}));
+    const Result<history::AppendResult> put = journal.db->append(batch(to, {event("y")}));
     REQUIRE_FALSE(put);
     CHECK_THAT(put.error().text, StartsWith(journal.path + " is damaged (file is not a database): "
                                                            "set aside as "));
@@ -363,12 +367,12 @@ TEST_CASE("a journal that is damaged on the way is followed by one whose numbers
     CHECK(journal.db->id() != id);
     journal.restart();
     CHECK(waiting(*journal.db) == Words{"a:3:0"});
-    const Page page = there(journal.db->read({}));
+    const history::Page page = there(journal.db->read({}));
     CHECK(page.oldest == 3);
     CHECK(page.newest == 3);
     CHECK(there(journal.db->view_at({.seq = 2})).members.empty());
-    CHECK_FALSE(journal.db->view_at({.seq = 1})->absence.empty());
-    CHECK_FALSE(journal.db->view_at({.seq = {}, .wall_ns = -1})->absence.empty());
+    CHECK_FALSE(journal.db->view_at({.seq = 1})->unavailable_reason.empty());
+    CHECK_FALSE(journal.db->view_at({.seq = {}, .wall_ns = -1})->unavailable_reason.empty());
 }
 
 }  // namespace muster::journal

@@ -71,10 +71,10 @@ TEST_CASE("what others are told of is synced, each time, and nothing else is") {
     CHECK(syncs_of(tells) > 0);
     // An outcome that is lost is a hook that is run once more.
     Batch done = batch(to, {});
-    done.outcomes = {outcome("a", 3, Outcome::What::Done)};
+    done.outcomes = {outcome("a", 3, history::DeliveryOutcome::Type::Done)};
     CHECK(syncs_of(done) == 0);
     Batch whole = batch(to, {});
-    whole.whole = Batch::Whole{{{"n2", {}}}, "restart", 40, 40};
+    whole.full_view = Batch::FullView{{{"n2", {}}}, "restart", 40, 40};
     CHECK(syncs_of(whole) > 0);
 }
 

@@ -122,7 +122,7 @@ TEST_CASE("lines below the level are not written, nor kept") {
     log.warn("loud");
     CHECK(pipe.lines_until("loud").size() == 1);
     CHECK(recent(log) == std::vector<std::string>{"warn loud"});
-    CHECK_FALSE(log.wants(LogLevel::Info));
+    CHECK_FALSE(log.is_enabled(LogLevel::Info));
     log.set_level(LogLevel::Info);
     log.info("heard");
     CHECK(recent(log) == std::vector<std::string>{"warn loud", "info heard"});
@@ -177,7 +177,7 @@ TEST_CASE("lines that are said together are written by the end of that, whole an
     Log log(to(pipe));
     for (const char* const turn : {"first", "second"}) {
         {
-            const Log::Together together(log);
+            const Log::Batch together(log);
             for (std::size_t i = 1; i <= count; ++i)
                 log.info(std::to_string(i) + " of the " + turn);
         }
@@ -193,7 +193,7 @@ TEST_CASE("the end of the program does not wait for ever for a reader that does 
     // Stays open: the writer sits in its write until the process ends.
     static const Pipe* const pipe = new Pipe;
     LogConfig config = to(*pipe);
-    config.patience = std::chrono::milliseconds(1);
+    config.shutdown_timeout = std::chrono::milliseconds(1);
     {
         Log log(config);
         for (int i = 0; i < 100; ++i)
@@ -206,7 +206,7 @@ TEST_CASE("the end of the program writes what is left") {
     Pipe pipe;
     {
         LogConfig config = to(pipe);
-        config.patience = std::chrono::seconds(20);
+        config.shutdown_timeout = std::chrono::seconds(20);
         Log log(config);
         for (int i = 0; i < 20; ++i)
             log.info("line " + std::to_string(i));
@@ -232,12 +232,12 @@ TEST_CASE("a listener hears each line as it is written") {
     Pipe pipe;
     Log log(to(pipe));
     std::string heard;
-    log.listen([&](LogLevel level, std::int64_t wall_ns, std::string_view text) {
+    log.set_listener([&](LogLevel level, std::int64_t wall_ns, std::string_view text) {
         CHECK(wall_ns > 0);
         heard += std::string(to_string(level)) + ":" + std::string(text);
     });
     log.info("a\tb");
-    log.listen({});
+    log.set_listener({});
     log.info("unheard");
     CHECK(heard == "info:a\\x09b");
 }

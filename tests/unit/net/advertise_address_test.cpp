@@ -38,32 +38,32 @@ TEST_CASE("ourselves are met at every address of this host where we listen, and 
     std::optional<Endpoint> configured;
     if (*row.advertise != '\0')
         configured = at(row.advertise);
-    Advertised advertised(at(row.bind), configured);
+    net::AdvertiseAddress advertised(at(row.bind), configured);
     REQUIRE(advertised.choose());
     CHECK(advertised.is_self(at(row.endpoint)) == row.is_self);
 }
 
 TEST_CASE("behind a host's own name nobody else is, whatever other addresses it has") {
     using Endpoints = std::vector<Endpoint>;
-    Advertised advertised(at("198.51.100.1"), std::nullopt);
+    net::AdvertiseAddress advertised(at("198.51.100.1"), std::nullopt);
     REQUIRE(advertised.choose());
     const Endpoints hosts_file{at("127.0.1.1")};
-    CHECK(advertised.others_behind(hosts_file, /*is_name=*/true).empty());
-    CHECK(advertised.others_behind(hosts_file, /*is_name=*/false) == hosts_file);
+    CHECK(advertised.exclude_self(hosts_file, /*is_name=*/true).empty());
+    CHECK(advertised.exclude_self(hosts_file, /*is_name=*/false) == hosts_file);
     const Endpoints another_port{at("127.0.1.1:7947")};
-    CHECK(advertised.others_behind(another_port, /*is_name=*/true) == another_port);
+    CHECK(advertised.exclude_self(another_port, /*is_name=*/true) == another_port);
     // One name for all.
     const Endpoints all{at("198.51.100.1"), at("198.51.100.2")};
-    CHECK(advertised.others_behind(all, /*is_name=*/true) == Endpoints{at("198.51.100.2")});
+    CHECK(advertised.exclude_self(all, /*is_name=*/true) == Endpoints{at("198.51.100.2")});
     // All agents are on this host, as in a test.
-    Advertised local(at("127.0.0.2"), std::nullopt);
+    net::AdvertiseAddress local(at("127.0.0.2"), std::nullopt);
     REQUIRE(local.choose());
-    CHECK(local.others_behind({at("127.0.0.1"), at("127.0.0.2")}, /*is_name=*/true) ==
+    CHECK(local.exclude_self({at("127.0.0.1"), at("127.0.0.2")}, /*is_name=*/true) ==
           Endpoints{at("127.0.0.1")});
 }
 
 TEST_CASE("who has no seed but its own address, which no address of its host is, is told so") {
-    Advertised copied(at("127.0.0.2"), at("192.0.2.1"));
+    net::AdvertiseAddress copied(at("127.0.0.2"), at("192.0.2.1"));
     REQUIRE(copied.choose());
     CHECK_FALSE(copied.own_seed());
     copied.set_seeds({at("192.0.2.1"), at("127.0.0.2")});
@@ -76,13 +76,13 @@ TEST_CASE("who has no seed but its own address, which no address of its host is,
 }
 
 TEST_CASE("a seed that is this very agent does not decide what is advertised") {
-    Advertised advertised(at("0.0.0.0"), std::nullopt);
+    net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     advertised.set_seeds({at("127.0.0.1")});
     REQUIRE(advertised.choose());
     CHECK(advertised.choice().reason != AdvertiseReason::SeedRoute);
     // Another agent on this host does: that is where it is.
     advertised.set_seeds({at("127.0.0.1:7947")});
-    advertised.look_again();
+    advertised.refresh();
     CHECK(advertised.choice().reason == AdvertiseReason::SeedRoute);
     CHECK(advertised.choice().endpoint == at("127.0.0.1").mapped());
 }
@@ -92,63 +92,63 @@ TEST_CASE("a restart tells the address of before, while this host has it") {
     const auto elsewhere = std::find_if(own.begin(), own.end(), [](const Endpoint& address) {
         return !address.is_loopback() && address.is_ipv4();
     });
-    Advertised advertised(at("0.0.0.0"), std::nullopt);
+    net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     REQUIRE(advertised.choose());
     const Endpoint chosen = advertised.choice().endpoint;
-    CHECK(advertised.recall(at("192.0.2.1").mapped()).endpoint == chosen);
-    CHECK(advertised.recall(at("127.0.0.1").mapped()).endpoint == chosen);
-    CHECK(advertised.recall(Endpoint()).endpoint == chosen);
+    CHECK(advertised.restore(at("192.0.2.1").mapped()).endpoint == chosen);
+    CHECK(advertised.restore(at("127.0.0.1").mapped()).endpoint == chosen);
+    CHECK(advertised.restore(Endpoint()).endpoint == chosen);
     if (elsewhere != own.end()) {
         const Endpoint before = elsewhere->with_port(7946).mapped();
-        CHECK(advertised.recall(before).endpoint == before);
-        CHECK(advertised.recall(elsewhere->with_port(7947).mapped()).endpoint == before);
+        CHECK(advertised.restore(before).endpoint == before);
+        CHECK(advertised.restore(elsewhere->with_port(7947).mapped()).endpoint == before);
         // The way to a seed decides.
         advertised.set_seeds({at("127.0.0.1:7947")});
-        REQUIRE(advertised.look_again());
+        REQUIRE(advertised.refresh());
         CHECK(advertised.choice().endpoint == at("127.0.0.1").mapped());
-        CHECK(advertised.recall(before).endpoint == at("127.0.0.1").mapped());
+        CHECK(advertised.restore(before).endpoint == at("127.0.0.1").mapped());
     }
     if (elsewhere != own.end() && own.size() > 1) {
         // It was a stand-in: when the names are known it is told no more for having been told.
-        Advertised alone(at("0.0.0.0"), std::nullopt);
+        net::AdvertiseAddress alone(at("0.0.0.0"), std::nullopt);
         REQUIRE(alone.choose());
         const Endpoint usual = alone.choice().endpoint;
         for (const Endpoint& other : own) {
             if (other.is_loopback() || !other.is_ipv4())
                 continue;
-            alone.recall(other.with_port(7946).mapped());
-            alone.know_all_seeds();
-            alone.look_again();
+            alone.restore(other.with_port(7946).mapped());
+            alone.on_seeds_resolved();
+            alone.refresh();
             CHECK(alone.choice().endpoint == usual);
         }
     }
 }
 
 TEST_CASE("looking again tells only of a change") {
-    Advertised advertised(at("0.0.0.0"), std::nullopt);
+    net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     advertised.set_seeds({at("127.0.0.1:7947")});
     REQUIRE(advertised.choose());
-    CHECK_FALSE(advertised.look_again());
+    CHECK_FALSE(advertised.refresh());
     advertised.set_seeds({at("127.0.0.2:7947")});
     // The same source address, so the same answer.
-    CHECK_FALSE(advertised.look_again());
+    CHECK_FALSE(advertised.refresh());
 }
 
 TEST_CASE("the first seed that answers counts, once; who is no seed does not") {
-    Advertised advertised(at("0.0.0.0"), std::nullopt);
+    net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     advertised.set_seeds({at("127.0.0.1:7947"), at("127.0.0.1:7948")});
     REQUIRE(advertised.choose());
-    CHECK_FALSE(advertised.answered(at("127.0.0.1:7949")));
-    CHECK(advertised.answered(at("127.0.0.1:7948").mapped()));
-    CHECK_FALSE(advertised.answered(at("127.0.0.1:7947")));
+    CHECK_FALSE(advertised.record_response(at("127.0.0.1:7949")));
+    CHECK(advertised.record_response(at("127.0.0.1:7948").mapped()));
+    CHECK_FALSE(advertised.record_response(at("127.0.0.1:7947")));
 }
 
 TEST_CASE("what is configured or bound is not followed") {
-    CHECK_FALSE(Advertised(at("127.0.0.1"), std::nullopt).follows());
-    CHECK_FALSE(Advertised(at("0.0.0.0"), at("192.0.2.1")).follows());
-    CHECK(Advertised(at("0.0.0.0"), std::nullopt).follows());
-    Advertised specific(at("127.0.0.1"), std::nullopt);
+    CHECK_FALSE(net::AdvertiseAddress(at("127.0.0.1"), std::nullopt).is_automatic());
+    CHECK_FALSE(net::AdvertiseAddress(at("0.0.0.0"), at("192.0.2.1")).is_automatic());
+    CHECK(net::AdvertiseAddress(at("0.0.0.0"), std::nullopt).is_automatic());
+    net::AdvertiseAddress specific(at("127.0.0.1"), std::nullopt);
     specific.set_seeds({at("127.0.0.1:7947")});
     REQUIRE(specific.choose());
-    CHECK_FALSE(specific.answered(at("127.0.0.1:7947")));
+    CHECK_FALSE(specific.record_response(at("127.0.0.1:7947")));
 }

@@ -7,11 +7,11 @@ using namespace muster;
 namespace {
 
 std::string bind_text(const char* address, std::errc error) {
-    return net::explain_bind(*Endpoint::parse(address, 7946), std::make_error_code(error));
+    return net::bind_error_text(*Endpoint::parse(address, 7946), std::make_error_code(error));
 }
 
 std::string dial_text(std::errc error) {
-    return net::explain_dial(std::make_error_code(error));
+    return net::dial_error_text(std::make_error_code(error));
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ public:
     asio::io_context io;
     // A thread may still have something to bring.
     asio::executor_work_guard<asio::io_context::executor_type> work{io.get_executor()};
-    net::Clock clock;
+    os::Clock clock;
 };
 
 }  // namespace muster::test

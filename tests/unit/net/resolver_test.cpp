@@ -11,7 +11,8 @@ using namespace muster;
 
 namespace {
 
-std::vector<net::Resolved> resolve(net::Reach reach, const std::vector<std::string>& seeds) {
+std::vector<net::Resolved> resolve(net::AddressFamilies reach,
+                                   const std::vector<std::string>& seeds) {
     test::Loop loop;
     net::Resolver resolver(loop.io, reach, 7946);
     std::vector<net::Resolved> all;

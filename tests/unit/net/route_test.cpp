@@ -80,13 +80,13 @@ TEST_CASE("with a wildcard bind the route to the seeds decides, in the reference
 TEST_CASE("what is told already stays while it is on the way to a seed, and none has answered") {
     AdvertiseFacts f = facts("::");
     f.toward_seeds = {at("2001:db8::5"), at("10.2.0.5")};
-    f.told = at("10.2.0.5").mapped();
+    f.current = at("10.2.0.5").mapped();
     CHECK(choose(f).endpoint.plain().to_string() == "10.2.0.5:7946");
     CHECK(choose(f).reason == AdvertiseReason::SeedRoute);
-    f.told = at("10.3.0.5").mapped();
+    f.current = at("10.3.0.5").mapped();
     CHECK(choose(f).endpoint.to_string() == "[2001:db8::5]:7946");
     f.toward_seeds = {at("127.0.0.1"), at("10.2.0.5")};
-    f.told = at("127.0.0.1").mapped();
+    f.current = at("127.0.0.1").mapped();
     CHECK(choose(f).endpoint.plain().to_string() == "10.2.0.5:7946");
 }
 
@@ -119,7 +119,7 @@ TEST_CASE("loopback is not advertised while a seed is elsewhere") {
     AdvertiseFacts f = facts("0.0.0.0");
     // The first seed is this host itself, by its loopback name; the second is another.
     f.toward_seeds = {at("127.0.0.1"), at("10.1.0.5")};
-    f.seeds_elsewhere = true;
+    f.has_remote_seeds = true;
     CHECK(choose(f).endpoint.plain().to_string() == "10.1.0.5:7946");
     // The other has no route at the moment.
     f.toward_seeds = {at("127.0.0.1")};
@@ -139,11 +139,11 @@ TEST_CASE("loopback is advertised when every seed is on this host") {
 
 TEST_CASE("advertising loopback to other hosts is warned of") {
     AdvertiseFacts f = facts("127.0.0.1");
-    f.seeds_elsewhere = true;
+    f.has_remote_seeds = true;
     CHECK(choose(f).warning ==
           "advertising the loopback address 127.0.0.1:7946 to other hosts, which cannot reach it "
           "(see --bind and --advertise)");
-    f.seeds_elsewhere = false;
+    f.has_remote_seeds = false;
     CHECK(choose(f).warning.empty());
 }
 
@@ -152,7 +152,7 @@ TEST_CASE("an IPv4 socket advertises no IPv6 address, a dual-stack one does") {
     f.toward_seeds = {at("2001:db8::5")};
     f.default_route_ipv6 = at("2001:db8::5");
     f.default_route_ipv4 = at("192.0.2.9");
-    f.seeds_elsewhere = true;
+    f.has_remote_seeds = true;
     CHECK(choose(f).endpoint.plain().to_string() == "192.0.2.9:7946");
     f.bind = *Endpoint::parse("::", 7946);
     CHECK(choose(f).endpoint.to_string() == "[2001:db8::5]:7946");
@@ -189,9 +189,9 @@ TEST_CASE("a running agent moves only for a better reason, or when it must") {
         {SeedRoute, "10.0.0.4", OnlyLoopback, "127.0.0.1", false},
     }));
     CAPTURE(row.now, row.next);
-    net::Followed followed;
-    followed.move({at(row.now).mapped(), row.reason, {}});
-    CHECK(followed.look({at(row.next).mapped(), row.next_reason, {}}, own) == row.moves);
+    net::AdvertiseTracker followed;
+    followed.adopt({at(row.now).mapped(), row.reason, {}});
+    CHECK(followed.poll({at(row.next).mapped(), row.next_reason, {}}, own) == row.moves);
 }
 
 TEST_CASE("a network card that was down for a moment moves nobody for good") {
@@ -201,69 +201,69 @@ TEST_CASE("a network card that was down for a moment moves nobody for good") {
     const net::AdvertiseChoice third{at("172.17.0.1").mapped(), SeedRoute, {}};
     const std::vector<Endpoint> both{at("10.0.0.5"), at("192.168.1.5")};
     const std::vector<Endpoint> one{at("192.168.1.5")};
-    net::Followed followed;
-    followed.move(home);
-    CHECK(followed.look(other, one));
-    CHECK_FALSE(followed.look(home, both));
+    net::AdvertiseTracker followed;
+    followed.adopt(home);
+    CHECK(followed.poll(other, one));
+    CHECK_FALSE(followed.poll(home, both));
     SECTION("it is told again once it has been back for three looks") {
-        CHECK_FALSE(followed.look(home, both));
-        CHECK(followed.look(home, both));
+        CHECK_FALSE(followed.poll(home, both));
+        CHECK(followed.poll(home, both));
         CHECK(followed.choice().endpoint == home.endpoint);
         for (int i = 0; i < 10; ++i)
-            CHECK_FALSE(followed.look(other, both));
+            CHECK_FALSE(followed.poll(other, both));
     }
     SECTION("so is one that its network gives in its place") {
         const net::AdvertiseChoice leased{at("10.0.0.9").mapped(), SeedRoute, {}};
         const std::vector<Endpoint> now{at("10.0.0.9"), at("192.168.1.5")};
-        CHECK_FALSE(followed.look(leased, now));
-        CHECK_FALSE(followed.look(leased, now));
-        CHECK(followed.look(leased, now));
+        CHECK_FALSE(followed.poll(leased, now));
+        CHECK_FALSE(followed.poll(leased, now));
+        CHECK(followed.poll(leased, now));
         for (int i = 0; i < 10; ++i)
-            CHECK_FALSE(followed.look(other, now));
+            CHECK_FALSE(followed.poll(other, now));
     }
     SECTION("but not one for which less speaks") {
         const net::AdvertiseChoice worse{at("172.17.0.1").mapped(), DefaultRoute, {}};
         for (int i = 0; i < 10; ++i)
-            CHECK_FALSE(followed.look(worse, {at("192.168.1.5"), at("172.17.0.1")}));
+            CHECK_FALSE(followed.poll(worse, {at("192.168.1.5"), at("172.17.0.1")}));
     }
     SECTION("one that comes and goes is not followed at each turn") {
         for (int i = 0; i < 10; ++i) {
-            CHECK_FALSE(followed.look(other, one));
-            CHECK_FALSE(followed.look(home, both));
+            CHECK_FALSE(followed.poll(other, one));
+            CHECK_FALSE(followed.poll(home, both));
         }
     }
     SECTION("it is still known after another was lost, too") {
         const std::vector<Endpoint> all{at("10.0.0.5"), at("192.168.1.5"), at("172.17.0.1")};
-        CHECK(followed.look(third, {at("172.17.0.1")}));
-        CHECK_FALSE(followed.look(home, all));
-        CHECK_FALSE(followed.look(other, all));
+        CHECK(followed.poll(third, {at("172.17.0.1")}));
+        CHECK_FALSE(followed.poll(home, all));
+        CHECK_FALSE(followed.poll(other, all));
         for (int i = 0; i < 2; ++i)
-            CHECK_FALSE(followed.look(home, all));
-        CHECK(followed.look(home, all));
+            CHECK_FALSE(followed.poll(home, all));
+        CHECK(followed.poll(home, all));
     }
 }
 
 TEST_CASE("an address that turns out to be on the way to a seed stays") {
     using enum AdvertiseReason;
     const std::vector<Endpoint> both{at("10.0.0.5"), at("10.8.0.5")};
-    net::Followed followed;
-    followed.move(
+    net::AdvertiseTracker followed;
+    followed.adopt(
         {at("10.0.0.5").mapped(), DefaultRoute, {}});  // the seed's name is not looked up yet
-    CHECK_FALSE(followed.look({at("10.0.0.5").mapped(), SeedRoute, {}}, both));
+    CHECK_FALSE(followed.poll({at("10.0.0.5").mapped(), SeedRoute, {}}, both));
     CHECK(followed.choice().reason == SeedRoute);
     for (int i = 0; i < 10; ++i)
-        CHECK_FALSE(followed.look({at("10.8.0.5").mapped(), SeedRoute, {}}, both));
+        CHECK_FALSE(followed.poll({at("10.8.0.5").mapped(), SeedRoute, {}}, both));
 }
 
 TEST_CASE("without any route an agent waits for a minute before it tells another address") {
     using enum AdvertiseReason;
-    net::Followed followed;
-    followed.move({at("10.0.0.5").mapped(), DefaultRoute, {}});
+    net::AdvertiseTracker followed;
+    followed.adopt({at("10.0.0.5").mapped(), DefaultRoute, {}});
     const net::AdvertiseChoice docker{at("172.17.0.1").mapped(), Interface, {}};
     for (int i = 0; i < 5; ++i)
-        CHECK_FALSE(followed.look(docker, {at("172.17.0.1")}));
-    CHECK(followed.look(docker, {at("172.17.0.1")}));
-    CHECK(followed.look({at("10.0.0.5").mapped(), DefaultRoute, {}}, {at("10.0.0.5")}));
+        CHECK_FALSE(followed.poll(docker, {at("172.17.0.1")}));
+    CHECK(followed.poll(docker, {at("172.17.0.1")}));
+    CHECK(followed.poll({at("10.0.0.5").mapped(), DefaultRoute, {}}, {at("10.0.0.5")}));
 }
 
 TEST_CASE("towards loopback this host sends from loopback") {

@@ -20,7 +20,7 @@ using asio::ip::tcp;
 
 namespace {
 
-class HandClock final : public net::ClockSource {
+class HandClock final : public os::ClockSource {
 public:
     Duration read(clockid_t /*clock*/) override { return time; }
     Duration time = 1000s;
@@ -45,7 +45,7 @@ swim::Seal seal_with(std::string_view keys, Bytes label = {}, swim::Verify verif
 }
 
 // Streams and what they told, in words.
-struct Agent final : net::StreamUser {
+struct Agent final : net::StreamHandler {
     explicit Agent(test::Loop& loop, net::StreamsConfig config = {},
                    swim::Seal a_seal = swim::Seal())
         : clock(source), seal(std::move(a_seal)), streams(loop.io, clock, seal, config, *this) {}
@@ -94,11 +94,11 @@ struct Agent final : net::StreamUser {
         told.push_back("failed " + std::to_string(id.number) + ": " + error);
         last_from = to;
     }
-    void stream_refused(TimePoint /*now*/, swim::StreamId id, const Endpoint& /*from*/,
-                        const swim::StreamFault& fault) override {
+    void stream_rejected(TimePoint /*now*/, swim::StreamId id, const Endpoint& /*from*/,
+                         const swim::StreamError& fault) override {
         told.emplace_back("refused");
         asked.push_back(id);
-        if (fault.fault == swim::Fault::Decrypt) {
+        if (fault.reason == swim::RejectReason::Decrypt) {
             told.back() += ": " + fault.detail;
             // As the node answers it.
             Bytes bytes;
@@ -106,12 +106,12 @@ struct Agent final : net::StreamUser {
             streams.reply({id, bytes});
         }
     }
-    void stream_mislabelled(const Endpoint& /*from*/, swim::Fault /*fault*/) override {
+    void stream_mislabelled(const Endpoint& /*from*/, swim::RejectReason /*fault*/) override {
         told.emplace_back("mislabelled");
     }
 
     HandClock source;
-    net::Clock clock;
+    os::Clock clock;
     swim::Seal seal;
     bool answers = true;
     std::vector<std::string> told;

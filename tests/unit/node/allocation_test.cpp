@@ -95,7 +95,7 @@ TEST_CASE("probing a member, and moving after its ack with a coordinate, allocat
         Effects effects = node.tick(now);
         std::uint32_t sequence = 0;
         for (const swim::Datagram& datagram : effects.wire.datagrams) {
-            reader.open(effects.wire.view(datagram));
+            reader.decode(effects.wire.view(datagram));
             for (const swim::Message& message : reader.messages()) {
                 if (const auto* ping = std::get_if<swim::Ping>(&message)) {
                     sequence = ping->sequence;

@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a drain of an earlier life ends by the calendar, one of this life after its time") {
     constexpr TimePoint begin{1000s};
-    Draining draining(begin + 30min);
+    DrainTimer draining(begin + 30min);
     draining.set_wall(1000h);
     CHECK(draining.until() == begin + 30min);
     // After the boot the wall clock is found to be 20 minutes behind.
@@ -26,7 +26,7 @@ TEST_CASE("a drain of an earlier life ends by the calendar, one of this life aft
 TEST_CASE("a clock that is ahead at a boot ends no drain, if it is corrected soon") {
     constexpr TimePoint boot;
     constexpr TimePoint begin = boot + 20s;
-    Draining draining(begin - 16h);  // as a clock has it that is a day ahead
+    DrainTimer draining(begin - 16h);  // as a clock has it that is a day ahead
     draining.set_wall(1000h + 24h);
     CHECK_FALSE(draining.tick(begin));
     CHECK(draining.next_deadline() == boot + 2min);
@@ -42,7 +42,7 @@ TEST_CASE("a clock that is ahead at a boot ends no drain, if it is corrected soo
 }
 
 TEST_CASE("a drain without an end has none when the clock is set") {
-    Draining draining(never);
+    DrainTimer draining(never);
     draining.set_wall(0s);
     draining.set_wall(1h);
     CHECK(draining.until() == never);

@@ -68,7 +68,7 @@ struct Alone {
     void answer(unsigned i) {
         const Bytes name = "n" + std::to_string(i);
         const Endpoint where = endpoint(i);
-        swim::PushPull remote;
+        swim::PushPullMessage remote;
         remote.nodes = {{name, where.ip(), where.port(), no_tags, 1, 0, vsn}};
         keep(node.receive_stream(now, opens.back().id, where, remote));
     }
@@ -265,7 +265,7 @@ TEST_CASE("a leave tells the intent, then the departure") {
     std::string said;
     for (const Bytes& packet : a.packets) {
         swim::PacketReader reader;
-        reader.open(packet);
+        reader.decode(packet);
         for (const swim::Message& message : reader.messages()) {
             if (const auto* user = std::get_if<swim::User>(&message)) {
                 said += user->payload[0] == 0 ? 'i' : '?';
@@ -323,7 +323,7 @@ TEST_CASE("S7 a refutation leaves at once, whatever the disk does") {
     a.pass(1ms);
     REQUIRE_FALSE(a.packets.empty());
     swim::PacketReader reader;
-    reader.open(a.packets[0]);
+    reader.decode(a.packets[0]);
     const auto* alive = std::get_if<swim::Alive>(&reader.messages()[0]);
     REQUIRE(alive != nullptr);
     CHECK(alive->node == "n1");
@@ -347,7 +347,7 @@ TEST_CASE(
     std::uint32_t sequence = 0;
     for (const Bytes& packet : a.packets) {
         swim::PacketReader reader;
-        reader.open(packet);
+        reader.decode(packet);
         for (const swim::Message& message : reader.messages()) {
             if (const auto* ping = std::get_if<swim::Ping>(&message)) {
                 CHECK(ping->node == "n2");
@@ -362,7 +362,7 @@ TEST_CASE(
         a.pass(100ms);
     }
     swim::PacketReader reader;
-    reader.open(a.packets.back());
+    reader.decode(a.packets.back());
     const auto* ping = std::get_if<swim::Ping>(&reader.messages()[0]);
     REQUIRE(ping != nullptr);
     Bytes ack;
@@ -372,7 +372,7 @@ TEST_CASE(
     CHECK(a.opens[0].to == endpoint(2));
     swim::StreamDecoder decoder;
     REQUIRE(decoder.feed(a.opens[0].bytes) == swim::StreamDecoder::Progress::Done);
-    const auto* request = std::get_if<swim::PushPull>(&decoder.message());
+    const auto* request = std::get_if<swim::PushPullMessage>(&decoder.message());
     REQUIRE(request != nullptr);
     CHECK_FALSE(request->join);
 }
@@ -393,7 +393,7 @@ TEST_CASE("seeds are asked for at the start, and joined when they are resolved")
 TEST_CASE("who answers probes on detours only, and who is missed, is counted") {
     Alone a;
     a.hear_alive(2);
-    CHECK(a.node.probe_paths(a.now).heard == 0);
+    CHECK(a.node.probe_paths(a.now).responded == 0);
     CHECK(a.node.probe_paths(a.now).others == 1);
     CHECK_FALSE(a.node.last_heard("n3"));
     // A probe of n2, answered after `delay`.
@@ -404,7 +404,7 @@ TEST_CASE("who answers probes on detours only, and who is missed, is counted") {
             a.pass(10ms);
             for (const Bytes& packet : a.packets) {
                 swim::PacketReader reader;
-                reader.open(packet);
+                reader.decode(packet);
                 for (const swim::Message& message : reader.messages()) {
                     if (const auto* ping = std::get_if<swim::Ping>(&message)) {
                         sequence = ping->sequence;
@@ -420,20 +420,20 @@ TEST_CASE("who answers probes on detours only, and who is missed, is counted") {
     };
     answer(10ms);
     CHECK(a.node.last_heard("n2")->direct());
-    CHECK(a.node.probe_paths(a.now).heard == 1);
+    CHECK(a.node.probe_paths(a.now).responded == 1);
     answer(600ms);
     CHECK(a.node.probe_paths(a.now).relayed == 0);  // one lost packet is no detour
     for (int i = 0; i < 70; ++i) {
         answer(600ms);
     }
-    CHECK(a.node.probe_paths(a.now).heard == 1);
+    CHECK(a.node.probe_paths(a.now).responded == 1);
     CHECK(a.node.probe_paths(a.now).relayed == 1);
     CHECK(a.node.probe_paths(a.now).streamed == 0);
     CHECK(a.node.stats().absent == 0);
     a.pass(60s);  // it falls silent, and fails
     CHECK(a.node.stats().failed == 1);
     CHECK(a.node.stats().absent == 1);
-    CHECK(a.node.probe_paths(a.now).heard == 0);
+    CHECK(a.node.probe_paths(a.now).responded == 0);
     a.pass(25h);  // it is no member any more, and is tried again
     CHECK(a.node.stats().failed == 0);
     CHECK(a.node.stats().absent == 1);
@@ -443,7 +443,8 @@ TEST_CASE("a message of the election of a later version is counted, and changes 
     Alone alone;
     alone.hear_alive(2);
     const auto count = [&] {
-        return alone.node.stats().faults[static_cast<std::size_t>(swim::Fault::UnknownType)];
+        return alone.node.stats()
+            .rejected[static_cast<std::size_t>(swim::RejectReason::UnknownType)];
     };
     REQUIRE(count() == 0);
     const std::size_t events = alone.events.size();

@@ -26,10 +26,10 @@ struct Alone {
         for (RequestDone& one : effects.done) {
             done.push_back(std::move(one));
         }
-        for (ring::Adoption& one : effects.adoptions) {
+        for (ring::Change& one : effects.ring_changes) {
             adoptions.push_back(std::move(one));
         }
-        remember = remember || effects.remember;
+        remember = remember || effects.snapshot_dirty;
         node.recycle(std::move(effects));
         node.check();
     }
@@ -49,7 +49,7 @@ struct Alone {
     TimePoint now{1000s};
     Node node;
     std::vector<RequestDone> done;
-    std::vector<ring::Adoption> adoptions;
+    std::vector<ring::Change> adoptions;
     bool remember = false;
 };
 
@@ -85,7 +85,7 @@ TEST_CASE("a drain is announced, remembered, and takes the weight; it ends when 
     CHECK(cluster::is_drained(a.announced()));
     CHECK(a.node.tags() == config().tags);
     CHECK(a.remember);
-    CHECK(a.node.remember(a.now, false).now.drained_until == never);
+    CHECK(a.node.take_snapshot(a.now, false).state.drained_until == never);
     a.pass(20s);
     CHECK(a.in_ring().weight == 0);
     // Once more says nothing new to the others.
@@ -98,7 +98,7 @@ TEST_CASE("a drain is announced, remembered, and takes the weight; it ends when 
     CHECK(a.done.size() == 3);
     CHECK_FALSE(a.node.draining());
     CHECK_FALSE(cluster::is_drained(a.announced()));
-    CHECK_FALSE(a.node.remember(a.now, false).now.drained_until);
+    CHECK_FALSE(a.node.take_snapshot(a.now, false).state.drained_until);
     a.pass(20s);
     CHECK(a.in_ring().weight == 1);
 }
@@ -115,12 +115,12 @@ TEST_CASE("a drain with a time ends at it, and not before") {
 
 TEST_CASE("a drain of an earlier life goes on, unless its time is over") {
     NodeConfig given = config();
-    given.memory.name = "n1";
-    given.memory.advertise = given.swim.advertise;
+    given.snapshot.name = "n1";
+    given.snapshot.advertise = given.swim.advertise;
     const TimePoint start{1000s};
     const auto [until, drained] = GENERATE_COPY(table<TimePoint, bool>(
         {{never, true}, {start + 1ns, true}, {start, false}, {start - 1h, false}}));
-    given.memory.drained_until = until;
+    given.snapshot.drained_until = until;
     const Alone a(given);
     CHECK(a.node.draining() == drained);
     CHECK(cluster::is_drained(a.announced()) == drained);
@@ -147,10 +147,10 @@ TEST_CASE("an agent can be drained whatever its tags are") {
 }
 
 TEST_CASE("answers to the rings' question leave one after the other, within their time") {
-    OwedAnswers answers(Random(1));
+    PendingResponses answers(Random(1));
     const TimePoint now{1000s};
     const auto query = [&](Duration timeout, cluster::QueryHandle handle) {
-        cluster::HeardQuery heard;
+        cluster::IncomingQuery heard;
         heard.handle = handle;
         heard.deadline = now + timeout;
         return heard;
@@ -159,13 +159,13 @@ TEST_CASE("answers to the rings' question leave one after the other, within thei
     // One that is over answers nobody.
     answers.add(now, query(0s, 1), 100);
     CHECK(answers.next_deadline() == never);
-    for (cluster::QueryHandle handle = 0; handle < 2 * OwedAnswers::most; ++handle) {
+    for (cluster::QueryHandle handle = 0; handle < 2 * PendingResponses::max_pending; ++handle) {
         answers.add(now, query(4s, handle), 100);
     }
     // 100 members: within 100 ms, which is less than a quarter of the time.
-    CHECK(answers.take(now - 1ns).empty());
-    const auto taken = answers.take(now + 100ms);
-    CHECK(taken.size() == OwedAnswers::most);
+    CHECK(answers.take_due(now - 1ns).empty());
+    const auto taken = answers.take_due(now + 100ms);
+    CHECK(taken.size() == PendingResponses::max_pending);
     CHECK(std::is_sorted(taken.begin(), taken.end(),
                          [](const auto& a, const auto& b) { return a.at < b.at; }));
     CHECK(taken.front().at < now + 20ms);

@@ -13,7 +13,7 @@
 
 using namespace muster;
 using namespace std::chrono_literals;
-using cluster::Remembered;
+using cluster::SavedMember;
 using cluster::Status;
 
 namespace {
@@ -25,22 +25,22 @@ Endpoint endpoint(unsigned i) {
 
 constexpr TimePoint now{1000h};
 
-Memory memory_of(const Bytes& name, unsigned i) {
-    Memory memory;
+Snapshot memory_of(const Bytes& name, unsigned i) {
+    Snapshot memory;
     memory.name = name;
     memory.advertise = endpoint(i);
     memory.incarnation = 7;
     return memory;
 }
 
-Remembered one(const Bytes& name, Status status, TimePoint since = now - 1min) {
+SavedMember one(const Bytes& name, Status status, TimePoint since = now - 1min) {
     return {name, endpoint(9), "", {}, status, 3, 5, since};
 }
 
-std::vector<Bytes> names(const std::vector<Remembered>& members) {
+std::vector<Bytes> names(const std::vector<SavedMember>& members) {
     std::vector<Bytes> out;
     out.reserve(members.size());
-    for (const Remembered& member : members) {
+    for (const SavedMember& member : members) {
         out.push_back(member.name);
     }
     return out;
@@ -49,9 +49,9 @@ std::vector<Bytes> names(const std::vector<Remembered>& members) {
 }  // namespace
 
 TEST_CASE("the life before is swim's business only under the same name") {
-    CHECK(former_life(memory_of("n1", 1), "n1") == swim::FormerLife{endpoint(1), 7, false});
-    CHECK_FALSE(former_life(memory_of("n1", 1), "n2"));
-    CHECK_FALSE(former_life({}, "n1"));
+    CHECK(previous_run(memory_of("n1", 1), "n1") == swim::PreviousRun{endpoint(1), 7, false});
+    CHECK_FALSE(previous_run(memory_of("n1", 1), "n2"));
+    CHECK_FALSE(previous_run({}, "n1"));
 }
 
 TEST_CASE("after a graceful leave nobody is looked for, unless somebody says so") {
@@ -61,10 +61,10 @@ TEST_CASE("after a graceful leave nobody is looked for, unless somebody says so"
             {Row{false, false, false, true}, Row{false, true, false, true},
              Row{false, false, true, true}, Row{true, false, false, false},
              Row{true, true, false, true}, Row{true, false, true, true}}));
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.left = left;
-    CHECK(rejoins(memory, has_seeds, rejoin_after_leave) == expected);
-    CHECK_FALSE(rejoins({}, has_seeds, rejoin_after_leave));
+    CHECK(should_rejoin(memory, has_seeds, rejoin_after_leave) == expected);
+    CHECK_FALSE(should_rejoin({}, has_seeds, rejoin_after_leave));
 }
 
 TEST_CASE("who is remembered depends on the state and its age") {
@@ -84,9 +84,9 @@ TEST_CASE("who is remembered depends on the state and its age") {
         Row{Status::Failed, -5h, true},
     }));
     CAPTURE(status, age.count());
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.members = {one("n2", status, now - age), one("n1", Status::Alive)};
-    const Recalled recalled = recall(now, memory, "n1", config);
+    const RestoredMembers recalled = restore_members(now, memory, "n1", config);
     CHECK(recalled.members.size() == (kept ? 1U : 0U));
     CHECK(recalled.forgotten.size() == (kept ? 1U : 2U));
     if (kept) {
@@ -98,10 +98,10 @@ TEST_CASE("who is remembered depends on the state and its age") {
 TEST_CASE("of too many the most recent are remembered") {
     cluster::Config config;
     config.max_members = 2;
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.members = {one("old", Status::Failed, now - 3h), one("new", Status::Failed, now - 1h),
                       one("here", Status::Alive, now - 9h)};
-    const Recalled recalled = recall(now, memory, "n1", config);
+    const RestoredMembers recalled = restore_members(now, memory, "n1", config);
     std::vector<Bytes> kept = names(recalled.members);
     std::sort(kept.begin(), kept.end());
     CHECK(kept == std::vector<Bytes>{"here", "new"});
@@ -147,7 +147,7 @@ struct Life {
     explicit Life(NodeConfig config) : node(std::move(config)) { keep(node.start(at)); }
 
     void keep(Effects effects) {
-        wants = effects.remember;
+        wants = effects.snapshot_dirty;
         for (const swim::Datagram& one : effects.wire.datagrams) {
             packets.emplace_back(one.to, effects.wire.view(one));
         }
@@ -177,7 +177,7 @@ struct Life {
         std::vector<std::pair<Bytes, std::uint32_t>> out;
         for (const auto& [to, packet] : packets) {
             swim::PacketReader reader;
-            reader.open(packet);
+            reader.decode(packet);
             for (const swim::Message& message : reader.messages()) {
                 if (const auto* ping = std::get_if<swim::Ping>(&message)) {
                     out.emplace_back(ping->node, ping->sequence);
@@ -208,12 +208,12 @@ struct Life {
     bool wants = false;
 };
 
-NodeConfig config(Memory memory = {}) {
+NodeConfig config(Snapshot memory = {}) {
     NodeConfig config;
     config.swim.name = "n1";
     config.swim.advertise = endpoint(1);
     config.tags = {{"role", "web"}};
-    config.memory = std::move(memory);
+    config.snapshot = std::move(memory);
     return config;
 }
 
@@ -235,61 +235,63 @@ Bytes user_event(cluster::LamportTime ltime) {
 TEST_CASE("a node wants to be remembered as soon as it lives, and after what matters") {
     Life life(config());
     CHECK(life.wants);
-    MemoryChange first = life.node.remember(life.at, /*whole=*/false);
-    CHECK(first.now.name == "n1");
-    CHECK(first.now.advertise == endpoint(1));
-    CHECK(first.now.incarnation == 1);
-    CHECK_FALSE(first.now.left);
-    CHECK(first.now.members.empty());
+    SnapshotDelta first = life.node.take_snapshot(life.at, /*whole=*/false);
+    CHECK(first.state.name == "n1");
+    CHECK(first.state.advertise == endpoint(1));
+    CHECK(first.state.incarnation == 1);
+    CHECK_FALSE(first.state.left);
+    CHECK(first.state.members.empty());
     life.pass(5s);
     CHECK_FALSE(life.wants);
 
     life.hear_alive("n2", 2);
     CHECK(life.wants);
-    const MemoryChange second = life.node.remember(life.at, false);
-    REQUIRE(second.now.members.size() == 1);
-    CHECK(second.now.members[0].name == "n2");
-    CHECK(second.now.members[0].endpoint == endpoint(2));
-    CHECK(second.now.members[0].status == Status::Alive);
+    const SnapshotDelta second = life.node.take_snapshot(life.at, false);
+    REQUIRE(second.state.members.size() == 1);
+    CHECK(second.state.members[0].name == "n2");
+    CHECK(second.state.members[0].endpoint == endpoint(2));
+    CHECK(second.state.members[0].status == Status::Alive);
     life.pass(10ms);
     CHECK_FALSE(life.wants);
 
     life.keep(life.node.receive(life.at, endpoint(2), user_event(100)));
     CHECK(life.wants);
-    CHECK(life.node.remember(life.at, false).now.clocks.event == 100);
+    CHECK(life.node.take_snapshot(life.at, false).state.clocks.event == 100);
     auto set = life.node.set_tags(life.at, 1, {{"role", "web"}, {"live", "yes"}});
     REQUIRE(set);
     life.keep(*std::move(set));
     CHECK(life.wants);
-    CHECK(life.node.remember(life.at, false).now.live_tags == cluster::Tags{{"live", "yes"}});
+    CHECK(life.node.take_snapshot(life.at, false).state.live_tags ==
+          cluster::Tags{{"live", "yes"}});
     // What a reload brings is the configuration's.
     auto configured = life.node.configure_tags(life.at, 3, {{"role", "db"}});
     REQUIRE(configured);
     life.keep(*std::move(configured));
     CHECK(life.node.tags() == cluster::Tags{{"role", "db"}, {"live", "yes"}});
-    CHECK(life.node.remember(life.at, false).now.live_tags == cluster::Tags{{"live", "yes"}});
+    CHECK(life.node.take_snapshot(life.at, false).state.live_tags ==
+          cluster::Tags{{"live", "yes"}});
     life.hear(swim::Suspect{3, "n1", "n2"}, 2);
     CHECK(life.wants);
-    CHECK(life.node.remember(life.at, false).now.incarnation == 4);
+    CHECK(life.node.take_snapshot(life.at, false).state.incarnation == 4);
     life.keep(life.node.leave(life.at, 2));
     CHECK(life.wants);
-    CHECK(life.node.remember(life.at, false).now.left);
+    CHECK(life.node.take_snapshot(life.at, false).state.left);
 }
 
 TEST_CASE("a person is told not to force who is there, or whom nobody knows, to leave") {
     NodeConfig forgetful = config();
     forgetful.cluster.reconnect_timeout = 1h;
     Life life(forgetful);
-    CHECK(life.node.force_leave_refusal("n3") == "no member is called n3 (see `muster members`)");
+    CHECK(life.node.force_leave_error("n3") == "no member is called n3 (see `muster members`)");
     life.hear_alive("n3", 3);
-    CHECK(life.node.force_leave_refusal("n3") ==
+    CHECK(life.node.force_leave_error("n3") ==
           "n3 is alive: run `muster leave` there (if its host has just died, wait until it is "
           "failed)");
     life.hear(swim::Dead{1, "n3", "n2"}, 2);
-    CHECK(life.node.force_leave_refusal("n3").empty());
+    CHECK(life.node.force_leave_error("n3").empty());
     // Back, and not believed yet.
     life.hear_alive("n3", 3, 2);
-    CHECK_THAT(life.node.force_leave_refusal("n3"),
+    CHECK_THAT(life.node.force_leave_error("n3"),
                Catch::StartsWith("n3 is held out, but answers: run `muster leave` there"));
     // It is reported failed, and counts as nothing else.
     life.hear(swim::Suspect{2, "n3", "n2"}, 2);
@@ -300,31 +302,31 @@ TEST_CASE("a person is told not to force who is there, or whom nobody knows, to 
     life.hear(swim::Dead{3, "n3", "n2"}, 2);
     life.pass(2h);
     REQUIRE_FALSE(life.node.member("n3"));
-    CHECK(life.node.force_leave_refusal("n3").empty());
+    CHECK(life.node.force_leave_error("n3").empty());
     life.keep(life.node.force_leave(life.at, 1, "n3", /*prune=*/true));
-    CHECK_FALSE(life.node.force_leave_refusal("n3").empty());
+    CHECK_FALSE(life.node.force_leave_error("n3").empty());
 }
 
 TEST_CASE("where nothing is kept no names are gathered") {
     NodeConfig forgetful = config();
-    forgetful.remembers = false;
+    forgetful.saves_snapshots = false;
     Life life(std::move(forgetful));
     life.hear_alive("n2", 2);
     CHECK_FALSE(life.wants);
-    CHECK(life.node.remember(life.at, /*whole=*/false).now.members.empty());
+    CHECK(life.node.take_snapshot(life.at, /*whole=*/false).state.members.empty());
 }
 
 TEST_CASE("all members are given when all are asked for, and who is pruned is forgotten") {
     Life life(config());
     life.hear_alive("n2", 2);
     life.hear_alive("n3", 3);
-    (void)life.node.remember(life.at, false);
-    CHECK(life.node.remember(life.at, /*whole=*/true).now.members.size() == 2);
+    (void)life.node.take_snapshot(life.at, false);
+    CHECK(life.node.take_snapshot(life.at, /*whole=*/true).state.members.size() == 2);
     life.hear(swim::Dead{1, "n3", "n2"}, 2);
     life.keep(life.node.force_leave(life.at, 1, "n3", /*prune=*/true));
-    const MemoryChange change = life.node.remember(life.at, false);
+    const SnapshotDelta change = life.node.take_snapshot(life.at, false);
     CHECK(change.forgotten == std::vector<Bytes>{"n3"});
-    CHECK(change.now.members.empty());
+    CHECK(change.state.members.empty());
 }
 
 // The others report it no longer, and try it still.
@@ -336,10 +338,10 @@ TEST_CASE("who is reaped and then forced to leave is forgotten") {
     life.hear(swim::Dead{1, "n2", "n3"}, 3);
     life.pass(2min);
     REQUIRE_FALSE(life.node.member("n2"));
-    (void)life.node.remember(life.at, false);
+    (void)life.node.take_snapshot(life.at, false);
     life.keep(life.node.force_leave(life.at, 1, "n2", /*prune=*/true));
     CHECK(life.wants);
-    CHECK(life.node.remember(life.at, false).forgotten == std::vector<Bytes>{"n2"});
+    CHECK(life.node.take_snapshot(life.at, false).forgotten == std::vector<Bytes>{"n2"});
 }
 
 TEST_CASE("who is tried no more after a month is forgotten") {
@@ -351,20 +353,20 @@ TEST_CASE("who is tried no more after a month is forgotten") {
     life.hear(swim::Dead{1, "n2", "n3"}, 3);
     life.pass(30min);
     REQUIRE_FALSE(life.node.member("n2"));
-    CHECK(life.node.remember(life.at, false).forgotten.empty());
+    CHECK(life.node.take_snapshot(life.at, false).forgotten.empty());
     life.pass(31min);
     CHECK(life.wants);
-    CHECK(life.node.remember(life.at, false).forgotten == std::vector<Bytes>{"n2"});
+    CHECK(life.node.take_snapshot(life.at, false).forgotten == std::vector<Bytes>{"n2"});
 }
 
 TEST_CASE("a later life begins above its last incarnation, with its clocks and live tags") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.clocks = {40, 50, 60};
     memory.live_tags = {{"role", "db"}, {"live", "yes"}};
     memory.coordinate = cluster::Coordinate{{1, 2, 3, 4, 5, 6, 7, 8}, 0.5, -0.25, 0.125};
     Life life(config(memory));
     CHECK(life.node.coordinate("n1") == memory.coordinate);
-    CHECK(life.node.remember(life.at, false).now.coordinate == memory.coordinate);
+    CHECK(life.node.take_snapshot(life.at, false).state.coordinate == memory.coordinate);
     CHECK(life.node.incarnation() == 8);
     CHECK(life.node.tags() == cluster::Tags{{"role", "web"}, {"live", "yes"}});
     const NodeStats stats = life.node.stats();
@@ -374,20 +376,20 @@ TEST_CASE("a later life begins above its last incarnation, with its clocks and l
 }
 
 TEST_CASE("a coordinate that is none is not taken over") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.coordinate = cluster::Coordinate{};
     memory.coordinate->vec[3] = std::numeric_limits<double>::quiet_NaN();
     CHECK(Life(config(memory)).node.coordinate("n1") == cluster::Coordinate{});
 }
 
 TEST_CASE("after the highest incarnation a life begins anew") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.incarnation = 4294967295U;
     CHECK(Life(config(memory)).node.incarnation() == 1);
 }
 
 TEST_CASE("an event of before is not passed on again, a later one is") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.clocks = {0, 50, 0};
     Life life(config(memory));
     life.hear_alive("n2", 2);
@@ -402,7 +404,7 @@ TEST_CASE("an event of before is not passed on again, a later one is") {
 }
 
 TEST_CASE("members of before are reported as they were, or as failed until they are heard") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.members = {one("here", Status::Alive), one("gone", Status::Failed, now - 1h),
                       one("left", Status::Left, now - 2h)};
     Life life(config(memory));
@@ -436,7 +438,7 @@ TEST_CASE("members of before are reported as they were, or as failed until they 
 }
 
 TEST_CASE("after a leave, and without seeds, a start looks for nobody") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.left = true;
     memory.clocks = {5, 5, 5};
     memory.members = {one("here", Status::Alive)};
@@ -447,18 +449,18 @@ TEST_CASE("after a leave, and without seeds, a start looks for nobody") {
     CHECK(life.node.stats().event_time == 6);
     CHECK(life.node.incarnation() == 8);
     // They are still remembered, for a start that is told otherwise.
-    CHECK(life.node.remember(life.at, false).forgotten.empty());
+    CHECK(life.node.take_snapshot(life.at, false).forgotten.empty());
 }
 
 TEST_CASE("who is back in a large cluster announces its new life after the last of its state") {
     Life other(config());
-    swim::PushPull request;
+    swim::PushPullMessage request;
     request.join = true;
     const Effects replied =
         other.node.receive_stream(other.at, {1, /*inbound=*/true}, endpoint(1), request);
     swim::StreamDecoder decoder;
     REQUIRE(decoder.feed(replied.wire.replies.at(0).bytes) == swim::StreamDecoder::Progress::Done);
-    swim::PushPull state = std::get<swim::PushPull>(decoder.message());
+    swim::PushPullMessage state = std::get<swim::PushPullMessage>(decoder.message());
     std::vector<Bytes> names;
     names.reserve(1500);
     for (int i = 0; i < 1500; ++i) {
@@ -469,7 +471,7 @@ TEST_CASE("who is back in a large cluster announces its new life after the last 
     for (const Bytes& name : names) {
         state.nodes.push_back({name, there.ip(), 7946, Life::no_tags, 1, /*state=*/0, Life::vsn});
     }
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.members = {one("m0", Status::Alive)};
     Life life(config(memory));
     life.hear(swim::Ack{life.pings().at(0).second, {}}, 9);
@@ -477,7 +479,7 @@ TEST_CASE("who is back in a large cluster announces its new life after the last 
     const auto has_announced = [&] {
         swim::PacketReader reader;
         for (const auto& [to, packet] : life.packets) {
-            reader.open(packet);
+            reader.decode(packet);
             for (const swim::Message& message : reader.messages()) {
                 const auto* user = std::get_if<swim::User>(&message);
                 if (user != nullptr && cluster::decode_join(user->payload)) {
@@ -497,14 +499,14 @@ TEST_CASE("a machine that was stopped with its clock tells nobody of those who m
     Life life(config());
     life.hear_alive("n2", 2);
     const auto tells_of = [&](const char* name) {
-        swim::PushPull request;
+        swim::PushPullMessage request;
         request.join = true;
         const Effects replied =
             life.node.receive_stream(life.at, {1, /*inbound=*/true}, endpoint(3), request);
         swim::StreamDecoder decoder;
         REQUIRE(decoder.feed(replied.wire.replies.at(0).bytes) ==
                 swim::StreamDecoder::Progress::Done);
-        const auto& nodes = std::get<swim::PushPull>(decoder.message()).nodes;
+        const auto& nodes = std::get<swim::PushPullMessage>(decoder.message()).nodes;
         return std::any_of(nodes.begin(), nodes.end(),
                            [&](const swim::NodeState& node) { return node.name == name; });
     };
@@ -521,27 +523,27 @@ TEST_CASE("a machine that was stopped with its clock tells nobody of those who m
         return std::count_if(life.opens.begin(), life.opens.end(), [](const auto& open) {
             swim::StreamDecoder decoder;
             return decoder.feed(open.bytes) == swim::StreamDecoder::Progress::Done &&
-                   std::holds_alternative<swim::PushPull>(decoder.message());
+                   std::holds_alternative<swim::PushPullMessage>(decoder.message());
         });
     };
     CHECK(exchanges() == 1);
 }
 
 TEST_CASE("what a leave left behind is remembered by a write of everything, too") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.left = true;
     memory.members = {one("n2", Status::Alive)};
     Life life(config(memory));
-    const MemoryChange whole = life.node.remember(life.at, /*whole=*/true);
-    CHECK(whole.now.left);
-    CHECK(names(whole.now.members) == std::vector<Bytes>{"n2"});
+    const SnapshotDelta whole = life.node.take_snapshot(life.at, /*whole=*/true);
+    CHECK(whole.state.left);
+    CHECK(names(whole.state.members) == std::vector<Bytes>{"n2"});
 }
 
 TEST_CASE("a leave of before is not told to others as if it were news") {
-    Memory memory = memory_of("n1", 1);
+    Snapshot memory = memory_of("n1", 1);
     memory.members = {one("left", Status::Left)};
     Life life(config(memory));
-    swim::PushPull request;
+    swim::PushPullMessage request;
     request.join = true;
     Effects effects =
         life.node.receive_stream(life.at, {1, /*inbound=*/true}, endpoint(2), request);
@@ -549,7 +551,7 @@ TEST_CASE("a leave of before is not told to others as if it were news") {
     const Bytes reply = effects.wire.replies[0].bytes;
     swim::StreamDecoder decoder;
     REQUIRE(decoder.feed(reply) == swim::StreamDecoder::Progress::Done);
-    const auto* state = std::get_if<swim::PushPull>(&decoder.message());
+    const auto* state = std::get_if<swim::PushPullMessage>(&decoder.message());
     REQUIRE(state != nullptr);
     swim::Scratch scratch;
     const auto told = cluster::decode_push_pull(state->user_state, scratch);

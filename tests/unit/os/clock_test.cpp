@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // A kernel whose clocks say what the test wants, in the order in which they are asked.
-class Script final : public net::ClockSource {
+class Script final : public os::ClockSource {
 public:
     Duration read(clockid_t clock) override {
         std::deque<Duration>& answers = answers_[clock];
@@ -36,7 +36,7 @@ TEST_CASE("the election clock is the raw clock and the time spent suspended") {
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {160s});
     kernel.say(CLOCK_MONOTONIC_RAW, {99s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(159s));
 }
 
@@ -45,7 +45,7 @@ TEST_CASE("a suspend moves the clock, though the raw clock slept through it") {
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
     kernel.say(CLOCK_MONOTONIC_RAW, {100s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     const TimePoint before = clock.now();
     kernel.say(CLOCK_BOOTTIME, {130s});
     CHECK(clock.now() - before == 30s);
@@ -56,7 +56,7 @@ TEST_CASE("slewing moves monotonic and boot time alike, and the clock not at all
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
     kernel.say(CLOCK_MONOTONIC_RAW, {100s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     const TimePoint before = clock.now();
     kernel.say(CLOCK_MONOTONIC, {110s});
     kernel.say(CLOCK_BOOTTIME, {110s});
@@ -68,7 +68,7 @@ TEST_CASE("the clock never goes back") {
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
     kernel.say(CLOCK_MONOTONIC_RAW, {100s, 99s, 101s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(100s));
     CHECK(clock.now() == TimePoint(100s));
     CHECK(clock.now() == TimePoint(101s));
@@ -80,7 +80,7 @@ TEST_CASE("readings that were interrupted are taken again") {
     kernel.say(CLOCK_MONOTONIC, {100s, 100s + 50ms, 100s + 60ms, 100s + 60ms + 2us});
     kernel.say(CLOCK_BOOTTIME, {100s + 49ms, 100s + 60ms + 1us});
     kernel.say(CLOCK_MONOTONIC_RAW, {200s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(200s));
 }
 
@@ -96,7 +96,7 @@ TEST_CASE("a host that interrupts every reading gets the best of them, and no en
     kernel.say(CLOCK_MONOTONIC, monotonic);
     kernel.say(CLOCK_BOOTTIME, boot);
     kernel.say(CLOCK_MONOTONIC_RAW, {10s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(17s));
 }
 
@@ -106,7 +106,7 @@ TEST_CASE("the wall clock's time of a moment is counted from now") {
     kernel.say(CLOCK_BOOTTIME, {100s});
     kernel.say(CLOCK_MONOTONIC_RAW, {100s});
     kernel.say(CLOCK_REALTIME, {1'000'000s});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     CHECK(clock.wall(TimePoint(90s)) == std::chrono::nanoseconds(999'990s).count());
     CHECK(clock.wall(TimePoint(101s)) == std::chrono::nanoseconds(1'000'001s).count());
 }
@@ -117,16 +117,16 @@ TEST_CASE(
     for (const clockid_t each : {CLOCK_MONOTONIC, CLOCK_BOOTTIME, CLOCK_MONOTONIC_RAW})
         kernel.say(each, {100s});
     kernel.say(CLOCK_REALTIME, {1000s, 1000s + 3ms, 1000s + 999ms, 1000s + 1s, 1000s + 1500ms});
-    net::Clock clock(kernel);
+    os::Clock clock(kernel);
     const std::int64_t first = std::chrono::nanoseconds(990s).count();
     for (int i = 0; i < 3; ++i)
-        CHECK(clock.date(TimePoint(90s)) == first);
+        CHECK(clock.stable_wall(TimePoint(90s)) == first);
     for (int i = 0; i < 2; ++i)
-        CHECK(clock.date(TimePoint(90s)) == first + 1'000'000'000);
+        CHECK(clock.stable_wall(TimePoint(90s)) == first + 1'000'000'000);
 }
 
 TEST_CASE("the kernel's own clock goes forward") {
-    net::Clock clock;
+    os::Clock clock;
     const TimePoint before = clock.now();
     CHECK(clock.now() >= before);
     CHECK(before.time_since_epoch() > 0s);

@@ -34,7 +34,7 @@ private:
 
 TEST_CASE("each job ends once, in order, stored or with its error") {
     Ended ended;
-    store::Worker worker(8, [&](std::uint64_t ticket, const std::optional<Error>& error) {
+    WorkerThread worker(8, [&](std::uint64_t ticket, const std::optional<Error>& error) {
         ended.emplace_back(ticket, error ? error->text : "");
     });
     REQUIRE(worker.submit(7, [] { return std::nullopt; }));
@@ -47,7 +47,7 @@ TEST_CASE("each job ends once, in order, stored or with its error") {
 TEST_CASE("a disk that hangs holds up nobody: the queue is bounded, and a flush ends") {
     Gate gate;
     std::size_t ended = 0;
-    store::Worker worker(2, [&](std::uint64_t, const std::optional<Error>&) { ++ended; });
+    WorkerThread worker(2, [&](std::uint64_t, const std::optional<Error>&) { ++ended; });
     const auto hang = [&gate]() -> std::optional<Error> {
         gate.pass();
         return std::nullopt;
@@ -67,7 +67,7 @@ TEST_CASE("after its end a worker tells nobody anything") {
     const auto gate = std::make_shared<Gate>();
     const auto told = std::make_shared<std::size_t>(0);
     {
-        store::Worker worker(4, [told](std::uint64_t, const std::optional<Error>&) { ++*told; });
+        WorkerThread worker(4, [told](std::uint64_t, const std::optional<Error>&) { ++*told; });
         REQUIRE(worker.submit(1, [gate]() -> std::optional<Error> {
             gate->pass();
             return std::nullopt;

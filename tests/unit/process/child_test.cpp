@@ -44,19 +44,19 @@ bool wait_for_turn(const Child& child) {
     return poll(fds.data(), fds.size(), deadline_ms) > 0;
 }
 
-std::optional<End> turn(Child& child) {
+std::optional<ExitResult> turn(Child& child) {
     REQUIRE(wait_for_turn(child));
-    return child.serve();
+    return child.process_events();
 }
 
-End ended(Child& child) {
+ExitResult ended(Child& child) {
     for (;;) {
-        if (std::optional<End> end = turn(child))
+        if (std::optional<ExitResult> end = turn(child))
             return *std::move(end);
     }
 }
 
-End run(const Command& command) {
+ExitResult run(const Command& command) {
     Child child = started(command);
     return ended(child);
 }
@@ -118,7 +118,7 @@ private:
 TEST_CASE("words arrive as they are: no shell looks at them") {
     const std::string word = GENERATE("", "two words", "'\"`\\", "$(touch x)", "line\nline\n", "*",
                                       "-n", "\xff\xfe", "; rm -rf x", "$HOME", "a=b");
-    const End end = run(words({"printf", "[%s][%s]", word, "last"}));
+    const ExitResult end = run(words({"printf", "[%s][%s]", word, "last"}));
     CHECK(end.output == "[" + word + "][last]");
     CHECK(end.status == 0);
 }
@@ -140,7 +140,7 @@ TEST_CASE("the program is looked for in the PATH that it is given") {
     command.environment = {"PATH=/nonexistent:" + folder.path() + ":/bin"};
     CHECK(run(command).output == "found\n");
     command.environment = {"PATH=/nonexistent:/bin"};
-    const End end = run(command);
+    const ExitResult end = run(command);
     CHECK(end.status == 127);
     CHECK(end.output ==
           "muster: cannot run muster-probe: No such file or directory (it was looked for in PATH: "
@@ -152,7 +152,7 @@ TEST_CASE("it begins in the directory that was asked for") {
     command.directory = "/usr";
     CHECK(run(command).output == "/usr\n");
     command.directory = "/nonexistent";
-    const End end = run(command);
+    const ExitResult end = run(command);
     CHECK(end.status == 126);
     CHECK(end.output == "muster: cannot run /bin/pwd in /nonexistent: No such file or directory\n");
 }
@@ -175,7 +175,7 @@ TEST_CASE("what cannot be run ends as a shell has it, and says why") {
         {"/bin/sh/x", 126, "Not a directory"},
     };
     for (const auto& [path, status, why] : cases) {
-        const End end = run(words({path}));
+        const ExitResult end = run(words({path}));
         CHECK(end.status == status);
         std::string said = "muster: cannot run ";
         said.append(path).append(": ").append(why).append("\n");
@@ -185,7 +185,7 @@ TEST_CASE("what cannot be run ends as a shell has it, and says why") {
 
 TEST_CASE("a script that names no interpreter is the shell's") {
     const Folder folder;
-    const End end = run(words({folder.file("script", "echo \"$1\"; exit 5", 0755), "a b"}));
+    const ExitResult end = run(words({folder.file("script", "echo \"$1\"; exit 5", 0755), "a b"}));
     CHECK(end.output == "a b\n");
     CHECK(end.status == 5);
 }
@@ -224,10 +224,10 @@ TEST_CASE("the exit status is the process's, or 128 and the signal") {
 }
 
 TEST_CASE("how a child failed is said as a shell means it") {
-    CHECK(failure_of({.status = 0, .output = {}}).empty());
-    CHECK(failure_of({.status = 3, .output = {}}) == "exit status 3");
-    CHECK(failure_of({.status = 128 + SIGKILL, .output = {}}) == "ended by signal 9");
-    CHECK(failure_of({.status = 255, .output = {}}) == "exit status 255");
+    CHECK(describe_failure({.status = 0, .output = {}}).empty());
+    CHECK(describe_failure({.status = 3, .output = {}}) == "exit status 3");
+    CHECK(describe_failure({.status = 128 + SIGKILL, .output = {}}) == "ended by signal 9");
+    CHECK(describe_failure({.status = 255, .output = {}}) == "exit status 255");
 }
 
 TEST_CASE("a megabyte of input goes through, and of the output the end is kept") {
@@ -235,7 +235,7 @@ TEST_CASE("a megabyte of input goes through, and of the output the end is kept")
     for (int i = 0; command.input.size() < 1024 * 1024; ++i)
         command.input += std::to_string(i) + "\n";
     command.output_limit = 100;
-    const End end = run(command);
+    const ExitResult end = run(command);
     CHECK(end.status == 0);
     CHECK(end.written == command.input.size());
     CHECK(end.output == command.input.substr(command.input.size() - 100));
@@ -249,11 +249,11 @@ TEST_CASE("the inputs are there whole, though nobody serves the child") {
     command.second_input = command.input;
     Child child = started(command);
     wait_for(child.descriptors().front());  // its end
-    CHECK(child.serve()->status == 1);
+    CHECK(child.process_events()->status == 1);
 }
 
 TEST_CASE("without input, standard input is at its end") {
-    const End end = run(words({"cat"}));
+    const ExitResult end = run(words({"cat"}));
     CHECK(end.status == 0);
     CHECK(end.written == 0);
 }
@@ -292,7 +292,7 @@ TEST_CASE("standard input can be opened again by its name") {
 }
 
 TEST_CASE("of a flood, the last 8192 bytes are kept and all are counted") {
-    const End end = run(shell("head -c 5000000 /dev/zero; echo end >&2"));
+    const ExitResult end = run(shell("head -c 5000000 /dev/zero; echo end >&2"));
     CHECK(end.status == 0);
     CHECK(end.written == 5'000'004);
     CHECK(end.output == Bytes(8188, '\0') + "end\n");
@@ -303,7 +303,7 @@ TEST_CASE("a flood without an end leaves the loop its turns") {
     for (int i = 0; i < 100; ++i)
         REQUIRE_FALSE(turn(child));
     child.signal(SIGKILL);
-    const End end = ended(child);
+    const ExitResult end = ended(child);
     CHECK(end.status == 128 + SIGKILL);
     CHECK(end.output.size() == 8192);
 }
@@ -335,11 +335,11 @@ TEST_CASE("SIGKILL ends the group of a leader that does not obey SIGTERM") {
         started(shell("trap 'echo asked' TERM; (trap '' TERM; exec sleep 1000) & echo $!; "
                       "while :; do wait; done"));
     wait_for_output(child);
-    REQUIRE_FALSE(child.serve());
+    REQUIRE_FALSE(child.process_events());
     child.signal(SIGTERM);
     wait_for_output(child);
     child.signal(SIGKILL);
-    const End end = ended(child);
+    const ExitResult end = ended(child);
     CHECK(end.status == 128 + SIGKILL);
     CHECK(end.output.find("\nasked\n") != Bytes::npos);
     wait_until_gone(std::stoi(end.output));
@@ -348,10 +348,10 @@ TEST_CASE("SIGKILL ends the group of a leader that does not obey SIGTERM") {
 TEST_CASE("who holds the output open does not delay the end, and can be signalled after it") {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     Child child = started(shell("sleep 1000 & echo $!; exit 4"));
-    const End end = ended(child);
+    const ExitResult end = ended(child);
     CHECK(end.status == 4);
     CHECK(child.descriptors().empty());
-    CHECK_FALSE(child.serve());
+    CHECK_FALSE(child.process_events());
     const pid_t left = std::stoi(end.output);
     CHECK(kill(left, 0) == 0);
     child.signal(SIGKILL);
@@ -387,7 +387,7 @@ TEST_CASE("inputs and output find their places where ours were closed") {
     Command command = shell("cat; cat <&3");
     command.input = "first ";
     command.second_input = "second";
-    const End end = run(command);
+    const ExitResult end = run(command);
     for (int fd = 0; fd < 3; ++fd) {
         dup2(kept[fd], fd);
         close(kept[fd]);
@@ -439,7 +439,7 @@ TEST_CASE("no signal is blocked or ignored in the child") {
     sigaddset(&blocked, SIGINT);
     pthread_sigmask(SIG_BLOCK, &blocked, &before);
     void (*const disposition)(int) = std::signal(SIGPIPE, SIG_IGN);
-    const End end = run(words({"grep", "-E", "^Sig(Blk|Ign)", "/proc/self/status"}));
+    const ExitResult end = run(words({"grep", "-E", "^Sig(Blk|Ign)", "/proc/self/status"}));
     sigset_t after;
     pthread_sigmask(SIG_SETMASK, &before, &after);
     std::signal(SIGPIPE, disposition);
@@ -455,8 +455,8 @@ TEST_CASE("output that is not kept goes where ours does") {
     const int kept = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 100);
     dup2(ends[1], STDOUT_FILENO);
     Command command = words({"echo", "here"});
-    command.keeps_output = false;
-    const End end = run(command);
+    command.capture_output = false;
+    const ExitResult end = run(command);
     dup2(kept, STDOUT_FILENO);
     close(kept);
     close(ends[1]);
@@ -479,9 +479,9 @@ TEST_CASE("children of several threads do not hold each other's inputs open") {
             command.input = "x";
             for (int i = 0; i < 20; ++i) {
                 Result<Child> child = Child::start(command);
-                std::optional<End> end;
+                std::optional<ExitResult> end;
                 while (child && !end && wait_for_turn(*child))
-                    end = child->serve();
+                    end = child->process_events();
                 if (end)
                     output += end->output;
             }

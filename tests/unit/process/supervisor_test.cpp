@@ -28,17 +28,17 @@ SupervisedCommand shell(const std::string& script) {
 }
 
 // A lease that has so much left, and 20 ms of it as a margin.
-Moments under(Duration left) {
-    net::Clock clock;
+KillDeadlines under(Duration left) {
+    os::Clock clock;
     const TimePoint kill = clock.now() + left - 20ms;
     return {kill - grace, kill};
 }
 
-CommandEnd wait(Supervised& command) {
+CommandExit wait(SupervisedProcess& command) {
     for (;;) {
         pollfd report{command.descriptor(), POLLIN, 0};
         poll(&report, 1, -1);
-        if (const auto end = command.take_end())
+        if (const auto end = command.read_exit())
             return *end;
     }
 }
@@ -105,27 +105,27 @@ TEST_CASE("the own cgroup is found where the hierarchy of version 2 is mounted w
 
 TEST_CASE("a command's exit status is its own, and its environment says the term") {
     const Pipe pipe;
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(
         command.start(shell("echo term $MUSTER_TERM" + pipe.out() + "; exit 3"), under(10s)));
     CHECK(pipe.line() == "term 7");
-    const CommandEnd end = wait(command);
+    const CommandExit end = wait(command);
     CHECK(end.status == 3);
     CHECK_FALSE(end.lost);
     CHECK(nothing_left());
 }
 
 TEST_CASE("a command that cannot be run ends as a shell has it") {
-    Supervised missing;
+    SupervisedProcess missing;
     REQUIRE_FALSE(missing.start({{"/nonexistent/muster"}, {}, grace}, under(10s)));
     CHECK(wait(missing).status == 127);
-    Supervised directory;
+    SupervisedProcess directory;
     REQUIRE_FALSE(directory.start({{"/"}, {}, grace}, under(10s)));
     CHECK(wait(directory).status == 126);
 }
 
 TEST_CASE("a command is asked to end when its renewal is overdue") {
-    Supervised command;
+    SupervisedProcess command;
     const Pipe pipe;
     REQUIRE_FALSE(command.start(
         shell("trap 'echo asked" + pipe.out() + "; exit 0' TERM; while :; do sleep 1 & wait; done"),
@@ -141,17 +141,17 @@ TEST_CASE("what ignores SIGTERM, forks, or makes a session of its own is killed"
         "trap '' TERM; (trap '' TERM; while :; do sleep 1; done) & while :; do sleep 1; done",
         "setsid sh -c \"trap '' TERM; while :; do sleep 1; done\" & sleep 1000",
         "setsid setsid sh -c 'sleep 1000 & sleep 1000' & disown 2>/dev/null; sleep 1000");
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell(script), under(200ms)));
-    const CommandEnd end = wait(command);
+    const CommandExit end = wait(command);
     CHECK(end.lost);
     CHECK(nothing_left());
 }
 
 TEST_CASE("what a command leaves behind ends with it") {
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
-    const CommandEnd end = wait(command);
+    const CommandExit end = wait(command);
     CHECK(end.status == 5);
     CHECK_FALSE(end.lost);
     CHECK(nothing_left());
@@ -163,7 +163,7 @@ TEST_CASE("whom the guard had as children before are left alone") {
         pause();
         _exit(0);
     }
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
     CHECK(wait(command).status == 5);
     CHECK(descendants_of(getpid()) == std::vector<pid_t>{earlier});
@@ -173,53 +173,53 @@ TEST_CASE("whom the guard had as children before are left alone") {
 }
 
 TEST_CASE("a lease that is renewed lets the command go on") {
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("sleep 1000"), under(1500ms)));
-    command.renewed(under(10s));
+    command.set_deadlines(under(10s));
     pollfd report{command.descriptor(), POLLIN, 0};
     CHECK(poll(&report, 1, 1700) == 0);  // longer than the first lease: it would have ended by then
-    command.ask_to_end(SIGKILL);
-    const CommandEnd end = wait(command);
+    command.send_signal(SIGKILL);
+    const CommandExit end = wait(command);
     CHECK_FALSE(end.lost);
     CHECK(nothing_left());
 }
 
 TEST_CASE("what is said to a supervisor that has ended hurts nobody") {
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("exit 0"), under(10s)));
     CHECK(wait(command).status == 0);  // it is gone, and was waited for
-    command.renewed(under(10s));
-    command.ask_to_end(SIGTERM);
+    command.set_deadlines(under(10s));
+    command.send_signal(SIGTERM);
     CHECK(nothing_left());
 }
 
 TEST_CASE("a supervisor that is stopped does not hold up who renews its lease") {
-    Supervised command;
+    SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("sleep 1000"), under(10s)));
     kill(own_child(), SIGSTOP);
     for (int i = 0; i < 10'000; ++i)
-        command.renewed(under(10s));
-    command.ask_to_end(SIGTERM);
+        command.set_deadlines(under(10s));
+    command.send_signal(SIGTERM);
     command.kill_all();
     CHECK(wait(command).lost);
     CHECK(nothing_left());
 }
 
 TEST_CASE("a signal that is asked for reaches the command") {
-    Supervised command;
+    SupervisedProcess command;
     const Pipe pipe;
     REQUIRE_FALSE(command.start(
         shell("trap 'exit 9' INT; echo ready" + pipe.out() + "; while :; do sleep 1 & wait; done"),
         under(10s)));
     CHECK(pipe.line() == "ready");
-    command.ask_to_end(SIGINT);
+    command.send_signal(SIGINT);
     CHECK(wait(command).status == 9);
     CHECK(nothing_left());
 }
 
 TEST_CASE("the command ends when its supervisor is killed, or stopped") {
     const int signal = GENERATE(SIGKILL, SIGSTOP);
-    Supervised command;
+    SupervisedProcess command;
     const Pipe pipe;
     REQUIRE_FALSE(command.start(
         shell("trap '' TERM; echo ready" + pipe.out() + "; while :; do sleep 1; done"),
@@ -228,7 +228,7 @@ TEST_CASE("the command ends when its supervisor is killed, or stopped") {
     kill(own_child(), signal);
     if (signal == SIGSTOP)
         command.kill_all();  // as the guard does when the moment has come
-    const CommandEnd end = wait(command);
+    const CommandExit end = wait(command);
     CHECK(end.lost);
     CHECK(end.orphaned);
     CHECK(nothing_left());
@@ -240,7 +240,7 @@ TEST_CASE("the command ends when its guard is killed, or stopped for ever") {
     const Pipe pipe;
     const pid_t guard = fork();
     if (guard == 0) {
-        Supervised command;
+        SupervisedProcess command;
         if (command.start(
                 shell("trap '' TERM; echo ready" + pipe.out() + "; while :; do sleep 1; done"),
                 under(300ms)))

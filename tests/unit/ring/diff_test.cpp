@@ -13,7 +13,7 @@ namespace {
 using NamedMoves = std::map<std::pair<Bytes, Bytes>, std::uint64_t>;
 
 Bytes name_in(const Ring& ring, std::uint32_t rank) {
-    return rank == nobody ? Bytes() : ring.set().members().at(rank).name;
+    return rank == no_rank ? Bytes() : ring.set().members().at(rank).name;
 }
 
 NamedMoves named(const Ring& before, const Ring& after, const Difference& found) {
@@ -26,7 +26,7 @@ NamedMoves named(const Ring& before, const Ring& after, const Difference& found)
 
 // Looks at each stretch between two points of either ring.
 NamedMoves naive_moves(const Naive& before, const Naive& after) {
-    std::set<std::uint64_t> ends{circle - 1};
+    std::set<std::uint64_t> ends{circle_size - 1};
     for (const Naive* naive : {&before, &after}) {
         for (const auto& [position, name] : naive->points()) {
             ends.insert(position);
@@ -75,8 +75,8 @@ TEST_CASE("the difference of two vnode rings is what looking at every stretch fi
     const auto nameless = [](const Member& member) { return member.name.empty(); };
     std::erase_if(before, nameless);
     std::erase_if(after, nameless);
-    const Function old_function{Algorithm::Vnodes, 6};
-    const Function new_function{Algorithm::Vnodes, random.chance(0.8) ? 6U : 9U};
+    const Placement old_function{Algorithm::Vnodes, 6};
+    const Placement new_function{Algorithm::Vnodes, random.chance(0.8) ? 6U : 9U};
     const SharedRing old_ring = ring_of(old_function, before);
     const SharedRing new_ring = ring_of(new_function, after);
     const Difference found = difference(*old_ring, *new_ring);
@@ -91,20 +91,20 @@ TEST_CASE("the difference of two vnode rings is what looking at every stretch fi
 
 TEST_CASE("two rings of nobody differ in nothing, and one that fills gets everything from nobody") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
-    const Function function{algorithm, 4};
+    const Placement function{algorithm, 4};
     const SharedRing empty = ring_of(function, {});
     const SharedRing full = ring_of(function, plain_members(3));
     CHECK(difference(*empty, *empty).moves.empty());
     CHECK(moved_share(*empty, *empty) == 0);
     const Difference filled = difference(*empty, *full);
-    CHECK(filled.moved == circle);
+    CHECK(filled.moved == circle_size);
     CHECK(filled.moves.size() == 3);
     for (const Move& move : filled.moves) {
-        CHECK(move.from == nobody);
+        CHECK(move.from == no_rank);
         CHECK(move.share == full->shares()[move.to]);
     }
-    CHECK(moved_share(*full, *empty) == circle);
-    CHECK(difference(*full, *empty).moves.front().to == nobody);
+    CHECK(moved_share(*full, *empty) == circle_size);
+    CHECK(difference(*full, *empty).moves.front().to == no_rank);
 }
 
 TEST_CASE("what rendezvous is expected to move is what moves of many keys") {
@@ -126,7 +126,7 @@ TEST_CASE("what rendezvous is expected to move is what moves of many keys") {
         const Bytes from = name_in(*before, before->owner(key));
         const Bytes to = name_in(*after, after->owner(key));
         if (from != to) {
-            counted[{from, to}] += circle / keys;
+            counted[{from, to}] += circle_size / keys;
         }
     }
     const NamedMoves moves = named(*before, *after, expected);
@@ -136,7 +136,7 @@ TEST_CASE("what rendezvous is expected to move is what moves of many keys") {
             CAPTURE(pair);
             const std::uint64_t a = counted.count(pair) > 0 ? counted.at(pair) : 0;
             const std::uint64_t b = moves.count(pair) > 0 ? moves.at(pair) : 0;
-            CHECK((a > b ? a - b : b - a) < circle / 50);
+            CHECK((a > b ? a - b : b - a) < circle_size / 50);
         }
     }
     const std::uint64_t listed = sum(expected.moves);
@@ -151,8 +151,8 @@ TEST_CASE("between two algorithms everything but chance moves") {
     const Difference found = difference(*points, *scores);
     CHECK_FALSE(found.exact);
     CHECK(found.moves.size() == 12);
-    CHECK(found.moved >= circle / 4 * 3 - 4);
-    CHECK(found.moved <= circle / 4 * 3 + 4);
+    CHECK(found.moved >= circle_size / 4 * 3 - 4);
+    CHECK(found.moved <= circle_size / 4 * 3 + 4);
 }
 
 TEST_CASE("a list of more moves than were asked for is left out, and the share stays right") {
@@ -174,7 +174,7 @@ TEST_CASE("a list of more moves than were asked for is left out, and the share s
     CHECK(fits.listed);
     CHECK(fits.moves.size() == pairs);
     const Difference found = difference(*before, *after, 100 + spare / 2);
-    CHECK(found.moved == circle);
+    CHECK(found.moved == circle_size);
     CHECK_FALSE(found.listed);
     CHECK(found.moves.empty());
 }

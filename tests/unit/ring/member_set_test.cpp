@@ -24,8 +24,8 @@ TEST_CASE("members are sorted by the bytes of their names, each name once") {
     CHECK(set.members()[4].name == "\xff");
     CHECK(set.total_weight() == 11);
     CHECK(set.find("b") == 3);
-    CHECK(set.find("c") == nobody);
-    CHECK(set.find("\xff\xff") == nobody);
+    CHECK(set.find("c") == no_rank);
+    CHECK(set.find("\xff\xff") == no_rank);
 }
 
 TEST_CASE("a name or a zone whose length cannot be hashed is in no ring") {

@@ -13,7 +13,7 @@ namespace {
 
 // |share - circle / members| <= 19 % of it.
 bool near_one_of(std::uint64_t share, std::uint64_t members) {
-    const std::uint64_t mean = circle / members;
+    const std::uint64_t mean = circle_size / members;
     return share * 100 >= mean * 81 && share * 100 <= mean * 119;
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("at the default the shares of equal members deviate by less than 5 per
     std::uint64_t squares = 0;
     for (const std::uint64_t share : ring->shares()) {
         CHECK(near_one_of(share, count));
-        const auto scaled = static_cast<std::int64_t>(share / (circle / count / 10000));
+        const auto scaled = static_cast<std::int64_t>(share / (circle_size / count / 10000));
         squares += static_cast<std::uint64_t>((scaled - 10000) * (scaled - 10000));
     }
     CHECK(squares / count < 500 * 500);
@@ -94,8 +94,8 @@ TEST_CASE("a member's share follows its weight") {
     members[3].weight = 10;
     const SharedRing ring = ring_of({algorithm, default_vnodes}, members);
     const std::uint64_t share = ring->shares()[ring->set().find("n3")];
-    CHECK(share > circle / 29 * 9);
-    CHECK(share < circle / 29 * 11);
+    CHECK(share > circle_size / 29 * 9);
+    CHECK(share < circle_size / 29 * 11);
 }
 
 // E1: one host is configured with V = 160.

@@ -17,7 +17,7 @@ namespace muster::ring::test {
 
 class Naive {
 public:
-    Naive(Function function, const std::vector<Member>& given) : function_(function) {
+    Naive(Placement function, const std::vector<Member>& given) : function_(function) {
         for (const Member& member : given) {
             members_[member.name] = member;
         }
@@ -69,7 +69,7 @@ public:
         return names;
     }
 
-    std::vector<Bytes> owners(const Bytes& key, Wanted wanted) const {
+    std::vector<Bytes> owners(const Bytes& key, OwnerRequest wanted) const {
         std::vector<Bytes> names = walk(key);
         if (wanted.distinct_zones) {
             std::set<Bytes> taken;
@@ -96,12 +96,12 @@ private:
         return xxh3_64(said);
     }
 
-    Function function_;
+    Placement function_;
     std::map<Bytes, Member> members_;
     std::set<std::pair<std::uint64_t, Bytes>> points_;
 };
 
-inline SharedRing ring_of(Function function, std::vector<Member> members) {
+inline SharedRing ring_of(Placement function, std::vector<Member> members) {
     auto built = Ring::build(std::make_shared<const MemberSet>(function, std::move(members)));
     REQUIRE(built);
     (*built)->points().check();
@@ -110,7 +110,7 @@ inline SharedRing ring_of(Function function, std::vector<Member> members) {
 
 inline SharedRing changed(const Ring& before, std::vector<Member> members) {
     auto built = Ring::build(
-        std::make_shared<const MemberSet>(before.set().function(), std::move(members)), before);
+        std::make_shared<const MemberSet>(before.set().placement(), std::move(members)), before);
     REQUIRE(built);
     (*built)->points().check();
     return *built;
@@ -125,7 +125,7 @@ inline std::vector<Bytes> names_of(const Ring& ring, const std::vector<std::uint
     return names;
 }
 
-inline std::vector<Bytes> owners(const Ring& ring, BytesView key, Wanted wanted) {
+inline std::vector<Bytes> owners(const Ring& ring, BytesView key, OwnerRequest wanted) {
     std::vector<std::uint32_t> ranks;
     ring.owners(key, wanted, ranks);
     return names_of(ring, ranks);

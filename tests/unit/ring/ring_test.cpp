@@ -42,13 +42,13 @@ void change_one(Crowd& crowd, Random& random) {
 void check_against_naive(const Ring& ring, const Naive& naive, Random& random) {
     for (int i = 0; i < 6; ++i) {
         const Bytes key = random_bytes(random, 40);
-        const Wanted wanted{random.below(std::uint64_t{8}), random.chance(0.5)};
+        const OwnerRequest wanted{random.below(std::uint64_t{8}), random.chance(0.5)};
         CAPTURE(key, wanted.owners, wanted.distinct_zones);
         const std::vector<Bytes> expected = naive.owners(key, wanted);
         REQUIRE(owners(ring, key, wanted) == expected);
         const std::vector<Bytes> all = naive.walk(key);
         const std::uint32_t owner = ring.owner(key);
-        REQUIRE((owner == nobody) == all.empty());
+        REQUIRE((owner == no_rank) == all.empty());
         REQUIRE((all.empty() || ring.set().members()[owner].name == all.front()));
     }
 }
@@ -60,8 +60,8 @@ TEST_CASE("the ring agrees with a naive one, built anew and by changes, under an
     const auto seed = GENERATE(range(1U, 7U));
     CAPTURE(seed, to_string(algorithm));
     Random random(seed);
-    const Function function{algorithm,
-                            static_cast<std::uint32_t>(1 + random.below(std::uint64_t{20}))};
+    const Placement function{algorithm,
+                             static_cast<std::uint32_t>(1 + random.below(std::uint64_t{20}))};
     Crowd crowd;
     SharedRing ring = ring_of(function, {});
     for (int step = 0; step < 30; ++step) {
@@ -88,17 +88,17 @@ TEST_CASE("every point is found, and what lies just before and after it") {
     for (std::size_t i = 0; i < points.size(); ++i) {
         const std::uint64_t at = points.position(i);
         CHECK(points.first_at(at) == i);
-        CHECK(points.first_at((at + 1) % circle) == (i + 1) % points.size());
-        CHECK(points.first_at((at + circle - 1) % circle) == i);
+        CHECK(points.first_at((at + 1) % circle_size) == (i + 1) % points.size());
+        CHECK(points.first_at((at + circle_size - 1) % circle_size) == i);
     }
     CHECK(points.first_at(0) == 0);
-    CHECK(points.first_at(circle - 1) == 0);
+    CHECK(points.first_at(circle_size - 1) == 0);
 }
 
 TEST_CASE("the order in which members came does not matter") {
     Random random(3);
     std::vector<Member> members = plain_members(40);
-    const Function function;
+    const Placement function;
     const SharedRing sorted = ring_of(function, members);
     random.shuffle(members);
     SharedRing grown = ring_of(function, {});
@@ -120,7 +120,7 @@ TEST_CASE("shares are exact: each is what its member owns of all positions") {
     for (Member& member : members) {
         member = random_member(random);
     }
-    const Function function{Algorithm::Vnodes, 5};
+    const Placement function{Algorithm::Vnodes, 5};
     const SharedRing ring = ring_of(function, members);
     const Naive naive(function, members);
     std::map<Bytes, std::uint64_t> expected;
@@ -131,14 +131,14 @@ TEST_CASE("shares are exact: each is what its member owns of all positions") {
             next = position + 1;
         }
     }
-    expected[naive.owner_at(circle - 1)] += circle - next;
+    expected[naive.owner_at(circle_size - 1)] += circle_size - next;
     std::uint64_t sum = 0;
     const std::vector<std::uint64_t> shares = ring->shares();
     for (std::size_t rank = 0; rank < shares.size(); ++rank) {
         CHECK(shares[rank] == expected[ring->set().members()[rank].name]);
         sum += shares[rank];
     }
-    CHECK(sum == circle);
+    CHECK(sum == circle_size);
 }
 
 TEST_CASE("a ring in which nobody has a weight has no owner") {
@@ -149,7 +149,7 @@ TEST_CASE("a ring in which nobody has a weight has no owner") {
         member.weight = 0;
     }
     const SharedRing ring = ring_of({algorithm, default_vnodes}, drained);
-    CHECK(ring->owner("user:42") == nobody);
+    CHECK(ring->owner("user:42") == no_rank);
     CHECK(owners(*ring, "user:42", {3, true}).empty());
     CHECK(ring->shares() == std::vector<std::uint64_t>(members));
 }
@@ -160,7 +160,7 @@ TEST_CASE("what is too large is not built, and the error says what to do") {
         many[i].name = std::to_string(i);
         many[i].weight = 0;
     }
-    const auto crowd = Ring::build(std::make_shared<const MemberSet>(Function{}, many));
+    const auto crowd = Ring::build(std::make_shared<const MemberSet>(Placement{}, many));
     REQUIRE_FALSE(crowd);
     CHECK(crowd.error().text ==
           "the ring would have 65536 members, more than 65535: give it a filter");
@@ -170,7 +170,7 @@ TEST_CASE("what is too large is not built, and the error says what to do") {
         member.weight = max_weight;
     }
     const SharedRing before = ring_of({}, plain_members(2));
-    const auto set = std::make_shared<const MemberSet>(Function{}, heavy);
+    const auto set = std::make_shared<const MemberSet>(Placement{}, heavy);
     const std::string expected =
         "the ring would have 33600000 points, more than 33554432: give its members lower weights, "
         "or it fewer vnodes on every host";

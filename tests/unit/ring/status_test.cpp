@@ -21,19 +21,19 @@ RingSettings named(const char* name) {
 // Rings "default" and "other" that use `a` since long ago.
 Rings two_rings() {
     Rings rings({RingSettings{}, named("other")}, TimePoint{});
-    std::vector<Adoption> ignored;
-    rings.put(at(0s), "a", Standing::Here, {}, false);
+    std::vector<Change> ignored;
+    rings.update_member(at(0s), "a", Eligibility::Eligible, {}, false);
     rings.tick(at(0s), ignored);
     return rings;
 }
 
 Bytes answer_of(std::uint64_t fingerprint, const Bytes& ring = "default") {
-    StatusAnswer answer;
+    StatusResponse answer;
     answer.rings[ring].in_use = fingerprint;
     return encode_status(answer, 1000);
 }
 
-std::size_t size_of(const StatusAnswer& answer, std::size_t limit) {
+std::size_t size_of(const StatusResponse& answer, std::size_t limit) {
     const Bytes bytes = encode_status(answer, limit);
     CHECK(bytes.size() <= limit);
     const auto read = decode_status(bytes);
@@ -46,27 +46,27 @@ std::size_t size_of(const StatusAnswer& answer, std::size_t limit) {
 
 TEST_CASE("an agent says which ring it uses, what it is about to use, and when") {
     Rings rings = two_rings();
-    std::vector<Adoption> ignored;
+    std::vector<Change> ignored;
     const std::uint64_t before = rings.find("default")->in_use()->fingerprint();
-    StatusAnswer quiet = answer_status(at(1h), rings, "default", {});
+    StatusResponse quiet = make_status_response(at(1h), rings, "default", {});
     CHECK(quiet.rings.size() == 1);
     CHECK(quiet.rings["default"] == RingState{before, std::nullopt, 0s});
-    CHECK(answer_status(at(1h), rings, "", {}).rings.size() == 2);
-    CHECK(answer_status(at(1h), rings, "none", {}).rings.empty());
+    CHECK(make_status_response(at(1h), rings, "", {}).rings.size() == 2);
+    CHECK(make_status_response(at(1h), rings, "none", {}).rings.empty());
 
-    rings.put(at(1h), "b", Standing::Here, {}, false);
+    rings.update_member(at(1h), "b", Eligibility::Eligible, {}, false);
     rings.tick(at(1h), ignored);
-    StatusAnswer unquiet = answer_status(at(1h + 1s), rings, "", {"c"});
+    StatusResponse unquiet = make_status_response(at(1h + 1s), rings, "", {"c"});
     const RingState state = unquiet.rings["other"];
     CHECK(state.in_use == before);
-    CHECK(state.until == 2s);
+    CHECK(state.pending_in == 2s);
     CHECK(unquiet.held == std::vector<Bytes>{"c"});
     rings.tick(at(1h + 3s), ignored);
     CHECK(state.pending == rings.find("other")->in_use()->fingerprint());
 }
 
 TEST_CASE("an answer is a map with its keys in order") {
-    StatusAnswer answer;
+    StatusResponse answer;
     answer.rings["r"] = {1, 2, 1500us};
     answer.rings["s"].in_use = 3;
     answer.held = {"x", "y"};
@@ -75,14 +75,14 @@ TEST_CASE("an answer is a map with its keys in order") {
         "\x83\xa4Held\x92\xa1x\xa1y\xa8HeldMore"
         "\x00\xa5Rings\x82\xa1r\x83\xa4InMs\x02\xa5InUse\x01\xa7Pending\x02\xa1s\x81\xa5InUse\x03"s;
     CHECK(bytes == expected);
-    answer.rings["r"].until = 2ms;
+    answer.rings["r"].pending_in = 2ms;
     const auto read = decode_status(bytes);
     REQUIRE(read);
     CHECK(*read == answer);
 }
 
 TEST_CASE("an answer that is too large leaves out names, and says how many") {
-    StatusAnswer answer;
+    StatusResponse answer;
     answer.rings["default"] = {~std::uint64_t{0}, ~std::uint64_t{0}, 1min};
     for (int i = 0; i < 300; ++i) {
         answer.held.push_back("host-" + std::to_string(i));
@@ -98,7 +98,7 @@ TEST_CASE("an answer that is too large leaves out names, and says how many") {
     CHECK(read->held_more > 100);
     CHECK(read->held.front() == "host-0");
 
-    StatusAnswer many;
+    StatusResponse many;
     for (int i = 0; i < 16; ++i) {
         many.rings[Bytes(64, static_cast<char>('a' + i))] = {~std::uint64_t{0}, 1, 1s};
     }
@@ -131,7 +131,7 @@ TEST_CASE("unknown keys are passed over, and absent ones are empty") {
     REQUIRE(read);
     CHECK(read->rings.at("r") == RingState{});
     CHECK(read->held.empty());
-    CHECK(*decode_status("\xc0") == StatusAnswer{});
+    CHECK(*decode_status("\xc0") == StatusResponse{});
 }
 
 TEST_CASE("answers are spread over a quarter of the time, or a millisecond for each member") {
@@ -144,25 +144,25 @@ TEST_CASE("answers are spread over a quarter of the time, or a millisecond for e
     Random random(11);
     Duration most{};
     for (int i = 0; i < 1000; ++i) {
-        const Duration delay = answer_delay(timeout, members, random);
+        const Duration delay = response_delay(timeout, members, random);
         REQUIRE(delay >= Duration::zero());
         REQUIRE(delay < limit);
         most = std::max(most, delay);
     }
     CHECK(most > limit / 2);
-    CHECK(answer_delay(0s, 5, random) == 0s);
-    CHECK(answer_delay(1s, 0, random) == 0s);
+    CHECK(response_delay(0s, 5, random) == 0s);
+    CHECK(response_delay(1s, 0, random) == 0s);
 }
 
 TEST_CASE("who answers agrees or differs, who does not is silent, and Serf's agents are neither") {
-    Tally tally("default", {"n1", "n2", "n3", "n4", "n5"});
-    tally.take("n3", answer_of(7));
-    tally.take("n1", answer_of(8));
-    tally.take("n1", answer_of(7));  // a second one
-    tally.take("n2", "nonsense");
-    tally.take("late-comer", answer_of(7));
+    AgreementCount tally("default", {"n1", "n2", "n3", "n4", "n5"});
+    tally.add_response("n3", answer_of(7));
+    tally.add_response("n1", answer_of(8));
+    tally.add_response("n1", answer_of(7));  // a second one
+    tally.add_response("n2", "nonsense");
+    tally.add_response("late-comer", answer_of(7));
     CHECK_FALSE(tally.complete());
-    tally.take("n5", answer_of(7, "another"));
+    tally.add_response("n5", answer_of(7, "another"));
     const Agreement found = tally.finish(7);
     CHECK(found.agree == std::vector<Bytes>{"late-comer", "n3"});
     CHECK(found.silent == std::vector<Bytes>{"n4"});
@@ -175,7 +175,7 @@ TEST_CASE("who answers agrees or differs, who does not is silent, and Serf's age
     CHECK(found.differ[2].name == "n5");
     CHECK_FALSE(found.differ[2].state);
     CHECK(found.differ[2].error.empty());
-    tally.take("n4", answer_of(7));
+    tally.add_response("n4", answer_of(7));
     CHECK(tally.complete());
     CHECK(tally.finish(7).silent.empty());
 }

@@ -24,16 +24,16 @@ struct Watched {
     static Watched settled(const std::vector<Bytes>& names, RingSettings settings = {}) {
         Watched watched(std::move(settings));
         for (const Bytes& name : names) {
-            watched.put(0s, name, Standing::Here);
+            watched.put(0s, name, Eligibility::Eligible);
         }
         watched.pass(1h);
         watched.adoptions.clear();
         return watched;
     }
 
-    void put(Duration when, BytesView name, Standing standing, const cluster::Tags& tags = {},
+    void put(Duration when, BytesView name, Eligibility standing, const cluster::Tags& tags = {},
              bool drained = false) {
-        view.put(at(when), name, standing, tags, drained);
+        view.update_member(at(when), name, standing, tags, drained);
         pass(when);
     }
     void pass(Duration when) {
@@ -49,8 +49,8 @@ struct Watched {
         return all;
     }
 
-    View view;
-    std::vector<Adoption> adoptions;
+    Tracker view;
+    std::vector<Change> adoptions;
 };
 
 using Names = std::vector<Bytes>;
@@ -59,28 +59,28 @@ using Names = std::vector<Bytes>;
 
 TEST_CASE("in its first ten seconds an agent uses at once what it learns") {
     Watched ring;
-    ring.put(0s, "a", Standing::Here);
+    ring.put(0s, "a", Eligibility::Eligible);
     CHECK(ring.used() == Names{"a"});
-    ring.put(9999ms, "b", Standing::Here);
+    ring.put(9999ms, "b", Eligibility::Eligible);
     CHECK(ring.used() == Names{"a", "b"});
     CHECK(ring.view.next_deadline() == never);
-    ring.put(10s, "c", Standing::Here);
+    ring.put(10s, "c", Eligibility::Eligible);
     CHECK(ring.used() == Names{"a", "b"});
     CHECK(ring.view.next_deadline() == at(13s));
 }
 
 TEST_CASE("at once is not more often than every fifty milliseconds") {
     Watched ring;
-    ring.put(0s, "a", Standing::Here);
+    ring.put(0s, "a", Eligibility::Eligible);
     for (int i = 0; i < 100; ++i) {
-        ring.put(1s + 1ms * i, "n" + std::to_string(i), Standing::Here);
+        ring.put(1s + 1ms * i, "n" + std::to_string(i), Eligibility::Eligible);
     }
     ring.pass(1s + 100ms);
     CHECK(ring.adoptions.size() == 4);  // the first one, and at 1.0, 1.05 and 1.1 s
     CHECK(ring.used().size() == 101);
     ring.pass(1h);
     for (int i = 0; i < 100; ++i) {
-        ring.put(1h + 1ms * i, "n" + std::to_string(i), Standing::Left);
+        ring.put(1h + 1ms * i, "n" + std::to_string(i), Eligibility::Left);
     }
     CHECK(ring.view.next_deadline() == at(1h + 100ms));
     ring.pass(1h + 100ms);
@@ -92,17 +92,17 @@ TEST_CASE("at once is not more often than every fifty milliseconds") {
 TEST_CASE("who comes, fails or changes is followed once it has been the same for settle") {
     struct Change {
         const char* name;
-        Standing standing;
+        Eligibility standing;
         cluster::Tags tags;
         bool drained;
     };
     const auto change = GENERATE(values<Change>({
-        {"c", Standing::Here, {}, false},
-        {"a", Standing::Gone, {}, false},
-        {"a", Standing::Here, {{"weight", "3"}}, false},
-        {"a", Standing::Here, {{"zone", "z"}}, false},
-        {"a", Standing::Here, {{"weight", "none"}}, false},
-        {"a", Standing::Here, {}, true},
+        {"c", Eligibility::Eligible, {}, false},
+        {"a", Eligibility::Unavailable, {}, false},
+        {"a", Eligibility::Eligible, {{"weight", "3"}}, false},
+        {"a", Eligibility::Eligible, {{"zone", "z"}}, false},
+        {"a", Eligibility::Eligible, {{"weight", "none"}}, false},
+        {"a", Eligibility::Eligible, {}, true},
     }));
     CAPTURE(change.name, change.drained);
     Watched ring = Watched::settled({"a", "b"});
@@ -127,9 +127,9 @@ TEST_CASE("who comes, fails or changes is followed once it has been the same for
 
 TEST_CASE("what is put again as it was changes nothing") {
     Watched ring = Watched::settled({"a", "b"});
-    ring.put(2h, "a", Standing::Here);
-    ring.put(2h, "c", Standing::Gone);
-    ring.put(2h, "c", Standing::Left);
+    ring.put(2h, "a", Eligibility::Eligible);
+    ring.put(2h, "c", Eligibility::Unavailable);
+    ring.put(2h, "c", Eligibility::Left);
     CHECK(ring.view.next_deadline() == never);
 }
 
@@ -138,9 +138,9 @@ TEST_CASE("a ring that never comes to rest is followed after five settles") {
     Duration now = 2h;
     for (int i = 0; i < 8; ++i, now += 2s) {
         CHECK(ring.used() == Names{"a", "b"});
-        ring.put(now, "c", i % 2 == 0 ? Standing::Here : Standing::Gone);
+        ring.put(now, "c", i % 2 == 0 ? Eligibility::Eligible : Eligibility::Unavailable);
     }
-    ring.put(2h + 14500ms, "c", Standing::Here);
+    ring.put(2h + 14500ms, "c", Eligibility::Eligible);
     CHECK(ring.view.next_deadline() == at(2h + 15s));
     ring.pass(2h + 14999ms);
     CHECK(ring.used() == Names{"a", "b"});
@@ -150,8 +150,8 @@ TEST_CASE("a ring that never comes to rest is followed after five settles") {
 
 TEST_CASE("who comes and goes again within settle was never there") {
     Watched ring = Watched::settled({"a", "b"});
-    ring.put(2h, "c", Standing::Here);
-    ring.put(2h + 1s, "c", Standing::Gone);
+    ring.put(2h, "c", Eligibility::Eligible);
+    ring.put(2h + 1s, "c", Eligibility::Unavailable);
     CHECK_FALSE(ring.view.pending());
     ring.pass(2h + 10s);
     CHECK(ring.adoptions.empty());
@@ -161,13 +161,13 @@ TEST_CASE("who comes and goes again within settle was never there") {
 TEST_CASE("who leaves is out at once, and nobody else's time is shortened") {
     Watched ring = Watched::settled({"a", "b", "c"});
     SECTION("alone") {
-        ring.put(2h, "b", Standing::Left);
+        ring.put(2h, "b", Eligibility::Left);
         CHECK(ring.used() == Names{"a", "c"});
         CHECK(ring.view.next_deadline() == never);
     }
     SECTION("while another waits to be used") {
-        ring.put(2h, "d", Standing::Here);
-        ring.put(2h + 1s, "b", Standing::Left);
+        ring.put(2h, "d", Eligibility::Eligible);
+        ring.put(2h + 1s, "b", Eligibility::Left);
         CHECK(ring.used() == Names{"a", "c"});
         CHECK(Watched::names(ring.view.pending()) == Names{"a", "c", "d"});
         ring.pass(2h + 3999ms);
@@ -176,21 +176,21 @@ TEST_CASE("who leaves is out at once, and nobody else's time is shortened") {
         CHECK(ring.used() == Names{"a", "c", "d"});
     }
     SECTION("after it failed: somebody says that it has left") {
-        ring.put(2h, "b", Standing::Gone);
+        ring.put(2h, "b", Eligibility::Unavailable);
         CHECK(ring.used() == Names{"a", "b", "c"});
-        ring.put(2h + 1s, "b", Standing::Left);
+        ring.put(2h + 1s, "b", Eligibility::Left);
         CHECK(ring.used() == Names{"a", "c"});
     }
     SECTION("and stays after all: it is there again after settle") {
-        ring.put(2h, "b", Standing::Left);
-        ring.put(2h + 1s, "b", Standing::Here);
+        ring.put(2h, "b", Eligibility::Left);
+        ring.put(2h + 1s, "b", Eligibility::Eligible);
         CHECK(ring.used() == Names{"a", "c"});
         ring.pass(2h + 4s);
         CHECK(ring.used() == Names{"a", "b", "c"});
     }
     SECTION("and is back before anybody looked") {
-        ring.view.put(at(2h), "b", Standing::Left, {}, false);
-        ring.put(2h, "b", Standing::Here);
+        ring.view.update_member(at(2h), "b", Eligibility::Left, {}, false);
+        ring.put(2h, "b", Eligibility::Eligible);
         CHECK(ring.used() == Names{"a", "b", "c"});
         CHECK(ring.adoptions.empty());
     }
@@ -198,15 +198,15 @@ TEST_CASE("who leaves is out at once, and nobody else's time is shortened") {
 
 TEST_CASE("what the agent's first join brings is used at its end") {
     Watched ring;
-    ring.put(0s, "self", Standing::Here);
+    ring.put(0s, "self", Eligibility::Eligible);
     ring.pass(1h);  // nobody was to be reached
-    ring.view.put(at(2h), "a", Standing::Here, {}, false);
-    ring.put(2h, "b", Standing::Here);
+    ring.view.update_member(at(2h), "a", Eligibility::Eligible, {}, false);
+    ring.put(2h, "b", Eligibility::Eligible);
     CHECK(ring.used() == Names{"self"});
-    ring.view.joined();
+    ring.view.on_join_finished();
     ring.pass(2h);
     CHECK(ring.used() == Names{"a", "b", "self"});
-    ring.put(2h + 1s, "c", Standing::Here);
+    ring.put(2h + 1s, "c", Eligibility::Eligible);
     CHECK(ring.used() == Names{"a", "b", "self"});
 }
 
@@ -217,32 +217,32 @@ TEST_CASE("a ring has the members that its filter lets through") {
     settings.tags = {.weight = "w", .zone = "rack"};
     settings.settle = 0s;
     Watched ring(settings);
-    ring.put(0s, "yes", Standing::Here, {{"role", "cache"}, {"w", "9"}, {"rack", "r1"}});
-    ring.put(0s, "other", Standing::Here, {{"role", "web"}});
-    ring.put(0s, "none", Standing::Here, {});
-    ring.put(0s, "canary", Standing::Here, {{"role", "cache"}, {"canary", "1"}});
+    ring.put(0s, "yes", Eligibility::Eligible, {{"role", "cache"}, {"w", "9"}, {"rack", "r1"}});
+    ring.put(0s, "other", Eligibility::Eligible, {{"role", "web"}});
+    ring.put(0s, "none", Eligibility::Eligible, {});
+    ring.put(0s, "canary", Eligibility::Eligible, {{"role", "cache"}, {"canary", "1"}});
     REQUIRE(ring.used() == Names{"yes"});
     CHECK(ring.view.in_use()->members().front() == Member{"yes", 9, "r1", false});
     CHECK(ring.adoptions.back().ring == "cache");
     // Without settle a change is used at once, at any time.
-    ring.put(2h, "yes", Standing::Here, {{"role", "web"}});
+    ring.put(2h, "yes", Eligibility::Eligible, {{"role", "web"}});
     CHECK(ring.used().empty());
 }
 
 TEST_CASE("other settings settle as well, and what is in use stays until then") {
-    std::vector<Adoption> adoptions;
+    std::vector<Change> adoptions;
     RingSettings other;
     other.name = "other";
     Rings rings({RingSettings{}, other}, TimePoint{});
-    rings.put(at(0s), "a", Standing::Here, {}, false);
+    rings.update_member(at(0s), "a", Eligibility::Eligible, {}, false);
     rings.tick(at(0s), adoptions);
     CHECK(adoptions.size() == 2);
     RingSettings changed;
-    changed.function.vnodes = 160;
+    changed.placement.vnodes = 160;
     RingSettings added;
     added.name = "added";
     rings.configure(at(1h), {added, changed});
-    rings.put(at(1h), "a", Standing::Here, {}, false);
+    rings.update_member(at(1h), "a", Eligibility::Eligible, {}, false);
     adoptions.clear();
     rings.tick(at(1h), adoptions);
     rings.check(at(1h));
@@ -251,10 +251,10 @@ TEST_CASE("other settings settle as well, and what is in use stays until then") 
     CHECK(adoptions.front().ring == "added");
     CHECK(rings.find("other") == nullptr);
     REQUIRE(rings.find("default") != nullptr);
-    CHECK(rings.find("default")->in_use()->function().vnodes == default_vnodes);
+    CHECK(rings.find("default")->in_use()->placement().vnodes == default_vnodes);
     CHECK(rings.next_deadline() == at(1h + 3s));
     rings.tick(at(1h + 3s), adoptions);
-    CHECK(rings.find("default")->in_use()->function().vnodes == 160);
+    CHECK(rings.find("default")->in_use()->placement().vnodes == 160);
     CHECK(rings.find("default")->in_use()->members().size() == 1);
     CHECK(rings.all().size() == 2);
 }
@@ -267,7 +267,7 @@ TEST_CASE("agents with different pasts use the same within five settles of the l
     Watched old_one = Watched::settled({"n1", "n2", "n3"});
     Duration now = 2h;
     const auto standing = [&random] {
-        return static_cast<Standing>(random.below(std::uint64_t{3}));
+        return static_cast<Eligibility>(random.below(std::uint64_t{3}));
     };
     const auto name = [&random] { return "n" + std::to_string(random.below(std::uint64_t{6})); };
     for (int i = 0; i < 60; ++i) {
@@ -276,28 +276,28 @@ TEST_CASE("agents with different pasts use the same within five settles of the l
     }
     // Another one starts; from now on both see the same, at slightly different times.
     const TimePoint born = at(now);
-    View new_one(RingSettings{}, born);
-    std::vector<Adoption> ignored;
+    Tracker new_one(RingSettings{}, born);
+    std::vector<Change> ignored;
     for (int i = 0; i < 6; ++i) {
         const Bytes each = "n" + std::to_string(i);
-        const Standing known = standing();
+        const Eligibility known = standing();
         old_one.put(now, each, known);
-        new_one.put(born, each, known, {}, false);
+        new_one.update_member(born, each, known, {}, false);
     }
-    new_one.joined();
+    new_one.on_join_finished();
     new_one.tick(born, ignored);
     Duration late{};
     for (int i = 0; i < 40; ++i) {
         now += random.below(Duration(4s));
         late = random.below(Duration(500ms));
         const Bytes each = name();
-        const Standing next = standing();
+        const Eligibility next = standing();
         old_one.put(now, each, next);
-        new_one.put(at(now + late), each, next, {}, false);
+        new_one.update_member(at(now + late), each, next, {}, false);
         new_one.tick(at(now + late), ignored);
     }
     const Duration bound = 5 * 3s + late;
-    for (View* view : {&old_one.view, &new_one}) {
+    for (Tracker* view : {&old_one.view, &new_one}) {
         while (view->next_deadline() <= at(now + bound)) {
             view->tick(view->next_deadline(), ignored);
         }

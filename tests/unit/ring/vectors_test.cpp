@@ -58,7 +58,7 @@ std::uint64_t decimal(const json& said) {
     return std::stoull(said.get<std::string>());
 }
 
-Function function_of(const json& vector) {
+Placement function_of(const json& vector) {
     return {static_cast<Algorithm>(vector.value("algorithm", 0)), vector.at("vnodes")};
 }
 
@@ -131,7 +131,7 @@ TEST_CASE("fingerprint, points, shares and owners are those of the specification
         }
         for (const json& question : vector.at("owners")) {
             const Bytes key = bytes_of(question.at("key"));
-            const Wanted wanted{question.at("n"), question.at("distinct_zones")};
+            const OwnerRequest wanted{question.at("n"), question.at("distinct_zones")};
             CAPTURE(key, wanted.owners, wanted.distinct_zones);
             std::vector<Bytes> expected;
             for (const json& name : question.at("owners")) {
@@ -139,8 +139,8 @@ TEST_CASE("fingerprint, points, shares and owners are those of the specification
             }
             CHECK(owners(*ring, key, wanted) == expected);
             const std::uint32_t first = ring->owner(key);
-            CHECK((first == nobody) == expected.empty());
-            if (first != nobody) {
+            CHECK((first == no_rank) == expected.empty());
+            if (first != no_rank) {
                 CHECK(ring->set().members()[first].name == expected.front());
             }
         }
@@ -157,7 +157,7 @@ TEST_CASE("what moves is what the specification says") {
         CHECK(found.moved == decimal(vector.at("moved")));
         CHECK(moved_share(*before, *after) == found.moved);
         const auto rank = [](const Ring& ring, const json& name) {
-            return name.is_null() ? nobody : ring.set().find(bytes_of(name));
+            return name.is_null() ? no_rank : ring.set().find(bytes_of(name));
         };
         std::vector<Move> expected;
         for (const json& move : vector.at("moves")) {

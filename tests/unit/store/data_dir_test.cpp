@@ -77,16 +77,16 @@ TEST_CASE("a directory that was deleted or moved away under its user is missed")
     std::filesystem::create_directory(path);
     const Result<DataDir> directory = DataDir::lock(path);
     REQUIRE(directory);
-    CHECK(directory->is_there());
+    CHECK(directory->exists());
     SECTION("deleted") {
         std::filesystem::remove_all(path);
-        CHECK_FALSE(directory->is_there());
+        CHECK_FALSE(directory->exists());
         std::filesystem::create_directory(path);
-        CHECK_FALSE(directory->is_there());
+        CHECK_FALSE(directory->exists());
     }
     SECTION("moved away") {
         std::filesystem::rename(path, path + ".old");
-        CHECK_FALSE(directory->is_there());
+        CHECK_FALSE(directory->exists());
     }
 }
 

@@ -32,11 +32,11 @@ ssize_t pread_or_fail(int fd, void* bytes, size_t size, off_t at) {
 namespace muster::store {
 namespace {
 
+using election::HardState;
 using election::slot_size;
-using election::State;
 
-State state(election::Term term) {
-    State state;
+HardState state(election::Term term) {
+    HardState state;
     state.name = "n1";
     state.id = election::VoterId{7};
     state.term = term;
@@ -63,7 +63,7 @@ TEST_CASE("a new election file has all its room, and says nothing") {
     const auto opened = open_election_file(directory);
     CHECK_FALSE(opened.failure);
     CHECK_FALSE(opened.found.slot);
-    CHECK(opened.found.complaint.empty());
+    CHECK(opened.found.problem.empty());
     struct stat found {};
     REQUIRE(stat(directory.file("election.state").c_str(), &found) == 0);
     CHECK(found.st_size == 2 * slot_size);
@@ -87,7 +87,7 @@ TEST_CASE("what was written is there after a restart, in both slots") {
     REQUIRE_FALSE(open_election_file(directory).file->write(1, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
-    CHECK(again.found.twice);
+    CHECK(again.found.in_both_slots);
     CHECK(again.found.slot->counter == 9);
     CHECK(again.found.slot->state == state(4));
 }
@@ -101,9 +101,9 @@ TEST_CASE("one slot that is torn or rotten hides nothing, and is said (F22)") {
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(4));
-    CHECK_FALSE(again.found.twice);
-    CHECK(again.found.worse == bad);
-    CHECK_FALSE(again.found.complaint.empty());
+    CHECK_FALSE(again.found.in_both_slots);
+    CHECK(again.found.stale_slot == bad);
+    CHECK_FALSE(again.found.problem.empty());
 }
 
 TEST_CASE("one slot that cannot be read costs the other one nothing") {
@@ -116,8 +116,8 @@ TEST_CASE("one slot that cannot be read costs the other one nothing") {
         unreadable_at = -1;
         REQUIRE(again.found.slot);
         CHECK(again.found.slot->state == state(4));
-        CHECK(again.found.worse == bad);
-        CHECK_FALSE(again.found.complaint.empty());
+        CHECK(again.found.stale_slot == bad);
+        CHECK_FALSE(again.found.problem.empty());
     }
 }
 
@@ -128,7 +128,7 @@ TEST_CASE("two bad slots make another voter, loudly") {
     damage(directory, slot_size + 50, 1);
     const auto again = open_election_file(directory);
     CHECK_FALSE(again.found.slot);
-    CHECK(again.found.complaint.find("another voter") != std::string::npos);
+    CHECK(again.found.problem.find("another voter") != std::string::npos);
     CHECK_FALSE(again.failure);
 }
 
@@ -137,7 +137,7 @@ TEST_CASE("the file of another node makes another voter") {
     REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory, "n2");
     CHECK_FALSE(again.found.slot);
-    CHECK(again.found.complaint.find("that of the node \"n1\"") != std::string::npos);
+    CHECK(again.found.problem.find("that of the node \"n1\"") != std::string::npos);
 }
 
 // At every moment of two writes: the slots as far as they have come, and the rest as it was.
@@ -163,7 +163,7 @@ TEST_CASE("a crash in the middle of a write leaves the state before it, or the o
     CHECK((whole || again.found.slot->state == state(4)));
     CHECK((whole || written < 2 * slot_size));
     CHECK((!whole || written >= slot_size - 4));  // its checksum stands at the end
-    CHECK((written != 2 * slot_size || again.found.twice));
+    CHECK((written != 2 * slot_size || again.found.in_both_slots));
 }
 
 TEST_CASE("a voter killed while it writes restarts with what it had, or with more") {
@@ -221,8 +221,8 @@ TEST_CASE("a write that failed is not tried again, even if the disk would take i
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(5));  // on one slot: never acknowledged, and not lost
-    CHECK_FALSE(again.found.twice);
-    CHECK(again.found.worse == 1);
+    CHECK_FALSE(again.found.in_both_slots);
+    CHECK(again.found.stale_slot == 1);
 }
 
 TEST_CASE("where no file can be made, no write is answered as stored") {
@@ -238,7 +238,7 @@ TEST_CASE("a file whose making was cut short is filled up") {
     std::ofstream(directory.file("election.state")) << std::string(5000, '\0');
     const auto opened = open_election_file(directory);
     CHECK_FALSE(opened.failure);
-    CHECK(opened.found.complaint.empty());
+    CHECK(opened.found.problem.empty());
     const FullDisk full(2 * slot_size);
     CHECK_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
 }

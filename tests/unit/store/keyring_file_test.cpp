@@ -51,7 +51,7 @@ mode_t mode_of(const std::string& path) {
 }
 
 std::string trouble(const std::string& path) {
-    const Result<swim::Keyring> ring = load_keyring(path);
+    const Result<swim::Keyring> ring = store::load_keyring(path);
     return ring ? "" : ring.error().text;
 }
 
@@ -66,7 +66,7 @@ TEST_CASE("a keyring that only its owner can reach is loaded") {
     Directory dir;
     const mode_t mode = GENERATE(0600U, 0400U, 0700U);
     const std::string path = dir.put("ring", two_keys, mode);
-    const Result<swim::Keyring> ring = load_keyring(path);
+    const Result<swim::Keyring> ring = store::load_keyring(path);
     REQUIRE(ring);
     CHECK(order(*ring) == "ab");
 }
@@ -112,7 +112,7 @@ TEST_CASE("a keyring that is none is refused, with its name and without its cont
     CHECK(trouble(pipe) == "cannot use the keyring " + pipe + ": it is not a file");
     const std::string empty = dir.put("empty", "");
     CHECK(trouble(empty) == empty + ": the keyring: expected a JSON array of base64 strings");
-    const std::string large = dir.put("large", std::string(swim::max_keyring_text + 1, ' '));
+    const std::string large = dir.put("large", std::string(swim::max_keyring_file_size + 1, ' '));
     CHECK(trouble(large) == large + ": the keyring: expected at most 16384 bytes, found more");
     const std::string bad = dir.put("bad", "[\"YWFhYWFhYWFhYWFhYWFhYQ==\", \"c2VjcmV0\"]");
     CHECK(trouble(bad) == bad + ": the keyring: key 2: key size must be 16, 24 or 32 bytes");
@@ -125,12 +125,12 @@ TEST_CASE(
     // What a crash in the middle of a write left behind, and a careless umask.
     dir.put("ring.new", "half of a keyr", 0644);
     const mode_t before = umask(0);
-    CHECK_FALSE(save_keyring(path, ring_of("ab")));
+    CHECK_FALSE(store::save_keyring(path, ring_of("ab")));
     umask(before);
     CHECK(content_of(path) == two_keys);
     CHECK(mode_of(path) == 0600);
     CHECK(files_in(dir.name) == 1);
-    const Result<swim::Keyring> back = load_keyring(path);
+    const Result<swim::Keyring> back = store::load_keyring(path);
     REQUIRE(back);
     CHECK(order(*back) == "ab");
 }
@@ -140,7 +140,7 @@ TEST_CASE("a keyring behind a link is written where it is") {
     const std::string path = dir.put("real", "[]");
     const std::string link = dir.name + "/link";
     std::filesystem::create_symlink(path, link);
-    CHECK_FALSE(save_keyring(link, ring_of("ab")));
+    CHECK_FALSE(store::save_keyring(link, ring_of("ab")));
     CHECK(std::filesystem::is_symlink(link));
     CHECK(content_of(path) == two_keys);
 }
@@ -150,7 +150,7 @@ TEST_CASE("nothing is written through a link that somebody has laid in the way")
     const std::string path = dir.put("ring", "[]");
     const std::string victim = dir.put("victim", "of others", 0644);
     std::filesystem::create_symlink(victim, path + ".new");
-    CHECK_FALSE(save_keyring(path, ring_of("ab")));
+    CHECK_FALSE(store::save_keyring(path, ring_of("ab")));
     CHECK(content_of(victim) == "of others");
     CHECK(content_of(path) == two_keys);
 }
@@ -158,14 +158,14 @@ TEST_CASE("nothing is written through a link that somebody has laid in the way")
 TEST_CASE("a keyring that cannot be written stays as it was, and the error says why") {
     Directory dir;
     const std::string nowhere = dir.name + "/absent/ring";
-    const std::optional<Error> error = save_keyring(nowhere, ring_of("ab"));
+    const std::optional<Error> error = store::save_keyring(nowhere, ring_of("ab"));
     REQUIRE(error);
     CHECK(error->text == "cannot create " + nowhere + ".new: No such file or directory");
 
     // A directory in the way: nobody can write over that, not even root.
     const std::string path = dir.put("ring", "before");
     std::filesystem::create_directory(path + ".new");
-    const std::optional<Error> blocked = save_keyring(path, ring_of("ab"));
+    const std::optional<Error> blocked = store::save_keyring(path, ring_of("ab"));
     REQUIRE(blocked);
     CHECK(blocked->text == "cannot create " + path + ".new: File exists");
     CHECK(content_of(path) == "before");

@@ -20,7 +20,7 @@ using store::FullDisk;
 // An agent's memory, and a node that has something to remember.
 struct KeptNode {
     explicit KeptNode(const std::string& directory) : node(config()) {
-        const Result<Memory> opened = keeping.open(directory);
+        const Result<Snapshot> opened = keeping.open(directory);
         REQUIRE(opened);
         memory = *opened;
         (void)node.start(clock.now());
@@ -42,18 +42,19 @@ struct KeptNode {
     }
 
     SetClock source;
-    net::Clock clock{source};
+    os::Clock clock{source};
     Posts posts;
     std::vector<std::string> errors;
-    cluster::LamportTime unwritten = cluster::lamport_end;
-    Memory memory;
+    cluster::LamportTime unwritten = cluster::max_lamport_time;
+    Snapshot memory;
     Node node;
-    Keeping keeping{clock, [this](std::function<void()> what) { posts.post(std::move(what)); },
-                    [this](Notice::Level level, const std::string& text) {
-                        if (level == Notice::Level::Error)
-                            errors.push_back(text);
-                    },
-                    [this] { return unwritten; }, [] {}};
+    store::Snapshotter keeping{clock,
+                               [this](std::function<void()> what) { posts.post(std::move(what)); },
+                               [this](Notice::Level level, const std::string& text) {
+                                   if (level == Notice::Level::Error)
+                                       errors.push_back(text);
+                               },
+                               [this] { return unwritten; }, [] {}};
 };
 
 TEST_CASE("a last state that cannot be written is told") {
@@ -89,8 +90,8 @@ TEST_CASE("what was written before the clock was set is written anew") {
         KeptNode kept(directory.path);
         kept.source.wall_error = -since_1970;
         kept.hear_alive("n2");
-        kept.keeping.wanted(kept.clock.now());
-        kept.keeping.turn(kept.clock.now(), kept.node);
+        kept.keeping.mark_dirty(kept.clock.now());
+        kept.keeping.tick(kept.clock.now(), kept.node);
         kept.posts.run_one();
         kept.source.wall_error = {};
         kept.keeping.finish(kept.node);
@@ -109,11 +110,11 @@ TEST_CASE("who waits for a disk that hangs is told so, whenever he began to") {
                                  [&](const std::string& error) { told.push_back(error); });
     };
     wait();
-    kept.keeping.turn(kept.clock.now(), kept.node);  // that it has ended is not posted yet
+    kept.keeping.tick(kept.clock.now(), kept.node);  // that it has ended is not posted yet
     wait();
     CHECK(told.empty());
-    kept.source.now += Keeping::write_patience;
-    kept.keeping.turn(kept.clock.now(), kept.node);
+    kept.source.now += store::Snapshotter::write_timeout;
+    kept.keeping.tick(kept.clock.now(), kept.node);
     CHECK(told.size() == 2);
     wait();
     REQUIRE(told.size() == 3);
@@ -131,8 +132,8 @@ TEST_CASE("the last state has what the write before it could not keep") {
         kept.hear_alive("n2");
         {
             const FullDisk full;
-            kept.keeping.wanted(kept.clock.now());
-            kept.keeping.turn(kept.clock.now(), kept.node);
+            kept.keeping.mark_dirty(kept.clock.now());
+            kept.keeping.tick(kept.clock.now(), kept.node);
             kept.posts.await_one();  // that it failed; nobody hears of it
         }
         kept.keeping.finish(kept.node);

@@ -15,7 +15,7 @@ namespace muster::store {
 namespace {
 
 using namespace std::chrono_literals;
-using cluster::Remembered;
+using cluster::SavedMember;
 using cluster::Status;
 
 constexpr std::int64_t offset = 1'700'000'000'000'000'000;
@@ -25,24 +25,24 @@ Endpoint endpoint(unsigned i) {
     return *Endpoint::from_bytes({ip, 4}, 7946);
 }
 
-Remembered member(const Bytes& name, Status status, unsigned i) {
+SavedMember member(const Bytes& name, Status status, unsigned i) {
     return {name,   endpoint(i), "\xff\x80",     {1, 5, 2, 2, 5, 5},
             status, 17,          4'000'000'000U, TimePoint(1234567ns)};
 }
 
-MemoryChange everything() {
-    MemoryChange change;
-    change.whole = true;
+SnapshotDelta everything() {
+    SnapshotDelta change;
+    change.full = true;
     change.wall_offset = offset;
-    change.now.name = "n1";
-    change.now.advertise = endpoint(1).mapped();
-    change.now.incarnation = 4'294'967'295U;
-    change.now.clocks = {1, std::uint64_t{1} << 63U, ~std::uint64_t{0} - 1};
-    change.now.coordinate = cluster::Coordinate{{1, 2, 3, 4, 5, 6, 7, 8}, 0.5, -0.25, 0.125};
-    change.now.live_tags = {{"role", "web"}, {"", "\0\xff"}, {"empty", ""}};
-    change.now.members = {member("alive", Status::Alive, 2), member("left", Status::Left, 3),
-                          member("failed \x1b\xff", Status::Failed, 4),
-                          member("leaving", Status::Leaving, 5)};
+    change.state.name = "n1";
+    change.state.advertise = endpoint(1).mapped();
+    change.state.incarnation = 4'294'967'295U;
+    change.state.clocks = {1, std::uint64_t{1} << 63U, ~std::uint64_t{0} - 1};
+    change.state.coordinate = cluster::Coordinate{{1, 2, 3, 4, 5, 6, 7, 8}, 0.5, -0.25, 0.125};
+    change.state.live_tags = {{"role", "web"}, {"", "\0\xff"}, {"empty", ""}};
+    change.state.members = {member("alive", Status::Alive, 2), member("left", Status::Left, 3),
+                            member("failed \x1b\xff", Status::Failed, 4),
+                            member("leaving", Status::Leaving, 5)};
     return change;
 }
 
@@ -53,14 +53,14 @@ StateDb::Opened open(const Directory& directory) {
     return *std::move(opened);
 }
 
-void save(StateDb& db, const MemoryChange& change) {
+void save(StateDb& db, const SnapshotDelta& change) {
     const std::optional<Error> error = db.save(change);
     INFO((error ? error->text : ""));
     REQUIRE_FALSE(error);
 }
 
-void check_same(Memory read, Memory written) {
-    const auto by_name = [](const Remembered& a, const Remembered& b) { return a.name < b.name; };
+void check_same(Snapshot read, Snapshot written) {
+    const auto by_name = [](const SavedMember& a, const SavedMember& b) { return a.name < b.name; };
     std::sort(read.members.begin(), read.members.end(), by_name);
     std::sort(written.members.begin(), written.members.end(), by_name);
     CHECK(read.name == written.name);
@@ -90,16 +90,16 @@ std::string contents(const std::string& path) {
 TEST_CASE("a new file remembers nothing") {
     const Directory directory;
     const StateDb::Opened opened = open(directory);
-    CHECK(opened.memory.empty());
-    CHECK(opened.notes.empty());
+    CHECK(opened.snapshot.empty());
+    CHECK(opened.warnings.empty());
     CHECK_FALSE(opened.failure);
 }
 
 TEST_CASE("what was saved is remembered, byte for byte, by a process that was not ended in order") {
     const Directory directory;
-    const MemoryChange change = everything();
+    const SnapshotDelta change = everything();
     save(*open(directory).db, change);
-    check_same(open(directory).memory, change.now);
+    check_same(open(directory).snapshot, change.state);
 }
 
 TEST_CASE("the wall clock's time is what is stored: another boot reads it by its own clock") {
@@ -108,35 +108,35 @@ TEST_CASE("the wall clock's time is what is stored: another boot reads it by its
     const Result<StateDb::Opened> later =
         StateDb::open(directory.file("state.db"), offset + 1'000'000'000);
     REQUIRE(later);
-    REQUIRE(later->memory.members.size() == 4);
-    CHECK(later->memory.members[0].since == TimePoint(1234567ns - 1s));
+    REQUIRE(later->snapshot.members.size() == 4);
+    CHECK(later->snapshot.members[0].since == TimePoint(1234567ns - 1s));
 }
 
 TEST_CASE("a change touches what it names and keeps the rest; a whole one forgets the rest") {
     const Directory directory;
-    MemoryChange change = everything();
+    SnapshotDelta change = everything();
     StateDb::Opened opened = open(directory);
     save(*opened.db, change);
-    change.whole = GENERATE(false, true);
-    change.now.left = true;
-    change.now.live_tags = {{"role", "db"}};
-    change.now.members = {member("alive", Status::Failed, 9), member("new", Status::Alive, 10)};
+    change.full = GENERATE(false, true);
+    change.state.left = true;
+    change.state.live_tags = {{"role", "db"}};
+    change.state.members = {member("alive", Status::Failed, 9), member("new", Status::Alive, 10)};
     change.forgotten = {"left", "never heard of"};
     save(*opened.db, change);
     opened.db.reset();
-    const Memory memory = open(directory).memory;
+    const Snapshot memory = open(directory).snapshot;
     CHECK(memory.left);
-    CHECK(memory.live_tags == change.now.live_tags);
+    CHECK(memory.live_tags == change.state.live_tags);
     std::set<Bytes> names;
-    for (const Remembered& one : memory.members) {
+    for (const SavedMember& one : memory.members) {
         names.insert(one.name);
         if (one.name == "alive") {
-            CHECK(one == change.now.members[0]);
+            CHECK(one == change.state.members[0]);
         }
     }
     const std::set<Bytes> kept =
-        change.whole ? std::set<Bytes>{"alive", "new"}
-                     : std::set<Bytes>{"alive", "new", "failed \x1b\xff", "leaving"};
+        change.full ? std::set<Bytes>{"alive", "new"}
+                    : std::set<Bytes>{"alive", "new", "failed \x1b\xff", "leaving"};
     CHECK(names == kept);
 }
 
@@ -144,10 +144,10 @@ TEST_CASE("whether it is drained is kept, and until when") {
     const auto until = GENERATE(as<std::optional<TimePoint>>(), std::nullopt, never,
                                 TimePoint(1234567ns), TimePoint(-5s));
     const Directory directory;
-    MemoryChange change = everything();
-    change.now.drained_until = until;
+    SnapshotDelta change = everything();
+    change.state.drained_until = until;
     save(*open(directory).db, change);
-    CHECK(open(directory).memory.drained_until == until);
+    CHECK(open(directory).snapshot.drained_until == until);
 }
 
 TEST_CASE("a file of the first schema is taken over: nobody was drained then") {
@@ -156,15 +156,15 @@ TEST_CASE("a file of the first schema is taken over: nobody was drained then") {
     save(*open(directory).db, everything());
     run_sql(path, "ALTER TABLE self DROP COLUMN drained_until; PRAGMA user_version = 1;");
     StateDb::Opened opened = open(directory);
-    CHECK(opened.notes.empty());
-    CHECK(opened.memory.name == "n1");
-    CHECK(opened.memory.members.size() == 4);
-    CHECK_FALSE(opened.memory.drained_until);
-    MemoryChange change = everything();
-    change.now.drained_until = never;
+    CHECK(opened.warnings.empty());
+    CHECK(opened.snapshot.name == "n1");
+    CHECK(opened.snapshot.members.size() == 4);
+    CHECK_FALSE(opened.snapshot.drained_until);
+    SnapshotDelta change = everything();
+    change.state.drained_until = never;
     save(*opened.db, change);
     opened.db.reset();
-    CHECK(open(directory).memory.drained_until == never);
+    CHECK(open(directory).snapshot.drained_until == never);
 }
 
 TEST_CASE("a file of a newer musterd is refused with nothing changed") {
@@ -194,9 +194,9 @@ TEST_CASE("what is remembered is for its owner alone") {
 TEST_CASE("a damaged file is set aside, said, and a new one begun") {
     const Directory directory;
     const std::string path = directory.file("state.db");
-    MemoryChange change = everything();
+    SnapshotDelta change = everything();
     for (int i = 0; i < 500; ++i) {
-        change.now.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
+        change.state.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
     }
     save(*open(directory).db, change);
     const std::string how = GENERATE("no database at all", "an empty header", "a page of noise",
@@ -220,18 +220,18 @@ TEST_CASE("a damaged file is set aside, said, and a new one begun") {
     }
 
     StateDb::Opened opened = open(directory);
-    CHECK(opened.memory.empty());
+    CHECK(opened.snapshot.empty());
     CHECK_FALSE(opened.failure);
-    REQUIRE(opened.notes.size() == 1);
-    CHECK(opened.notes[0].find(path + " is damaged (") == 0);
-    CHECK(opened.notes[0].find("set aside as " + path + ".damaged-") != std::string::npos);
+    REQUIRE(opened.warnings.size() == 1);
+    CHECK(opened.warnings[0].find(path + " is damaged (") == 0);
+    CHECK(opened.warnings[0].find("set aside as " + path + ".damaged-") != std::string::npos);
     CHECK(directory.count("state.db.damaged-") >= 1);
     // And it works: no loop.
     save(*opened.db, everything());
     opened.db.reset();
     const StateDb::Opened again = open(directory);
-    CHECK(again.notes.empty());
-    check_same(again.memory, everything().now);
+    CHECK(again.warnings.empty());
+    check_same(again.snapshot, everything().state);
 }
 
 TEST_CASE("rows that make no sense are passed over, the others kept") {
@@ -245,9 +245,9 @@ TEST_CASE("rows that make no sense are passed over, the others kept") {
     CAPTURE(wrong);
     run_sql(path, "UPDATE members SET " + wrong + " WHERE name = CAST('alive' AS BLOB);");
     const StateDb::Opened opened = open(directory);
-    CHECK(opened.notes.empty());
-    CHECK(opened.memory.name == "n1");
-    CHECK(opened.memory.members.size() == 3);
+    CHECK(opened.warnings.empty());
+    CHECK(opened.snapshot.name == "n1");
+    CHECK(opened.snapshot.members.size() == 3);
 }
 
 TEST_CASE("times at the ends of what a number holds are no trap") {
@@ -258,16 +258,16 @@ TEST_CASE("times at the ends of what a number holds are no trap") {
             "UPDATE members SET since = 9223372036854775807 WHERE status = CAST('left' AS BLOB);");
     const Result<StateDb::Opened> opened = StateDb::open(directory.file("state.db"), -offset);
     REQUIRE(opened);
-    CHECK(opened->memory.members.size() == 4);
+    CHECK(opened->snapshot.members.size() == 4);
 }
 
 TEST_CASE("a disk that is full costs the write and nothing before it, and is tried again") {
     const Directory directory;
     StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
-    MemoryChange change = everything();
+    SnapshotDelta change = everything();
     for (int i = 0; i < 2000; ++i) {
-        change.now.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
+        change.state.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
     }
     {
         const FullDisk full(50'000);
@@ -279,7 +279,7 @@ TEST_CASE("a disk that is full costs the write and nothing before it, and is tri
     }
     save(*opened.db, change);
     opened.db.reset();
-    check_same(open(directory).memory, change.now);
+    check_same(open(directory).snapshot, change.state);
 }
 
 TEST_CASE("a file that is found damaged when it is opened again is set aside, too") {
@@ -300,13 +300,13 @@ TEST_CASE("a file that is found damaged when it is opened again is set aside, to
     CHECK(directory.count("state.db.damaged-") == 1);
     save(*opened.db, everything());
     opened.db.reset();
-    check_same(open(directory).memory, everything().now);
+    check_same(open(directory).snapshot, everything().state);
 }
 
 TEST_CASE("what was saved is remembered by an agent that starts on a full disk") {
     const Directory directory;
     const Directory restarted;
-    const MemoryChange change = everything();
+    const SnapshotDelta change = everything();
     {
         const StateDb::Opened opened = open(directory);
         save(*opened.db, change);
@@ -315,7 +315,7 @@ TEST_CASE("what was saved is remembered by an agent that starts on a full disk")
             std::filesystem::copy_file(directory.file(name), restarted.file(name));
     }
     const FullDisk full;
-    check_same(open(restarted).memory, change.now);
+    check_same(open(restarted).snapshot, change.state);
 }
 
 TEST_CASE("a file that cannot be made is no reason not to start") {
@@ -326,11 +326,11 @@ TEST_CASE("a file that cannot be made is no reason not to start") {
     }();
     REQUIRE(opened.failure);
     CHECK(opened.failure->text.find("cannot write " + directory.file("state.db") + ": ") == 0);
-    CHECK(opened.memory.empty());
-    CHECK(opened.notes.empty());
+    CHECK(opened.snapshot.empty());
+    CHECK(opened.warnings.empty());
     save(*opened.db, everything());
     opened.db.reset();
-    check_same(open(directory).memory, everything().now);
+    check_same(open(directory).snapshot, everything().state);
 }
 
 TEST_CASE("what a disk that may not be written any more holds is still read") {
@@ -346,7 +346,7 @@ TEST_CASE("what a disk that may not be written any more holds is still read") {
         directory.path, std::filesystem::perms::owner_read | std::filesystem::perms::owner_exec);
     const StateDb::Opened opened = open(directory);
     CHECK(opened.failure);
-    check_same(opened.memory, everything().now);
+    check_same(opened.snapshot, everything().state);
 }
 
 }  // namespace

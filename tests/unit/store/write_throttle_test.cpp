@@ -12,66 +12,66 @@ constexpr TimePoint t{1000s};
 }  // namespace
 
 TEST_CASE("the first write is due at once, the next half a second after it began") {
-    WritePace pace;
+    store::WriteThrottle pace;
     CHECK(pace.due() == never);
-    pace.wanted(t);
+    pace.mark_dirty(t);
     CHECK(pace.due() == t);
-    pace.began(t + 10ms);
+    pace.on_start(t + 10ms);
     CHECK(pace.due() == never);
-    CHECK(pace.under_way());
-    pace.stored(t + 20ms);
+    CHECK(pace.in_progress());
+    pace.on_success(t + 20ms);
     CHECK(pace.due() == never);
-    pace.wanted(t + 30ms);
-    pace.wanted(t + 40ms);
+    pace.mark_dirty(t + 30ms);
+    pace.mark_dirty(t + 40ms);
     CHECK(pace.due() == t + 510ms);
-    pace.began(t + 510ms);
-    pace.stored(t + 520ms);
+    pace.on_start(t + 510ms);
+    pace.on_success(t + 520ms);
     // After a rest, at once again.
-    pace.wanted(t + 9s);
+    pace.mark_dirty(t + 9s);
     CHECK(pace.due() == t + 9s);
 }
 
 TEST_CASE("what is wanted during a write follows it, and never beside it") {
-    WritePace pace;
-    pace.wanted(t);
-    pace.began(t);
-    pace.wanted(t + 100ms);
+    store::WriteThrottle pace;
+    pace.mark_dirty(t);
+    pace.on_start(t);
+    pace.mark_dirty(t + 100ms);
     CHECK(pace.due() == never);
     SECTION("a quick one") {
-        pace.stored(t + 200ms);
+        pace.on_success(t + 200ms);
         CHECK(pace.due() == t + 500ms);
     }
     SECTION("a slow one") {
-        pace.stored(t + 30s);
+        pace.on_success(t + 30s);
         CHECK(pace.due() == t + 30s);
     }
 }
 
 TEST_CASE("a write that failed is tried again, at a falling rate, with everything") {
-    WritePace pace;
-    pace.wanted(t);
+    store::WriteThrottle pace;
+    pace.mark_dirty(t);
     TimePoint now = t;
     Duration wait{};
     for (const Duration expected : {1s, 2s, 4s, 8s, 16s, 32s, 60s, 60s}) {
-        pace.began(now);
-        pace.failed(now);
+        pace.on_start(now);
+        pace.on_failure(now);
         wait = pace.due() - now;
         CHECK(wait == expected);
-        CHECK(pace.whole());
-        pace.wanted(now);
+        CHECK(pace.needs_full_write());
+        pace.mark_dirty(now);
         CHECK(pace.due() == now + expected);
         now = pace.due();
     }
-    pace.began(now);
-    pace.stored(now);
-    CHECK_FALSE(pace.whole());
-    pace.began(now);
-    CHECK(pace.whole());  // who writes now does not know how that ends
-    pace.stored(now);
-    CHECK_FALSE(pace.whole());
+    pace.on_start(now);
+    pace.on_success(now);
+    CHECK_FALSE(pace.needs_full_write());
+    pace.on_start(now);
+    CHECK(pace.needs_full_write());  // who writes now does not know how that ends
+    pace.on_success(now);
+    CHECK_FALSE(pace.needs_full_write());
     CHECK(pace.due() == never);
-    pace.wanted(now + 1s);
-    pace.began(now + 1s);
-    pace.failed(now + 1s);
+    pace.mark_dirty(now + 1s);
+    pace.on_start(now + 1s);
+    pace.on_failure(now + 1s);
     CHECK(pace.due() == now + 2s);
 }

@@ -11,10 +11,10 @@ namespace muster::swim {
 namespace {
 
 using namespace std::chrono_literals;
-using Action = Relocation::Action;
+using Action = AddressChange::Action;
 
 constexpr TimePoint t{1000s};
-constexpr Relocation::Timing timing{.spacing = 250ms, .patience = 5s};
+constexpr AddressChange::Timing timing{.spacing = 250ms, .timeout = 5s};
 constexpr Duration spread = 1s;
 
 // Lets time pass and does what is to be done: what and when, in ms since the start. What is said is
@@ -29,8 +29,8 @@ struct Play {
                 }
                 done.push_back(action);
                 at.push_back((now - t) / 1ms);
-                if (action != Action::Ask && action != Action::Repeat) {
-                    relocation.sent(now + 100ms, spread);
+                if (action != Action::PingOldAddress && action != Action::Repeat) {
+                    relocation.note_sent(now + 100ms, spread);
                 }
             }
             if (relocation.next_deadline() > t + end) {
@@ -41,7 +41,7 @@ struct Play {
         }
     }
 
-    Relocation relocation{timing};
+    AddressChange relocation{timing};
     TimePoint now = t;
     bool alone = true;
     std::vector<Action> done;
@@ -49,35 +49,35 @@ struct Play {
 };
 
 TEST_CASE("what has to be said depends on how the others hold the member") {
-    CHECK(first_statement(HeldAs::Left) == Action::Arrive);
-    CHECK(first_statement(HeldAs::Alive) == Action::Depart);
-    CHECK(first_statement(HeldAs::Unknown) == Action::Revive);
-    CHECK(first_statement(HeldAs::Dead) == Action::Revive);
+    CHECK(first_action(StateAtPeer::Left) == Action::Arrive);
+    CHECK(first_action(StateAtPeer::Alive) == Action::Depart);
+    CHECK(first_action(StateAtPeer::Unknown) == Action::Revive);
+    CHECK(first_action(StateAtPeer::Dead) == Action::Revive);
 }
 
 TEST_CASE(
     "a start at another address asks three times, then says what is needed, each in its time") {
-    using Row = std::tuple<HeldAs, std::vector<Action>, std::vector<std::int64_t>>;
+    using Row = std::tuple<StateAtPeer, std::vector<Action>, std::vector<std::int64_t>>;
     const auto [held, said, at] =
-        GENERATE(table<HeldAs, std::vector<Action>, std::vector<std::int64_t>>(
-            {Row{HeldAs::Left, {Action::Arrive}, {1000}},
-             Row{HeldAs::Alive,
+        GENERATE(table<StateAtPeer, std::vector<Action>, std::vector<std::int64_t>>(
+            {Row{StateAtPeer::Left, {Action::Arrive}, {1000}},
+             Row{StateAtPeer::Alive,
                  {Action::Depart, Action::Arrive, Action::Repeat},
                  {1000, 2100, 3200}},
-             Row{HeldAs::Unknown,
+             Row{StateAtPeer::Unknown,
                  {Action::Revive, Action::Depart, Action::Arrive, Action::Repeat},
                  {1000, 2100, 3200, 4300}},
-             Row{HeldAs::Dead,
+             Row{StateAtPeer::Dead,
                  {Action::Revive, Action::Depart, Action::Arrive, Action::Repeat},
                  {1000, 2100, 3200, 4300}}}));
     Play play;
-    play.relocation.ask(t);
+    play.relocation.start_check(t);
     play.until(10ms);
-    CHECK_FALSE(play.relocation.heard(play.now, held));
+    CHECK_FALSE(play.relocation.note_peer_state(play.now, held));
     play.alone = false;
     play.until(999ms);
     CHECK(play.relocation.silent());
-    CHECK(play.done == std::vector<Action>(3, Action::Ask));
+    CHECK(play.done == std::vector<Action>(3, Action::PingOldAddress));
     CHECK(play.at == std::vector<std::int64_t>{0, 250, 500});
     play.done.clear();
     play.at.clear();
@@ -91,25 +91,25 @@ TEST_CASE(
 TEST_CASE("of several tables the one that needs most counts") {
     Play play;
     play.alone = false;
-    play.relocation.ask(t);
-    play.relocation.heard(t, HeldAs::Alive);
-    play.relocation.heard(t, HeldAs::Dead);
-    play.relocation.heard(t, HeldAs::Left);
+    play.relocation.start_check(t);
+    play.relocation.note_peer_state(t, StateAtPeer::Alive);
+    play.relocation.note_peer_state(t, StateAtPeer::Dead);
+    play.relocation.note_peer_state(t, StateAtPeer::Left);
     play.until(1h);
     CHECK(play.done[3] == Action::Revive);
 }
 
 TEST_CASE("where nobody hears it nothing is said, and the wait for somebody ends") {
     Play play;
-    play.relocation.ask(t);
+    play.relocation.start_check(t);
     play.until(1h);
     REQUIRE(play.done.size() == 4);
     CHECK(play.done[3] == Action::Arrive);
     CHECK(play.at[3] == 5000);
     // Whoever remembers the old address is found later.
-    CHECK_FALSE(play.relocation.heard(play.now, HeldAs::Unknown));
+    CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Unknown));
     CHECK(play.relocation.settled());
-    CHECK_FALSE(play.relocation.heard(play.now, HeldAs::Alive));
+    CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Alive));
     CHECK_FALSE(play.relocation.settled());
     CHECK_FALSE(play.relocation.silent());
     play.alone = false;
@@ -122,11 +122,11 @@ TEST_CASE("where nobody hears it nothing is said, and the wait for somebody ends
 
 TEST_CASE("somebody who is found during the wait ends it") {
     Play play;
-    play.relocation.ask(t);
+    play.relocation.start_check(t);
     play.until(3s);
     CHECK(play.done.size() == 3);
     play.alone = false;
-    play.relocation.heard(play.now, HeldAs::Alive);
+    play.relocation.note_peer_state(play.now, StateAtPeer::Alive);
     play.until(3s);
     REQUIRE(play.done.size() == 4);
     CHECK(play.done[3] == Action::Depart);
@@ -136,21 +136,21 @@ TEST_CASE("an answer to our name ends it: nothing is said for whoever lives ther
     const Duration when = GENERATE(100ms, 900ms, 1500ms, 2500ms);
     Play play;
     play.alone = false;
-    play.relocation.ask(t);
-    play.relocation.heard(t, HeldAs::Dead);
+    play.relocation.start_check(t);
+    play.relocation.note_peer_state(t, StateAtPeer::Dead);
     play.until(when);
     const std::size_t before = play.done.size();
-    play.relocation.answered();
+    play.relocation.note_clone();
     play.until(1h);
     REQUIRE(play.done.size() == before + 1);
     CHECK(play.done.back() == Action::Arrive);
-    CHECK(play.relocation.is_copy());
-    CHECK_FALSE(play.relocation.heard(play.now, HeldAs::Dead));
+    CHECK(play.relocation.is_clone());
+    CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Dead));
     CHECK(play.relocation.settled());
 }
 
 TEST_CASE("a broadcast that never ends does not hold it up for ever") {
-    Relocation relocation(timing);
+    AddressChange relocation(timing);
     relocation.depart(t);
     CHECK(relocation.next(t, false) == Action::Depart);
     CHECK(relocation.next(t + 4s, false) == Action::None);
@@ -163,10 +163,10 @@ TEST_CASE("who missed it after all have been told is told alone") {
     play.relocation.depart(t);
     play.until(1h);
     CHECK(play.done == std::vector<Action>{Action::Depart, Action::Arrive, Action::Repeat});
-    CHECK(play.relocation.heard(play.now, HeldAs::Alive));
-    CHECK(play.relocation.heard(play.now, HeldAs::Dead));
-    CHECK_FALSE(play.relocation.heard(play.now, HeldAs::Left));
-    CHECK_FALSE(play.relocation.heard(play.now, HeldAs::Unknown));
+    CHECK(play.relocation.note_peer_state(play.now, StateAtPeer::Alive));
+    CHECK(play.relocation.note_peer_state(play.now, StateAtPeer::Dead));
+    CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Left));
+    CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Unknown));
     CHECK(play.relocation.settled());
 }
 
@@ -178,12 +178,12 @@ TEST_CASE("the time to spread grows with the logarithm of the members") {
 }
 
 TEST_CASE("a straggler is told what it needs, one statement after the other, once at a time") {
-    Stragglers stragglers(500ms);
-    stragglers.add(t, "alive", HeldAs::Alive, 7);
-    stragglers.add(t, "dead", HeldAs::Dead, 7);
-    stragglers.add(t, "dead", HeldAs::Dead, 8);
-    stragglers.add(t, "", HeldAs::Dead, 8);
-    stragglers.add(t, "at the end", HeldAs::Dead, 4294967295U);
+    AddressChangeRetries stragglers(500ms);
+    stragglers.add(t, "alive", StateAtPeer::Alive, 7);
+    stragglers.add(t, "dead", StateAtPeer::Dead, 7);
+    stragglers.add(t, "dead", StateAtPeer::Dead, 8);
+    stragglers.add(t, "", StateAtPeer::Dead, 8);
+    stragglers.add(t, "at the end", StateAtPeer::Dead, 4294967295U);
     std::vector<std::string> told;
     for (TimePoint now = t; stragglers.next_deadline() != never; now = stragglers.next_deadline()) {
         while (const auto statement = stragglers.next(now)) {
@@ -200,9 +200,9 @@ TEST_CASE("a straggler is told what it needs, one statement after the other, onc
 }
 
 TEST_CASE("stragglers are bounded") {
-    Stragglers stragglers(500ms);
+    AddressChangeRetries stragglers(500ms);
     for (int i = 0; i < 1000; ++i) {
-        stragglers.add(t, "n" + std::to_string(i), HeldAs::Alive, 1);
+        stragglers.add(t, "n" + std::to_string(i), StateAtPeer::Alive, 1);
     }
     std::size_t told = 0;
     while (stragglers.next(t)) {

@@ -54,9 +54,9 @@ TEST_CASE("reading a ping, an ack, and a compound of five gossip messages alloca
     PacketReader reader;
     for (const Bytes& packet : {vector_bytes("msg/ping_full"), vector_bytes("msg/ack_payload_32"),
                                 vector_bytes("msg/nack"), compound, checked}) {
-        CHECK(in_the_steady_state([&] { reader.open(packet); }) == 0);
+        CHECK(in_the_steady_state([&] { reader.decode(packet); }) == 0);
         CHECK_FALSE(reader.messages().empty());
-        CHECK(reader.faults().empty());
+        CHECK(reader.errors().empty());
     }
     CHECK(reader.messages().size() == 5);
 }
@@ -64,7 +64,7 @@ TEST_CASE("reading a ping, an ack, and a compound of five gossip messages alloca
 TEST_CASE("reading a compressed compound allocates nothing") {
     const Bytes packet = vector_bytes("packet/crc_compress_compound");
     PacketReader reader;
-    CHECK(in_the_steady_state([&] { reader.open(packet); }) == 0);
+    CHECK(in_the_steady_state([&] { reader.decode(packet); }) == 0);
     CHECK(reader.messages().size() > 1);
 }
 
@@ -111,6 +111,6 @@ TEST_CASE("sealing and opening packets allocates nothing, with a label and sever
               old.seal_packet(packet, {}, out);
               CHECK(seal.open_packet(out).content.size() == packet.size());
               out.back() = static_cast<char>(~out.back());
-              CHECK(seal.open_packet(out).fault == Fault::Decrypt);
+              CHECK(seal.open_packet(out).reject_reason == RejectReason::Decrypt);
           }) == 0);
 }

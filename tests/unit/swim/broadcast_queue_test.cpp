@@ -147,12 +147,12 @@ TEST_CASE("an overflowing queue drops what was sent most") {
 TEST_CASE("an extra round takes at most half of a broadcast's transmissions, once in its life") {
     Queue q;
     q.push("a", "news");
-    CHECK(q.queue.has_news());
+    CHECK(q.queue.has_new_items());
     CHECK(q.packet(100, 4, Round::Extra).size() == 1);
     CHECK(q.packet(100, 4, Round::Extra).size() == 1);
     CHECK(q.packet(100, 4, Round::Extra).empty());
     q.queue.end_extra_round();
-    CHECK_FALSE(q.queue.has_news());
+    CHECK_FALSE(q.queue.has_new_items());
     CHECK(q.packet(100, 4, Round::Extra).empty());
     CHECK(q.packet(100, 4).size() == 1);
     CHECK(q.packet(100, 4).size() == 1);

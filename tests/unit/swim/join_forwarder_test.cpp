@@ -25,7 +25,7 @@ Config introducing() {
 void come(Script& s, unsigned first, unsigned last, BytesView meta = "meta") {
     for (unsigned i = first; i <= last; ++i) {
         const Bytes who = name(i);
-        PushPull remote;
+        PushPullMessage remote;
         remote.join = true;
         remote.nodes = {{who, endpoint(i % 256).ip(), 7946, meta, 1, 0, vsn}};
         s.swim().receive_stream(s.now, {i, true}, endpoint(i % 256), remote, s.out);
@@ -89,7 +89,7 @@ TEST_CASE("nobody is introduced where gossip will do, or to who does not need it
     CAPTURE(config.exchange_floods, tenth);
     Script s(config);
     come(s, 2, 10);
-    PushPull remote;
+    PushPullMessage remote;
     remote.join = tenth != "pulls";
     remote.nodes = {{"n11", endpoint(11).ip(), 7946, "meta", 1, 0, vsn}};
     if (tenth == "knows others")

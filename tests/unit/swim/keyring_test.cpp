@@ -170,7 +170,7 @@ TEST_CASE("a damaged keyring is refused with the place, and without a key") {
         {"[\"YWFhYWFhYWFhYWFhYWFhYQ==\" \"YmJiYmJiYmJiYmJiYmJiYg==\"]",
          "the keyring: key 2: expected a comma before it, or the array's end"},
         {"[\"YWFhYWFhYWFhYWFhYWFhYQ==\"] x", "the keyring: expected nothing after the array"},
-        {std::string(max_keyring_text + 1, ' '),
+        {std::string(max_keyring_file_size + 1, ' '),
          "the keyring: expected at most 16384 bytes, found more"},
     }));
     CAPTURE(text);

@@ -46,9 +46,9 @@ TEST_CASE("the table agrees with a plain map under any commands") {
                 const Duration length = random.below(Duration(1min));
                 member->suspicion =
                     std::make_unique<Suspicion>(now, Suspicion::Limits{0, length, length}, "x");
-                member->suspicion->tell_at = now + random.below(length + 1s);
-                member->suspicion->ours = random.chance(0.5);
-                table.retimed(*member);
+                member->suspicion->notify_at = now + random.below(length + 1s);
+                member->suspicion->is_local = random.chance(0.5);
+                table.update_deadlines(*member);
             }
             plain[name] = {state, now};
         } else {
@@ -61,7 +61,7 @@ TEST_CASE("the table agrees with a plain map under any commands") {
             }
         }
         // Asked for after each step, so that what is kept of them is what check() compares.
-        CHECK((table.due().verdict == never) == table.suspects().empty());
+        CHECK((table.deadlines().expiry == never) == table.suspects().empty());
         table.check();
         CHECK(table.size() == plain.size());
     }
@@ -102,7 +102,7 @@ TEST_CASE("an address tells of who lives there, and not of who died there") {
         table.set_state(table.insert(name, at, random), state, TimePoint{});
     };
     const auto resident = [&](const Endpoint& peer) {
-        const Member* const found = table.resident(peer, "self");
+        const Member* const found = table.find_by_address(peer, "self");
         return found == nullptr ? Bytes() : found->name;
     };
     add("self", endpoint(1), State::Alive);

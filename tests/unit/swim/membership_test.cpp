@@ -124,7 +124,7 @@ TEST_CASE("who is held at its own address in the other form takes that form, onc
     // A serf was here before, under our name. Who holds it for left believes us in any form.
     const auto state = GENERATE(State::Alive, State::Suspect, State::Dead, State::Left);
     const Endpoint& ours = state == State::Left ? endpoint(1) : mapped;
-    PushPull remote;
+    PushPullMessage remote;
     remote.nodes = {
         {"n1", mapped.ip(), 7946, "a serf's", 7, static_cast<std::int64_t>(state), vsn}};
     s.swim().receive_stream(s.now, {1, true}, endpoint(2), remote, s.out);
@@ -142,7 +142,7 @@ TEST_CASE("who is held at its own address in the other form takes that form, onc
 
 TEST_CASE("a next life keeps the form in which the others hold it") {
     Config config = quiet();
-    config.former = FormerLife{endpoint(1).mapped(), 5, /*left=*/false};
+    config.previous_run = PreviousRun{endpoint(1).mapped(), 5, /*left=*/false};
     Script s(config);
     CHECK(s.state(1) == State::Alive);
     CHECK(s.member(1)->endpoint == endpoint(1).mapped());
@@ -242,7 +242,7 @@ TEST_CASE("a death that others hold is only our suspicion, a leave is taken over
     Script s(quiet());
     s.meet(4);
     s.events();
-    PushPull remote;
+    PushPullMessage remote;
     const Endpoint e2 = endpoint(2);
     const Endpoint e3 = endpoint(3);
     const Endpoint e5 = endpoint(5);
@@ -266,13 +266,14 @@ TEST_CASE("one member with unusable versions stops a whole merge") {
     const auto state = GENERATE(0, 2, 3);
     const Bytes versions = GENERATE(
         values<Bytes>({"", Bytes("\x01\x05\x09\x02\x05\x05", 6), Bytes("\x01\x05\x02\0\0\0", 6)}));
-    PushPull remote;
+    PushPullMessage remote;
     remote.nodes = {{"n8", endpoint(8).ip(), 7946, "meta", 1, 0, vsn},
                     {"n9", endpoint(9).ip(), 7946, "meta", 1, state, versions}};
     s.swim().receive_stream(s.now, {1, true}, endpoint(8), remote, s.out);
     CHECK(s.member(8) == nullptr);
-    REQUIRE(s.out.refusals.size() == 1);
-    CHECK(s.out.refusals[0].error.find("is outside what all understand") != std::string::npos);
+    REQUIRE(s.out.rejected_states.size() == 1);
+    CHECK(s.out.rejected_states[0].error.find("is outside what all understand") !=
+          std::string::npos);
     CHECK(s.out.user_states.empty());
     // The peer is answered all the same: it is not told.
     CHECK(s.out.replies.size() == 1);
@@ -292,7 +293,7 @@ TEST_CASE("who has left says goodbye to each member that is there") {
     s.dead(3, 1, 2);
     s.swim().leave(s.now, 5, s.out);
     CHECK(s.sent_of<Dead>().empty());
-    s.swim().say_goodbye(s.out);
+    s.swim().send_final_leave(s.out);
     const auto told = s.sent_of<Dead>();
     std::set<Endpoint> whom;
     for (const auto& [to, dead] : told) {

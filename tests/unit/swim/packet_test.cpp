@@ -50,14 +50,14 @@ Bytes framed(const std::vector<Bytes>& messages, Framing framing) {
 // faults with their details.
 std::vector<std::string> outcome(BytesView packet) {
     PacketReader reader;
-    reader.open(packet);
+    reader.decode(packet);
     std::vector<std::string> out;
     for (const Message& message : reader.messages()) {
         const auto* payload = std::get_if<User>(&message);
         out.emplace_back(payload == nullptr ? "?" : Bytes(payload->payload));
     }
-    for (const PacketFault& fault : reader.faults()) {
-        out.push_back(std::string(to_string(fault.fault)) + ": " + fault.detail);
+    for (const PacketError& fault : reader.errors()) {
+        out.push_back(std::string(to_string(fault.reason)) + ": " + fault.detail);
     }
     return out;
 }
@@ -69,9 +69,9 @@ using Outcome = std::vector<std::string>;
 TEST_CASE("each fault has the word that is shown to people") {
     const char* const words[] = {"empty",   "unknown-type", "crc",   "compression", "compound",
                                  "nesting", "body",         "label", "decrypt"};
-    REQUIRE(std::size(words) == fault_count);
-    for (std::size_t i = 0; i < fault_count; ++i) {
-        CHECK(std::string(to_string(static_cast<Fault>(i))) == words[i]);
+    REQUIRE(std::size(words) == reject_reason_count);
+    for (std::size_t i = 0; i < reject_reason_count; ++i) {
+        CHECK(std::string(to_string(static_cast<RejectReason>(i))) == words[i]);
     }
 }
 
@@ -114,13 +114,13 @@ TEST_CASE("a compound whose head is cut off gives nothing") {
 TEST_CASE("a packet cut at any byte gives whole messages and a fault, never less") {
     const Bytes whole = vector_bytes("packet/compound_every_type");
     PacketReader reader;
-    reader.open(whole);
+    reader.decode(whole);
     const std::size_t all = reader.messages().size();
-    CHECK(reader.faults().empty());
+    CHECK(reader.errors().empty());
     for (std::size_t size = 0; size < whole.size(); ++size) {
-        reader.open(BytesView(whole).substr(0, size));
+        reader.decode(BytesView(whole).substr(0, size));
         CHECK(reader.messages().size() < all);
-        CHECK(reader.faults().size() == 1);
+        CHECK(reader.errors().size() == 1);
     }
 }
 
@@ -173,30 +173,30 @@ TEST_CASE("what a packet decompresses to is limited as a whole, however it is sp
     CHECK(half.size() < 0xFFFF);
     PacketReader reader;
     const Bytes two = compound({half, half, compressed(user("z"))});
-    reader.open(two);
+    reader.decode(two);
     REQUIRE(reader.messages().size() == 1);
     CHECK(std::get<User>(reader.messages()[0]).payload.size() == max_packet_decompressed / 2);
-    REQUIRE(reader.faults().size() == 2);
-    CHECK(reader.faults()[0].detail == "compress Buf: LZW: the plaintext exceeds 524287 bytes");
+    REQUIRE(reader.errors().size() == 2);
+    CHECK(reader.errors()[0].detail == "compress Buf: LZW: the plaintext exceeds 524287 bytes");
     // The one that failed may have cost all that was left.
-    CHECK(reader.faults()[1].detail == "compress Buf: LZW: the plaintext exceeds 0 bytes");
+    CHECK(reader.errors()[1].detail == "compress Buf: LZW: the plaintext exceeds 0 bytes");
 
     const Bytes ordinary = vector_bytes("packet/crc_compress_compound");
-    reader.open(ordinary);
+    reader.decode(ordinary);
     CHECK(reader.messages().size() == 9);
-    CHECK(reader.faults().empty());
+    CHECK(reader.errors().empty());
 }
 
 TEST_CASE("a packet of a million tiny messages gives a bounded number of them") {
     const Bytes full = compound(std::vector<Bytes>(255, user("")));
     const Bytes nest = compressed(compound(std::vector<Bytes>(50, full)));
     PacketReader reader;
-    reader.open(nest);
+    reader.decode(nest);
     CHECK(reader.messages().size() < max_packet_parts);
     CHECK(reader.messages().size() > max_packet_parts / 2);
-    REQUIRE(reader.faults().size() == 1);
-    CHECK(reader.faults()[0].fault == Fault::Nesting);
-    CHECK(reader.faults()[0].detail ==
+    REQUIRE(reader.errors().size() == 1);
+    CHECK(reader.errors()[0].reason == RejectReason::Nesting);
+    CHECK(reader.errors()[0].detail ==
           "packet: expected at most 1024 messages and wrappers, found more");
 }
 
@@ -204,9 +204,9 @@ TEST_CASE("a packet of faults gives a bounded number of them") {
     const Bytes nothing = compound(std::vector<Bytes>(255, Bytes()));
     PacketReader reader;
     const Bytes nest = compressed(compound(std::vector<Bytes>(50, nothing)));
-    reader.open(nest);
+    reader.decode(nest);
     CHECK(reader.messages().empty());
-    CHECK(reader.faults().size() <= max_packet_parts);
+    CHECK(reader.errors().size() <= max_packet_parts);
 }
 
 TEST_CASE("one message is framed bare, several as a compound, each with its checksum if asked") {

@@ -40,7 +40,7 @@ struct Agent {
     Random random{1};
     Config config;
     MemberTable table;
-    Slots slots;
+    ProbeSchedule slots;
     TimePoint now{1000s};
 };
 

@@ -13,7 +13,7 @@ using namespace muster::swim::script;
 TEST_CASE("a request for an exchange is answered with our state as it was, then merged") {
     Script s(quiet());
     s.alive(2);
-    PushPull remote;
+    PushPullMessage remote;
     remote.join = true;
     remote.nodes = {{"n9", endpoint(9).ip(), 7946, "meta", 3, 0, vsn}};
     remote.user_state = "theirs";
@@ -21,7 +21,7 @@ TEST_CASE("a request for an exchange is answered with our state as it was, then 
     REQUIRE(s.out.replies.size() == 1);
     StreamDecoder decoder;
     REQUIRE(decoder.feed(s.out.replies[0].bytes) == StreamDecoder::Progress::Done);
-    const auto* reply = std::get_if<PushPull>(&decoder.message());
+    const auto* reply = std::get_if<PushPullMessage>(&decoder.message());
     REQUIRE(reply != nullptr);
     CHECK(reply->join);
     CHECK(reply->user_state == "user state");
@@ -29,7 +29,7 @@ TEST_CASE("a request for an exchange is answered with our state as it was, then 
     CHECK(s.state(9) == State::Alive);
     REQUIRE(s.out.user_states.size() == 1);
     CHECK(s.out.user_states[0].payload == "theirs");
-    CHECK_FALSE(s.out.user_states[0].ours);
+    CHECK_FALSE(s.out.user_states[0].our_join);
 }
 
 TEST_CASE("a large state is merged in parts, and pings are answered between them") {
@@ -39,9 +39,9 @@ TEST_CASE("a large state is merged in parts, and pings are answered between them
     for (unsigned i = 0; i < 2'500; ++i)
         names.push_back("crowd" + std::to_string(i));
     const auto met = [&] { return s.swim().table().size() - 1; };
-    const StreamId ours = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    const StreamId ours = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     {
-        PushPull remote;
+        PushPullMessage remote;
         for (const Bytes& each : names)
             remote.nodes.push_back({each, where.ip(), where.port(), "meta", 1, /*state=*/0, vsn});
         const Bytes told = "theirs";
@@ -50,15 +50,15 @@ TEST_CASE("a large state is merged in parts, and pings are answered between them
             s.swim().receive_stream(s.now, ours, endpoint(2), remote, s.out);
             CHECK(met() == 2'500);
             REQUIRE(s.out.user_states.size() == 1);
-            CHECK_FALSE(s.out.exchanges.at(0).rest_follows);
+            CHECK_FALSE(s.out.push_pulls.at(0).rest_follows);
             return;
         }
         SECTION("what we asked for without a join says that there is more to come") {
-            const StreamId asked = s.swim().exchange(s.now, endpoint(2), /*join=*/false, s.out);
+            const StreamId asked = s.swim().push_pull(s.now, endpoint(2), /*join=*/false, s.out);
             s.swim().receive_stream(s.now, asked, endpoint(2), remote, s.out);
             CHECK(met() == 1'000);
             CHECK(s.out.user_states.empty());
-            CHECK(s.out.exchanges.at(0).rest_follows);
+            CHECK(s.out.push_pulls.at(0).rest_follows);
             return;
         }
         s.swim().receive_stream(s.now, {4, true}, endpoint(9), remote, s.out);
@@ -84,39 +84,39 @@ TEST_CASE("a large state is merged in parts, and pings are answered between them
 TEST_CASE("an entry about ourselves in an answer is refuted: so a restarted member comes back") {
     Script s(quiet());
     const auto state = GENERATE(0, 1, 2, 3);
-    const StreamId id = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     REQUIRE(s.out.opens.size() == 1);
-    PushPull remote;
+    PushPullMessage remote;
     remote.join = true;
     remote.nodes = {{"n2", endpoint(2).ip(), 7946, "meta", 1, 0, vsn},
                     {"n1", endpoint(1).ip(), 7946, "former life", 8, state, vsn}};
     s.swim().receive_stream(s.now, id, endpoint(2), remote, s.out);
     CHECK(s.swim().self().incarnation == 9);
-    REQUIRE(s.out.exchanges.size() == 1);
-    CHECK(s.out.exchanges[0].error.empty());
+    REQUIRE(s.out.push_pulls.size() == 1);
+    CHECK(s.out.push_pulls[0].error.empty());
 }
 
 TEST_CASE("a join that reaches only ourselves has failed") {
     Script s(quiet());
-    const StreamId id = s.swim().exchange(s.now, endpoint(1), /*join=*/true, s.out);
-    PushPull remote;
+    const StreamId id = s.swim().push_pull(s.now, endpoint(1), /*join=*/true, s.out);
+    PushPullMessage remote;
     remote.nodes = {{"n1", endpoint(1).ip(), 7946, "meta", 1, 0, vsn}};
     s.swim().receive_stream(s.now, id, endpoint(1), remote, s.out);
-    REQUIRE(s.out.exchanges.size() == 1);
-    CHECK(s.out.exchanges[0].error == "only this agent itself answers there");
+    REQUIRE(s.out.push_pulls.size() == 1);
+    CHECK(s.out.push_pulls[0].error == "only this agent itself answers there");
     // One that does not tell of itself is there all the same (swim/address_change.h).
-    const StreamId silent = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
-    s.swim().receive_stream(s.now, silent, endpoint(2), PushPull{}, s.out);
-    REQUIRE(s.out.exchanges.size() == 2);
-    CHECK(s.out.exchanges[1].error.find("does not tell of itself yet") != std::string::npos);
+    const StreamId silent = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
+    s.swim().receive_stream(s.now, silent, endpoint(2), PushPullMessage{}, s.out);
+    REQUIRE(s.out.push_pulls.size() == 2);
+    CHECK(s.out.push_pulls[1].error.find("does not tell of itself yet") != std::string::npos);
 }
 
 TEST_CASE("a failed, refused or nonsensical answer ends an exchange with its reason") {
     Script s(quiet());
-    const StreamId id = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     const auto check_ended = [&](const std::string& reason) {
-        REQUIRE(s.out.exchanges.size() == 1);
-        CHECK(s.out.exchanges[0].error == reason);
+        REQUIRE(s.out.push_pulls.size() == 1);
+        CHECK(s.out.push_pulls[0].error == reason);
     };
     SECTION("failure") {
         s.swim().stream_failed(s.now, id, "connection refused", s.out);
@@ -184,7 +184,7 @@ TEST_CASE("after many arrivals exchanges follow each other until one brings nobo
         for (const StreamOpen& open : std::exchange(s.out.opens, {})) {
             const unsigned next = 12 + static_cast<unsigned>(exchanges++);
             const Bytes who = name(next);
-            PushPull state;
+            PushPullMessage state;
             if (exchanges <= 6) {
                 state.nodes.push_back(
                     {who, endpoint(next).ip(), endpoint(next).port(), "meta", 1, 0, vsn});
@@ -225,14 +225,14 @@ TEST_CASE("who joins asks no second time for those who were there before it") {
     Config config = quiet();
     config.push_pull_interval = 24h;
     Script s(config);
-    const StreamId id = s.swim().exchange(s.now, endpoint(2), /*join=*/true, s.out);
+    const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     std::vector<Bytes> names;
     std::vector<Endpoint> places;
     for (unsigned i = 2; i < 50; ++i) {
         names.push_back(name(i));
         places.push_back(endpoint(i));
     }
-    PushPull state;
+    PushPullMessage state;
     for (std::size_t i = 0; i < names.size(); ++i) {
         state.nodes.push_back(
             {names[i], places[i].ip(), places[i].port(), "meta", 1, /*state=*/0, vsn});
@@ -255,7 +255,7 @@ TEST_CASE("more news than gossip can carry is learned by exchanges that follow e
         s.pass(120s);
         for (const StreamOpen& open : std::exchange(s.out.opens, {})) {
             const Bytes who = name(i);
-            PushPull state;
+            PushPullMessage state;
             state.nodes.push_back(
                 {who, endpoint(i).ip(), endpoint(i).port(), "meta", 1, /*state=*/0, vsn});
             s.swim().receive_stream(s.now, open.id, open.to, state, s.out);

@@ -11,11 +11,11 @@ namespace {
 // When a member that refutes so often in a minute is first called half broken; never, if that is
 // not within ten minutes.
 Duration called_after(unsigned a_minute, Duration interval) {
-    Relapses relapses;
+    RefutationRate relapses;
     for (Duration time = 0s; time < 600 * interval; time += 60 * interval / a_minute) {
         const TimePoint now{1000s + time};
         relapses.note(now, interval, 1);
-        if (relapses.half_broken(now, interval)) {
+        if (relapses.is_degraded(now, interval)) {
             return time;
         }
     }
@@ -32,41 +32,41 @@ TEST_CASE("who refutes fifteen times a minute is half broken, who refutes six ti
 }
 
 TEST_CASE("a burst of accusations is no illness") {
-    Relapses relapses;
+    RefutationRate relapses;
     const TimePoint now{1000s};
     for (int i = 0; i < 100; ++i) {
         relapses.note(now + i * 10ms, 1s, 1);
     }
-    CHECK_FALSE(relapses.half_broken(now + 1s, 1s));
+    CHECK_FALSE(relapses.is_degraded(now + 1s, 1s));
 }
 
 TEST_CASE("what was missed meanwhile counts, a leap does not") {
     const auto [rise, ill] =
         GENERATE(table<std::uint32_t, bool>({{1, false}, {7, false}, {9, true}, {10, false}}));
     CAPTURE(rise);
-    Relapses relapses;
+    RefutationRate relapses;
     const TimePoint now{1000s};
     relapses.note(now, 1s, 1);
     relapses.note(now + 9s, 1s, rise);
-    CHECK(relapses.half_broken(now + 9s, 1s) == ill);
+    CHECK(relapses.is_degraded(now + 9s, 1s) == ill);
 }
 
 TEST_CASE("it is soon forgotten, however many refutations there were") {
-    Relapses relapses;
+    RefutationRate relapses;
     relapses.note(TimePoint(1000s), 1s, 1);
     const TimePoint now{1100s};
     relapses.note(now, 1s, 100);
-    CHECK(relapses.half_broken(now, 1s));
-    CHECK_FALSE(relapses.half_broken(now + 24s, 1s));
+    CHECK(relapses.is_degraded(now, 1s));
+    CHECK_FALSE(relapses.is_degraded(now + 24s, 1s));
 }
 
 TEST_CASE("what was refuted long ago is forgotten, though it is heard of only now") {
     const auto [gap, rise, ill] = GENERATE(table<Duration, std::uint32_t, bool>(
         {{2h, 10, false}, {10min, 10, false}, {10min, 75, false}, {10min, 150, true}}));
     CAPTURE(rise);
-    Relapses relapses;
+    RefutationRate relapses;
     const TimePoint now{10h};
     relapses.note(now, 1s, 1);
     relapses.note(now + gap, 1s, rise);
-    CHECK(relapses.half_broken(now + gap, 1s) == ill);
+    CHECK(relapses.is_degraded(now + gap, 1s) == ill);
 }

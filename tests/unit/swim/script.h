@@ -36,7 +36,7 @@ inline Bytes name(unsigned i) {
     return "n" + std::to_string(i);
 }
 
-struct NoState final : LocalState {
+struct NoState final : Delegate {
     void append_user_state(bool, Bytes& out) const override { out += "user state"; }
     void append_ack_payload(Bytes&) const override {}
 };
@@ -113,8 +113,8 @@ public:
         for (const Datagram& datagram : out.datagrams) {
             readers_.emplace_back(std::make_unique<PacketReader>());
             texts_.push_back(std::make_unique<Bytes>(out.view(datagram)));
-            readers_.back()->open(*texts_.back());
-            CHECK(readers_.back()->faults().empty());
+            readers_.back()->decode(*texts_.back());
+            CHECK(readers_.back()->errors().empty());
             for (const Message& message : readers_.back()->messages()) {
                 result.push_back({datagram.to, message});
             }

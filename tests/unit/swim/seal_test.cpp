@@ -20,7 +20,8 @@ Bytes labelled(BytesView label, BytesView content) {
 
 std::string opened(BytesView datagram, BytesView label) {
     const Opened result = open_label(datagram, label);
-    return result.fault ? to_string(*result.fault) : "[" + Bytes(result.content) + "]";
+    return result.reject_reason ? to_string(*result.reject_reason)
+                                : "[" + Bytes(result.content) + "]";
 }
 
 Seal seal_with(std::string_view keys, Bytes label = {}, Verify verify = {}) {
@@ -42,15 +43,16 @@ Bytes sealed(Seal& seal, BytesView packet) {
 
 std::string opened(Seal& seal, BytesView datagram) {
     const Opened result = seal.open_packet(datagram);
-    return result.fault ? to_string(*result.fault) : "[" + Bytes(result.content) + "]";
+    return result.reject_reason ? to_string(*result.reject_reason)
+                                : "[" + Bytes(result.content) + "]";
 }
 
 std::string stream_label(BytesView first, BytesView label) {
     const StreamLabel result = read_stream_label(first, label);
-    if (result.fault) {
-        return to_string(*result.fault);
+    if (result.reject_reason) {
+        return to_string(*result.reject_reason);
     }
-    return result.more ? "more" : std::to_string(result.size);
+    return result.need_more ? "more" : std::to_string(result.size);
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ std::string read(Seal& seal, From side, BytesView bytes, std::size_t piece = 1) 
         progress = reader.feed(seal, bytes.substr(at, piece));
     }
     if (progress == StreamReader::Progress::Failed) {
-        return to_string(reader.fault().fault) + std::string(reader.fault().outer ? "!" : "");
+        return to_string(reader.error().reason) + std::string(reader.error().outer ? "!" : "");
     }
     if (progress == StreamReader::Progress::More) {
         return "more";
@@ -175,7 +175,7 @@ TEST_CASE("what has failed or is done stays so") {
     StreamReader failed(From::Dialer);
     CHECK(failed.feed(seal, ping()) == StreamReader::Progress::Failed);
     CHECK(failed.feed(seal, written(seal, From::Dialer, ping())) == StreamReader::Progress::Failed);
-    CHECK(failed.fault().fault == Fault::Decrypt);
+    CHECK(failed.error().reason == RejectReason::Decrypt);
     StreamReader done(From::Dialer);
     CHECK(done.feed(seal, written(seal, From::Dialer, ping())) == StreamReader::Progress::Done);
     CHECK(done.feed(seal, "more") == StreamReader::Progress::Done);

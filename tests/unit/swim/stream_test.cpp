@@ -25,8 +25,8 @@ std::string outcome(const StreamDecoder& decoder, Progress progress) {
         case Progress::Failed:
             break;
     }
-    const StreamFault& fault = decoder.fault();
-    return std::string(fault.outer ? "outer " : "") + to_string(fault.fault) + ": " + fault.detail;
+    const StreamError& fault = decoder.error();
+    return std::string(fault.outer ? "outer " : "") + to_string(fault.reason) + ": " + fault.detail;
 }
 
 std::string outcome(BytesView stream, std::size_t piece = std::string::npos) {
@@ -119,7 +119,7 @@ TEST_CASE("a large exchange in small pieces is looked at once, not once per piec
         progress = decoder.feed(BytesView(stream).substr(at, 64));
     }
     REQUIRE(progress == Progress::Done);
-    const auto& decoded = std::get<PushPull>(decoder.message());
+    const auto& decoded = std::get<PushPullMessage>(decoder.message());
     CHECK(decoded.nodes.size() == 50'000);
     CHECK(decoded.nodes.back().name == "node-49999");
     CHECK(decoded.user_state == "state");
@@ -252,7 +252,7 @@ TEST_CASE("no single wrong byte in a stream does harm") {
 TEST_CASE("an exchange may hold nobody and nothing") {
     StreamDecoder decoder;
     REQUIRE(decoder.feed("\x06\xC0") == Progress::Done);
-    const auto& decoded = std::get<PushPull>(decoder.message());
+    const auto& decoded = std::get<PushPullMessage>(decoder.message());
     CHECK_FALSE(decoded.join);
     CHECK(decoded.nodes.empty());
     CHECK(decoded.user_state.empty());

@@ -37,7 +37,7 @@ TEST_CASE("confirmations beyond those expected are no news") {
     CHECK(suspicion.confirm("b"));
     CHECK(suspicion.confirm("c"));
     CHECK_FALSE(suspicion.confirm("d"));
-    CHECK(suspicion.accusers() == std::vector<Bytes>{"a", "b", "c"});
+    CHECK(suspicion.reporters() == std::vector<Bytes>{"a", "b", "c"});
 }
 
 TEST_CASE("with nobody to confirm a suspicion lasts its minimum") {
@@ -49,9 +49,9 @@ TEST_CASE("with nobody to confirm a suspicion lasts its minimum") {
 TEST_CASE("a suspicion that waits for a second accuser ends with the first who confirms") {
     Suspicion suspicion(start, limits, "a");
     CHECK(suspicion.unconfirmed());
-    suspicion.wait(start + 25s);
+    suspicion.extend(start + 25s);
     CHECK(suspicion.deadline() == start + 25s);
-    suspicion.wait(start + 26s);
+    suspicion.extend(start + 26s);
     CHECK(suspicion.deadline() == start + 26s);
     CHECK(suspicion.confirm("b"));
     CHECK_FALSE(suspicion.unconfirmed());

@@ -272,7 +272,7 @@ TEST_CASE("an ack for another sequence number, or a second one, is nothing") {
 TEST_CASE("each way by which a member answers is noted apart") {
     Script s(only_probes());
     s.meet(2);
-    const auto heard = [&] { return s.swim().table().find("n2")->heard; };
+    const auto heard = [&] { return s.swim().table().find("n2")->last_heard; };
     const auto near = [&](std::optional<TimePoint> moment) {
         return moment && s.now - *moment < 100ms && *moment <= s.now;
     };
@@ -508,12 +508,12 @@ TEST_CASE("a changed address is announced after the old one was said to have lef
 
 TEST_CASE("who has left stays so, though somebody remembers its former address") {
     Config config = only_gossip();
-    config.former = FormerLife{endpoint(77), 5, /*left=*/false};
+    config.previous_run = PreviousRun{endpoint(77), 5, /*left=*/false};
     Script s(config);
     s.pass(20s);
     s.swim().leave(s.now, 1, s.out);
     s.sent();
-    PushPull remote;
+    PushPullMessage remote;
     remote.join = true;
     remote.nodes = {{"n2", endpoint(2).ip(), 7946, "meta", 1, 0, vsn},
                     {"n1", endpoint(77).ip(), 7946, "meta", 5, 2, vsn}};
@@ -542,8 +542,8 @@ TEST_CASE("packets that do not decode change nothing and are counted") {
     s.swim().receive(s.now, endpoint(2), Bytes(), s.out);
     CHECK(s.events().empty());
     CHECK(s.swim().table().size() == 3);
-    CHECK(s.swim().faults(Fault::UnknownType) == 1);
-    CHECK(s.swim().faults(Fault::Body) == 1);
+    CHECK(s.swim().rejected(RejectReason::UnknownType) == 1);
+    CHECK(s.swim().rejected(RejectReason::Body) == 1);
 }
 
 TEST_CASE("who has a longer name or more metadata than any member is refused, and counted") {
@@ -555,7 +555,7 @@ TEST_CASE("who has a longer name or more metadata than any member is refused, an
     const Bytes odd(name_size, 'x');
     const Bytes meta(meta_size, 'm');
     if (exchanged) {
-        PushPull remote;
+        PushPullMessage remote;
         remote.nodes = {{odd, endpoint(5).ip(), 7946, meta, 1, 0, vsn},
                         {"n3", endpoint(3).ip(), 7946, "meta", 1, 0, vsn}};
         s.swim().receive_stream(s.now, {1, /*inbound=*/true}, endpoint(2), remote, s.out);
@@ -569,7 +569,7 @@ TEST_CASE("who has a longer name or more metadata than any member is refused, an
         s.swim().receive(s.now, endpoint(5), packet, s.out);
     }
     CHECK(s.swim().table().find(odd) == nullptr);
-    CHECK(s.swim().faults(Fault::Body) == 1);
+    CHECK(s.swim().rejected(RejectReason::Body) == 1);
     s.pass(10s);
 }
 
@@ -581,7 +581,7 @@ TEST_CASE("an accuser with a longer name than any member's is not believed, and 
     s.hear(Dead{1, "n3", odd});
     CHECK(s.state(2) == State::Alive);
     CHECK(s.state(3) == State::Alive);
-    CHECK(s.swim().faults(Fault::Body) == 2);
+    CHECK(s.swim().rejected(RejectReason::Body) == 2);
     s.sent();
     s.hear(IndirectPing{77, endpoint(3).ip(), 7946, odd, true, {}});
     CHECK(s.sent().empty());

@@ -234,17 +234,18 @@ TEST_CASE("packets hold what the vectors say") {
         INFO(name);
         Seal seal = seal_of(means);
         const Opened opened = seal.open_packet(bytes);
-        if (!opened.fault) {
-            reader.open(opened.content);
+        if (!opened.reject_reason) {
+            reader.decode(opened.content);
         }
         if (means.value("expect", "") == "drop") {
-            CHECK((opened.fault || (reader.messages().empty() && reader.faults().size() == 1)));
+            CHECK((opened.reject_reason ||
+                   (reader.messages().empty() && reader.errors().size() == 1)));
             if (means.contains("encrypt")) {
-                CHECK(opened.fault == Fault::Decrypt);
+                CHECK(opened.reject_reason == RejectReason::Decrypt);
             }
             continue;
         }
-        REQUIRE_FALSE(opened.fault);
+        REQUIRE_FALSE(opened.reject_reason);
         if (means.contains("encrypt")) {
             CHECK(to_hex(opened.content) == to_hex(bytes_of(means.at("encrypt").at("plain"))));
         }
@@ -253,10 +254,10 @@ TEST_CASE("packets hold what the vectors say") {
         for (std::size_t i = 0; i < stated.size(); ++i) {
             check_message(reader.messages()[i], stated[i]);
         }
-        REQUIRE(reader.faults().size() == (means.contains("truncated") ? 1 : 0));
+        REQUIRE(reader.errors().size() == (means.contains("truncated") ? 1 : 0));
         if (means.contains("truncated")) {
-            CHECK(reader.faults()[0].fault == Fault::Compound);
-            CHECK(reader.faults()[0].detail == "compound: 1 of 3 parts are cut off");
+            CHECK(reader.errors()[0].reason == RejectReason::Compound);
+            CHECK(reader.errors()[0].detail == "compound: 1 of 3 parts are cut off");
         }
         if (means.contains("crc32")) {
             CHECK(crc32(opened.content.substr(5)) == means.at("crc32").get<std::uint32_t>());
@@ -285,7 +286,7 @@ TEST_CASE("packets are framed byte for byte") {
         INFO(name);
         Seal seal = seal_of(means);
         const Bytes content(seal.open_packet(bytes).content);
-        reader.open(content);
+        reader.decode(content);
         std::vector<Bytes> messages;
         for (const Message& message : reader.messages()) {
             messages.push_back(rewritten(message));
@@ -329,7 +330,7 @@ TEST_CASE("streams hold what the vectors say, and are written byte for byte") {
         } else if (const auto* error = std::get_if<RemoteError>(&decoder.message())) {
             check_fields(*error, stated.at("fields"));
         } else {
-            const auto& exchange = std::get<PushPull>(decoder.message());
+            const auto& exchange = std::get<PushPullMessage>(decoder.message());
             CHECK(exchange.join == stated.at("header").at("Join").get<bool>());
             CHECK(exchange.user_state == bytes_of(stated.value("user_state", json(nullptr))));
             const json& nodes = stated.at("nodes");
