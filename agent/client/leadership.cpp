@@ -1,4 +1,5 @@
-// Implements client::Leadership. A background thread renews the lease, timed by api::Countdown.
+// Implements client::Leadership. A background thread renews the lease, timed by
+// api::LeaseCountdown.
 #include <atomic>
 #include <condition_variable>
 #include <mutex>

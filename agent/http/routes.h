@@ -71,8 +71,8 @@ private:
     };
 
     template <class T>
-    static typename ReplyCache<T>::Ask make_fetch(ApiClient& client, api::Command command,
-                                                  Result<T> (*read)(const api::Value&));
+    static typename ReplyCache<T>::Fetch make_fetch(ApiClient& client, api::Command command,
+                                                    Result<T> (*read)(const api::Value&));
     static Response api_error_response(const ApiClient& client, const Error& error);
     template <class T, class Request>
     void query_past(api::Command command, const Request& request,

@@ -68,8 +68,8 @@ public:
     // Returns the user events among the latest changes. Blocks on the disk, so call it only at
     // startup.
     std::vector<cluster::IncomingEvent> recent_user_events() const;
-    // Returns the earliest Lamport time of any unwritten user event, or lamport_end if there is
-    // none.
+    // Returns the earliest Lamport time of any unwritten user event, or max_lamport_time if there
+    // is none.
     cluster::LamportTime earliest_unwritten_ltime() const;
 
     // Timestamps `change` and queues it. Does not block.

@@ -72,8 +72,8 @@ public:
     Result<std::vector<history::Change>> changes(const std::vector<std::uint64_t>& seqs);
     // Returns the journal's id (32 random hex digits), or an empty string if it is not open.
     std::string id() const;
-    // Gives the journal a new id that covers only later changes (see Page::begins). On error,
-    // nothing changes.
+    // Gives the journal a new id that covers only later changes (see Page::oldest_under_id). On
+    // error, nothing changes.
     std::optional<Error> assign_new_id();
     // Returns the file's size without the write-ahead log, or 0 if it is not open.
     std::uint64_t bytes() const;

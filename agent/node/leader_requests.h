@@ -61,8 +61,8 @@ private:
         Until until = Until::Done;
         Reply reply;
         TimePoint deadline = never;
-        election::Term token = 0;                            // for TokenChecked
-        std::uint64_t lookup = 0;                            // for TokenChecked: from ask_leader()
+        election::Term token = 0;  // for TokenChecked
+        std::uint64_t lookup = 0;  // for TokenChecked: from query_leader()
         election::ClusterId attempt = election::no_cluster;  // for RecoveryEnded
     };
 

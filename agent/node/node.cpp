@@ -79,7 +79,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
 struct Node::Impl final : swim::Delegate {
     explicit Impl(NodeConfig initial);
 
-    // swim::LocalState
+    // swim::Delegate
     void append_user_state(bool join, Bytes& out) const override {
         cluster.user_state(out, join ? std::optional(last_input) : std::nullopt);
     }

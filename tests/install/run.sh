@@ -28,7 +28,7 @@ version=$(sed -n 's/^project(muster VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt)
 for program in musterd muster; do
     expect "$program says version $version" \
         bash -c "'$root/bin/$program' --version | grep -qF '$version'"
-    # C libraries from the host, C++ from inside: design.md section 8.
+    # The C libraries come from the host, and the C++ runtime is linked in.
     expect "$program brings its C++ runtime" \
         bash -c "! ldd '$root/bin/$program' | grep -E 'libstdc|libgcc|libfmt|libspdlog'"
     expect "$program is a position-independent executable" \

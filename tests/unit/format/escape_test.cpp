@@ -3,7 +3,6 @@
 #include <catch2/catch.hpp>
 
 using namespace muster;
-using namespace muster::api;
 
 namespace {
 

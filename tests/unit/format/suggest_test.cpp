@@ -2,8 +2,6 @@
 
 #include <catch2/catch.hpp>
 
-using namespace muster::api;
-
 TEST_CASE("the distance counts letters changed, added, dropped and swapped") {
     struct Row {
         const char* a;

@@ -136,13 +136,13 @@ TEST_CASE("outcomes are written also when nothing happens") {
         hooks.record(event(name));
     hooks.write();
     CHECK(hooks.lost() == 2);
-    hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));
-    hooks.journaling->record_outcome(outcome("a", 2, DeliveryOutcome::Type::Dead));
+    hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Done));
+    hooks.journaling->record_outcome(journal::outcome("a", 2, DeliveryOutcome::Type::Dead));
     hooks.write();
     CHECK(hooks.waiting() == Words{"a:3"});
     CHECK(hooks.dead() == Words{"a:2"});
     CHECK(hooks.dead("b").empty());
-    hooks.journaling->record_outcome(outcome("a", 2, DeliveryOutcome::Type::Replayed));
+    hooks.journaling->record_outcome(journal::outcome("a", 2, DeliveryOutcome::Type::Replayed));
     hooks.write();
     CHECK(hook_and_seq(hooks.puts.back().deliveries) == Words{"a:2"});
 
@@ -240,11 +240,11 @@ TEST_CASE("while the disk is full the hooks wait, and nothing of it is lost") {
     {
         const FullDisk full;
         hooks.record(event("y"));
-        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Dead));
+        hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Dead));
         hooks.write();
         CHECK_FALSE(hooks.journaling->last_error().empty());
         // They go with the next batch: the one that failed is tried as it was.
-        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Replayed));
+        hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Replayed));
         hooks.journaling->set_routes(routes({"a", "b"}));
         hooks.record(event("z"));
         hooks.pass(1s);
@@ -351,15 +351,16 @@ TEST_CASE("what is concluded at the end is written") {
     hooks.write();
     SECTION("beside what happens then") {
         hooks.record(event("y"));
-        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));
+        hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Done));
         hooks.journaling->finish();
         hooks.journaling.reset();
         CHECK(waiting_in(directory.path) == Words{"a:2"});
     }
     SECTION("alone") {
-        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));
+        hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Done));
         hooks.journaling->finish();
-        hooks.journaling->record_outcome(outcome("a", 1, DeliveryOutcome::Type::Done));  // too late
+        hooks.journaling->record_outcome(
+            journal::outcome("a", 1, DeliveryOutcome::Type::Done));  // too late
         hooks.journaling.reset();
         CHECK(waiting_in(directory.path).empty());
     }
