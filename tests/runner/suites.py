@@ -11,7 +11,8 @@ PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
 HARNESS = ("tests/interop/harness/*",)
 PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
 THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log/*", "agent/net/*", "agent/os/*",
-            "agent/process/*", "agent/hooks/runner/*", "agent/store/*", "cli/top/*")
+            "agent/process/*", "agent/hooks/runner/*", "agent/runtime/*", "agent/controllers/*", "agent/store/*",
+            "cli/top/*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/*.[1578]")
 
 
