@@ -120,7 +120,7 @@ std::string label(const Group& group) {
 
 std::string legend(const Scale& scale, std::size_t unplaced) {
     std::string text = "o alive ? suspect x failed - gone @ this agent 2-9 # several";
-    text += "  " + milliseconds(scale.width() * 1000) + " wide";
+    text += "  " + milliseconds_text(scale.width() * 1000) + " wide";
     if (unplaced > 0)
         text += ", " + std::to_string(unplaced) + " not placed yet";
     return text;

@@ -185,13 +185,13 @@ std::string status_text(const api::ReadMember& member, std::int64_t now_ns) {
 
 Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
     const api::ReadMember& member = *row.member;
-    return {
-        printable(member.name),
-        status_text(member, now_ns),
-        row.rtt ? milliseconds(std::chrono::duration<double, std::milli>(*row.rtt).count()) : "-",
-        std::to_string(row.failures),
-        row.since_ns != 0 ? coarse_duration(now_ns - row.since_ns) : "-",
-        member.endpoint.to_string()};
+    return {printable(member.name),
+            status_text(member, now_ns),
+            row.rtt ? milliseconds_text(std::chrono::duration<double, std::milli>(*row.rtt).count())
+                    : "-",
+            std::to_string(row.failures),
+            row.since_ns != 0 ? coarse_duration(now_ns - row.since_ns) : "-",
+            member.endpoint.to_string()};
 }
 
 Widths widths_of(const std::vector<Cells>& rows) {

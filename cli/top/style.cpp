@@ -15,7 +15,7 @@ Style style_of(BytesView status) {
     return status == "failed" ? Style::Bad : Style::Muted;
 }
 
-std::string milliseconds(double ms) {
+std::string milliseconds_text(double ms) {
     constexpr double min_ms = 0.1;
     constexpr double precise_below = 10;
     if (ms < min_ms)

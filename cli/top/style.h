@@ -11,7 +11,7 @@ namespace muster::cli {
 
 Style style_of(BytesView status);
 // "<0.1 ms", "0.4 ms", "38 ms"
-std::string milliseconds(double ms);
+std::string milliseconds_text(double ms);
 // "42 s", "7 min", "3 h", "12 d"
 std::string coarse_duration(std::int64_t ns);
 // "15:04:05", UTC
