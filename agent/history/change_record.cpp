@@ -100,8 +100,8 @@ std::string to_json(const ChangeRecord& change) {
 namespace {
 
 std::optional<Kind> parse_kind(BytesView name) {
-    for (unsigned kind = static_cast<unsigned>(Kind::Start);
-         kind <= static_cast<unsigned>(last_kind); ++kind) {
+    for (auto kind = static_cast<unsigned>(Kind::Start); kind <= static_cast<unsigned>(last_kind);
+         ++kind) {
         if (name == to_string(static_cast<Kind>(kind)))
             return static_cast<Kind>(kind);
     }

@@ -245,7 +245,7 @@ private:
     void restart(Script& script) {
         NodeConfig next = config();
         next.snapshot = memory_;
-        apply(node_.take_snapshot(now_, /*whole=*/true), next.snapshot);
+        apply(node_.take_snapshot(now_, /*full=*/true), next.snapshot);
         memory_ = next.snapshot;
         // The clock that is remembered stands before an event that was held back: of later ones
         // only the journal knows.

@@ -66,7 +66,7 @@ struct Speaker {
         return stats;
     }
 
-    void look() { ledger.check(now, list, counted(), /*stays=*/true); }
+    void look() { ledger.check(now, list, counted(), /*self_active=*/true); }
 
     std::vector<std::string> complaints() {
         std::vector<std::string> all;

@@ -31,7 +31,7 @@ TEST_CASE("an ordinary cluster keeps its promises through a death and a partitio
         sim.heal();
         promises.expect_agreement(convergence_bound(lan().node.swim, {}, sim.size(), 1min));
         sim.run_for(10min);
-        CHECK(promises.broken() == Sentences{});
+        CHECK(promises.broken().empty());
         CHECK(promises.agreed_after().has_value());
     }
 }
@@ -52,7 +52,7 @@ TEST_CASE("members that do not probe break completeness, and that is noticed, fo
     sim.kill(2);
     const Duration bound = completeness_bound(lan().node.swim, 3);
     sim.run_for(bound - 2s);
-    CHECK(promises.broken() == Sentences{});
+    CHECK(promises.broken().empty());
     sim.run_for(40s);
     CHECK(promises.broken().size() == 2);
     CHECK(mentions(promises.broken(), "holds n2 for alive still"));
@@ -89,7 +89,7 @@ TEST_CASE("a partition that never heals breaks convergence, and only after the b
     sim.run_for(60s);
     promises.expect_agreement(90s);
     sim.run_for(88s);
-    CHECK(promises.broken() == Sentences{});
+    CHECK(promises.broken().empty());
     sim.run_for(5s);
     CHECK(promises.broken().size() == 1);
     CHECK(mentions(promises.broken(), "do not agree after"));
@@ -108,7 +108,7 @@ TEST_CASE("large clusters are looked at as well: what only a walk can find is fo
         sim.join(host, {0});
     }
     sim.run_for(20s);
-    CHECK(invariants.broken() == Sentences{});
+    CHECK(invariants.broken().empty());
     // A member that nobody has ever heard of, by a datagram out of nowhere: one name too many.
     Bytes packet;
     swim::encode(swim::Alive{.incarnation = 1,

@@ -85,7 +85,7 @@ TEST_CASE("without the key, or with another, an agent sees nothing and is seen b
     for (const RequestId request : {in, out}) {
         REQUIRE(sim.outcome(request) != nullptr);
         CHECK(sim.outcome(request)->succeeded == 0);
-        CHECK(sim.outcome(request)->error != "");
+        CHECK_FALSE(sim.outcome(request)->error.empty());
     }
     CHECK(sim.node(stranger).member_count() == 1);
     for (HostId host = 0; host < stranger; ++host) {

@@ -244,7 +244,7 @@ TEST_CASE("a listener gives a request that never ends up at its own deadline") {
 
 TEST_CASE("bytes that the listener cannot read are refused, and the dialer waits in vain") {
     Wire wire;
-    wire.dial("\x63garbage", begin + 5s);
+    wire.dial("cgarbage", begin + 5s);  // 'c' is 99, which is not a message type
     wire.run(begin + 60s, {});
     CHECK(wire.fault.has_value());
     REQUIRE(wire.failures.size() == 1);

@@ -59,6 +59,7 @@ void arrange(FakeBackend& agent, const std::vector<std::uint64_t>& dead = {}) {
     agent.fake_hooks.specs = {hook("page"), hook("log")};
     agent.fake_hooks.statuses = {status("page"), hooks::HookStatus{}};
     std::vector<history::DeadLetter> letters;
+    letters.reserve(dead.size());
     for (const std::uint64_t seq : dead)
         letters.push_back(letter("page", seq));
     agent.fake_hooks.letters = letters;

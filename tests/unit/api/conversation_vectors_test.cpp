@@ -90,7 +90,7 @@ std::string canonical(const Value& value) {
             fields[field.key] = canonical(field.value);
         std::string text = "{";
         for (const auto& [key, field] : fields)
-            text += key + ":" + field + ",";
+            text.append(key).append(":").append(field).append(",");
         return text + "}";
     }
     if (const Value::List* list = value.list()) {

@@ -19,13 +19,13 @@ TEST_CASE("the margin and the grace follow from the lease") {
 }
 
 TEST_CASE("a grace that does not fit into the lease is refused") {
-    CHECK(validate_lease_terms(terms()) == "");
-    CHECK(validate_lease_terms(terms(150ms)) == "");
+    CHECK(validate_lease_terms(terms()).empty());
+    CHECK(validate_lease_terms(terms(150ms)).empty());
     CHECK(validate_lease_terms({1s, 10s, 50ms}) ==
           "a lease of 1s has no room for --grace 10s: make that shorter, or raise [election] "
           "timing");
-    CHECK(validate_lease_terms({800ms, 559ms, 40ms}) == "");
-    CHECK(validate_lease_terms({800ms, 560ms, 40ms}) != "");
+    CHECK(validate_lease_terms({800ms, 559ms, 40ms}).empty());
+    CHECK_FALSE(validate_lease_terms({800ms, 560ms, 40ms}).empty());
 }
 
 TEST_CASE("the end counts from before the question, and never moves back (F21)") {

@@ -122,7 +122,7 @@ TEST_CASE("requests that come at once are all answered, in order, however small 
     Peer peer(world.config.path);
     std::string lines;
     for (int seq = 0; seq < 200; ++seq)
-        lines += "{\"Command\":\"members\",\"Seq\":" + std::to_string(seq) + "}\n";
+        lines += R"({"Command":"members","Seq":)" + std::to_string(seq) + "}\n";
     peer.send(lines);
     world.until([&] {
         return peer.has_line() && peer.received.find("{\"Seq\":199,") != std::string::npos;

@@ -41,7 +41,7 @@ struct Journal {
 
 bool has_all(Peer& peer) {
     return peer.has_line() &&
-           peer.received.find("\"Subject\":\"e" + std::to_string(most) + "\"") != std::string::npos;
+           peer.received.find(R"("Subject":"e)" + std::to_string(most) + "\"") != std::string::npos;
 }
 
 }  // namespace
@@ -67,7 +67,7 @@ TEST_CASE("a watch that is not read costs a bounded part, and then comes whole a
     CHECK(world.server->stats().records_dropped == 0);
     std::size_t at = 0;
     for (std::uint64_t seq = 1; seq <= most; ++seq) {
-        at = slow.received.find("\"Subject\":\"e" + std::to_string(seq) + "\"", at);
+        at = slow.received.find(R"("Subject":"e)" + std::to_string(seq) + "\"", at);
         if (at == std::string::npos)
             FAIL("change " << seq << " did not come, or not in its order");
     }

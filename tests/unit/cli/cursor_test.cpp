@@ -61,7 +61,7 @@ TEST_CASE("what was written is read again, and nothing else is left") {
 
 TEST_CASE("what a crash has left beside it is in nobody's way") {
     const Folder folder;
-    fill(folder / "cursor", "{\"journal\":\"a\",\"seq\":1}");
+    fill(folder / "cursor", R"({"journal":"a","seq":1})");
     fill(folder / "cursor.new", "{\"jour");
     CHECK((*read_cursor(folder / "cursor"))->seq == 1);
     REQUIRE_FALSE(write_cursor(folder / "cursor", {.journal = "a", .seq = 2}));
@@ -71,7 +71,7 @@ TEST_CASE("what a crash has left beside it is in nobody's way") {
 
 TEST_CASE("a link stays one") {
     const Folder folder;
-    fill(folder / "real", "{\"journal\":\"a\",\"seq\":1}");
+    fill(folder / "real", R"({"journal":"a","seq":1})");
     REQUIRE(::symlink("real", (folder / "link").c_str()) == 0);
     REQUIRE_FALSE(write_cursor(folder / "link", {.journal = "a", .seq = 2}));
     CHECK(std::filesystem::is_symlink(folder / "link"));

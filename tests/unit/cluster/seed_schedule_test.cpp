@@ -72,12 +72,12 @@ TEST_CASE("a seed that was silent is tried until it answers, though nobody is mi
     REQUIRE(seeds.tick(at(0s)));
     seeds.joined(at(1s));
     seeds.set_counts(at(1s), /*alive=*/3, /*missing=*/0);
-    seeds.tried(at(10s), /*silent=*/true);
+    seeds.tried(at(10s), /*any_unreachable=*/true);
     CHECK(seeds.next_deadline() < at(17s));
     CHECK(lookups(seeds, at(10s), 1h).size() >= 40);
-    seeds.tried(at(1h), /*silent=*/true);
+    seeds.tried(at(1h), /*any_unreachable=*/true);
     CHECK(seeds.next_deadline() > at(1h) + 30s);  // the rate does not start over
-    seeds.tried(at(1h), /*silent=*/false);
+    seeds.tried(at(1h), /*any_unreachable=*/false);
     CHECK(seeds.next_deadline() == never);
 }
 

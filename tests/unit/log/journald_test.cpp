@@ -53,7 +53,6 @@ public:
         address.sun_family = AF_UNIX;
         std::memcpy(address.sun_path, path_.data(), path_.size());
         unlink(path_.c_str());
-        fd_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
         REQUIRE(bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
     }
     ~Journald() {
@@ -74,7 +73,7 @@ public:
 
 private:
     std::string path_;
-    int fd_ = -1;
+    int fd_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 };
 
 }  // namespace

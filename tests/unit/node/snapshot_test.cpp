@@ -235,7 +235,7 @@ Bytes user_event(cluster::LamportTime ltime) {
 TEST_CASE("a node wants to be remembered as soon as it lives, and after what matters") {
     Life life(config());
     CHECK(life.wants);
-    SnapshotDelta first = life.node.take_snapshot(life.at, /*whole=*/false);
+    SnapshotDelta first = life.node.take_snapshot(life.at, /*full=*/false);
     CHECK(first.state.name == "n1");
     CHECK(first.state.advertise == endpoint(1));
     CHECK(first.state.incarnation == 1);
@@ -313,7 +313,7 @@ TEST_CASE("where nothing is kept no names are gathered") {
     Life life(std::move(forgetful));
     life.hear_alive("n2", 2);
     CHECK_FALSE(life.wants);
-    CHECK(life.node.take_snapshot(life.at, /*whole=*/false).state.members.empty());
+    CHECK(life.node.take_snapshot(life.at, /*full=*/false).state.members.empty());
 }
 
 TEST_CASE("all members are given when all are asked for, and who is pruned is forgotten") {
@@ -321,7 +321,7 @@ TEST_CASE("all members are given when all are asked for, and who is pruned is fo
     life.hear_alive("n2", 2);
     life.hear_alive("n3", 3);
     (void)life.node.take_snapshot(life.at, false);
-    CHECK(life.node.take_snapshot(life.at, /*whole=*/true).state.members.size() == 2);
+    CHECK(life.node.take_snapshot(life.at, /*full=*/true).state.members.size() == 2);
     life.hear(swim::Dead{1, "n3", "n2"}, 2);
     life.keep(life.node.force_leave(life.at, 1, "n3", /*prune=*/true));
     const SnapshotDelta change = life.node.take_snapshot(life.at, false);
@@ -534,7 +534,7 @@ TEST_CASE("what a leave left behind is remembered by a write of everything, too"
     memory.left = true;
     memory.members = {one("n2", Status::Alive)};
     Life life(config(memory));
-    const SnapshotDelta whole = life.node.take_snapshot(life.at, /*whole=*/true);
+    const SnapshotDelta whole = life.node.take_snapshot(life.at, /*full=*/true);
     CHECK(whole.state.left);
     CHECK(names(whole.state.members) == std::vector<Bytes>{"n2"});
 }

@@ -89,9 +89,9 @@ TEST_CASE("a host that interrupts every reading gets the best of them, and no en
     std::deque<Duration> monotonic;
     std::deque<Duration> boot;
     for (int i = 0; i < 16; ++i) {
-        monotonic.push_back(1s * i);
-        monotonic.push_back(1s * i + (i == 5 ? 2ms : 100ms));
-        boot.push_back(1s * i + (i == 5 ? 1ms : 90ms) + 7s);
+        monotonic.emplace_back(1s * i);
+        monotonic.emplace_back(1s * i + (i == 5 ? 2ms : 100ms));
+        boot.emplace_back(1s * i + (i == 5 ? 1ms : 90ms) + 7s);
     }
     kernel.say(CLOCK_MONOTONIC, monotonic);
     kernel.say(CLOCK_BOOTTIME, boot);

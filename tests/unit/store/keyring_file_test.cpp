@@ -29,8 +29,8 @@ struct Directory {
     }
     ~Directory() { std::filesystem::remove_all(name); }
 
-    std::string put(const std::string& file, const std::string& content, mode_t mode = 0600) {
-        const std::string path = name + "/" + file;
+    std::string put(const std::string& file, const std::string& content, mode_t mode = 0600) const {
+        std::string path = name + "/" + file;
         std::ofstream(path) << content;
         REQUIRE(chmod(path.c_str(), mode) == 0);
         return path;
@@ -114,7 +114,7 @@ TEST_CASE("a keyring that is none is refused, with its name and without its cont
     CHECK(trouble(empty) == empty + ": the keyring: expected a JSON array of base64 strings");
     const std::string large = dir.put("large", std::string(swim::max_keyring_file_size + 1, ' '));
     CHECK(trouble(large) == large + ": the keyring: expected at most 16384 bytes, found more");
-    const std::string bad = dir.put("bad", "[\"YWFhYWFhYWFhYWFhYWFhYQ==\", \"c2VjcmV0\"]");
+    const std::string bad = dir.put("bad", R"(["YWFhYWFhYWFhYWFhYWFhYQ==", "c2VjcmV0"])");
     CHECK(trouble(bad) == bad + ": the keyring: key 2: key size must be 16, 24 or 32 bytes");
 }
 
