@@ -45,9 +45,9 @@ mapfile -t targets < <(
     for name in "${names[@]}"; do find build/fuzz -type f -name "fuzz_$name" -perm -u+x; done | sort -u
 )
 if [ "${#targets[@]}" = 0 ]; then
-    echo "no fuzz targets yet"
-    echo "0 passed, 0 failed"
-    exit 0
+    echo "the build produced no fuzz targets"
+    echo "0 passed, 1 failed"
+    exit 1
 fi
 
 # Two at a time, as there are two cores; so each may take twice its share.
