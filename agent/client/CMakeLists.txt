@@ -1,4 +1,4 @@
-# The library for other people's programs: muster/client.h.
+# The C++ client library, whose public header is muster/client.h.
 add_library(muster_client STATIC
     agent.cpp
     leadership.cpp
@@ -15,9 +15,9 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
     return()
 endif()
 
-# As it is installed: one shared library, from which only that header's names can be seen. What it does
-# not use of our own archives is left out, and their third parties with it (but nettle, as the linker
-# decides that before); a static RE2 could not be in it at all.
+# The installed shared library exports only that header's names. The linker drops the unused parts of
+# our archives and their dependencies, which matters because the static RE2 cannot go into a shared
+# library. Only nettle remains needed, because the linker decides that before it drops code.
 add_library(muster_client_shared SHARED $<TARGET_OBJECTS:muster_client>)
 target_link_libraries(muster_client_shared PRIVATE muster_api_client muster_ring muster_os muster_options)
 target_link_options(muster_client_shared PRIVATE
@@ -25,7 +25,7 @@ target_link_options(muster_client_shared PRIVATE
 set_target_properties(muster_client_shared PROPERTIES
     OUTPUT_NAME muster-client
     EXPORT_NAME client
-    # Raised by each change after which a program must be compiled again.
+    # Increase this with every change that breaks the ABI.
     SOVERSION 0
     VERSION ${PROJECT_VERSION}
     LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exports)

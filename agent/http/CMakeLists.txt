@@ -1,4 +1,4 @@
-# HTTP. What is answered is decided apart from how it is sent.
+# HTTP. The first library builds responses without I/O, and the second serves them.
 add_library(muster_http_answers STATIC
     response.cpp
     change_buffer.cpp
@@ -15,8 +15,7 @@ add_library(muster_http STATIC
     api_client.cpp)
 target_link_libraries(muster_http PUBLIC muster_http_answers muster_os PRIVATE muster_libevent Threads::Threads)
 
-# The page is served as it stands here: nothing is built, and the program finds it beside its folder
-# in the build tree too.
+# The page has no build step. The link lets musterd find it when it runs from the build tree.
 file(GLOB page CONFIGURE_DEPENDS page/*.html page/*.css page/*.js page/*.svg page/*.yaml)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/muster)
 file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/page ${PROJECT_BINARY_DIR}/share/muster/page SYMBOLIC)

@@ -1,4 +1,4 @@
-# Answers on the local socket, about whatever is behind backend.h.
+# The server of the local API. It reaches the agent through agent/api/backend.
 add_library(muster_api STATIC
     access.cpp
     commands.cpp
