@@ -5,15 +5,31 @@
 // are assertions instead, and code that performs I/O reports system failures as std::error_code.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <variant>
 
 namespace muster {
 
-// A human-readable message that states what went wrong and what was affected.
+// Identifies the failures that a caller handles differently from the rest.
+enum class ErrorCode : std::uint8_t {
+    Other,
+    NoAgent,            // nothing listens at the API's address
+    SocketForbidden,    // the user may not open the API's socket
+    AgentSilent,        // the agent accepted the connection but did not reply in time
+    AuthRequired,       // the agent requires a token
+    UnknownCommand,     // the agent does not implement the command
+    HistoryUnreadable,  // the journal could not be read
+    LeadershipHeld,     // another command on this host holds the leadership
+    PastDeadline,       // a query expired before the response was sent
+};
+
+// `text` is for people: it states what went wrong and what was affected. Code branches on `code`,
+// never on the text.
 struct Error {
     std::string text;
+    ErrorCode code = ErrorCode::Other;
 };
 
 template <class T>
