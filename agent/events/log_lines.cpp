@@ -109,15 +109,14 @@ std::string describe(const NameConflict& conflict, BytesView self) {
 }
 
 LogFields log_fields_of(const history::Change& change) {
-    using history::Kind;
     LogFields fields;
     fields.event = history::to_string(change.kind);
     fields.member = change.subject;
     if (history::is_member_event(change.kind)) {
         fields.from = history::to_string(change.from);
         fields.to = history::to_string(change.to);
-    } else if (change.kind != Kind::Conflict && change.number != 0) {
-        fields.term = change.number;
+    } else if (history::is_leader_event(change.kind) && change.term() != 0) {
+        fields.term = change.term();
     }
     return fields;
 }

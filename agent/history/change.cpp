@@ -1,51 +1,87 @@
 #include "agent/history/change.h"
 
 #include "agent/ring/member_set.h"
+#include "swim/base/assert.h"
 
 namespace muster::history {
 
-const char* to_string(Kind kind) {
-    switch (kind) {
-        case Kind::Start:
-            return "start";
-        case Kind::MemberJoin:
-            return "member-join";
-        case Kind::MemberLeave:
-            return "member-leave";
-        case Kind::MemberFailed:
-            return "member-failed";
-        case Kind::MemberUpdate:
-            return "member-update";
-        case Kind::MemberReap:
-            return "member-reap";
-        case Kind::MemberSuspect:
-            return "member-suspect";
-        case Kind::MemberCleared:
-            return "member-cleared";
-        case Kind::Conflict:
-            return "conflict";
-        case Kind::UserEvent:
-            return "user";
-        case Kind::LeaderAcquired:
-            return "leader-acquired";
-        case Kind::LeaderLost:
-            return "leader-lost";
-        case Kind::NewLeader:
-            return "new-leader";
-        case Kind::QuorumLost:
-            return "quorum-lost";
-        case Kind::QuorumRegained:
-            return "quorum-regained";
-        case Kind::Ring:
-            return "ring-changed";
-        case Kind::MembersMissing:
-            return "members-missing";
-        case Kind::MembersBack:
-            return "members-back";
-        case Kind::Gap:
-            break;
+namespace {
+
+using Source = Field::Source;
+
+constexpr Field start_fields[] = {{Source::Subject, "member", nullptr},
+                                  {Source::PayloadText, "version", "MUSTER_VERSION"}};
+constexpr Field conflict_fields[] = {{Source::Subject, "member", "MUSTER_MEMBER"},
+                                     {Source::Address, "other", "MUSTER_OTHER"}};
+constexpr Field user_fields[] = {{Source::Subject, "name", "MUSTER_USER_EVENT"},
+                                 {Source::Payload, "payload", nullptr},
+                                 {Source::Number, "ltime", "MUSTER_USER_LTIME"}};
+// MUSTER_LEADER and MUSTER_TERM are not listed, because every hook gets them.
+constexpr Field leader_fields[] = {{Source::Subject, "leader", nullptr},
+                                   {Source::Number, "term", nullptr}};
+constexpr Field ring_fields[] = {{Source::Subject, "ring", "MUSTER_RING"},
+                                 {Source::FingerprintBefore, "before", "MUSTER_RING_BEFORE"},
+                                 {Source::Fingerprint, "after", "MUSTER_RING_AFTER"}};
+constexpr Field gap_fields[] = {{Source::SubjectIfAny, "hook", nullptr},
+                                {Source::Number, "lost", "MUSTER_LOST"}};
+constexpr Field reachability_fields[] = {{Source::Number, "alive", "MUSTER_ALIVE"},
+                                         {Source::NumberBefore, "known", "MUSTER_KNOWN"}};
+
+constexpr KindInfo kind_table[] = {
+    {Kind::Start, "start", Category::Other, Streams::None, start_fields},
+    {Kind::MemberJoin, "member-join", Category::Member, Streams::Serf, {}},
+    {Kind::MemberLeave, "member-leave", Category::Member, Streams::Serf, {}},
+    {Kind::MemberFailed, "member-failed", Category::Member, Streams::Serf, {}},
+    {Kind::MemberUpdate, "member-update", Category::Member, Streams::Serf, {}},
+    {Kind::MemberReap, "member-reap", Category::Member, Streams::Serf, {}},
+    {Kind::MemberSuspect, "member-suspect", Category::Member, Streams::Extended, {}},
+    {Kind::MemberCleared, "member-cleared", Category::Member, Streams::Extended, {}},
+    {Kind::Conflict, "conflict", Category::Other, Streams::None, conflict_fields},
+    {Kind::UserEvent, "user", Category::Other, Streams::Serf, user_fields},
+    {Kind::LeaderAcquired, "leader-acquired", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::LeaderLost, "leader-lost", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::NewLeader, "new-leader", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::QuorumLost, "quorum-lost", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::QuorumRegained, "quorum-regained", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::Ring, "ring-changed", Category::Other, Streams::ByName, ring_fields},
+    {Kind::Gap, "gap", Category::Other, Streams::None, gap_fields},
+    {Kind::MembersMissing, "members-missing", Category::Reachability, Streams::Extended,
+     reachability_fields},
+    {Kind::MembersBack, "members-back", Category::Reachability, Streams::Extended,
+     reachability_fields},
+};
+
+constexpr bool has_each_kind_in_order() {
+    std::size_t number = 0;
+    for (const KindInfo& info : kind_table) {
+        if (static_cast<std::size_t>(info.kind) != ++number)
+            return false;
     }
-    return "gap";
+    return number == static_cast<std::size_t>(last_kind);
+}
+static_assert(has_each_kind_in_order());
+
+}  // namespace
+
+std::span<const KindInfo> all_kinds() {
+    return kind_table;
+}
+
+const KindInfo& info_of(Kind kind) {
+    MUSTER_ASSERT(kind >= Kind::Start && kind <= last_kind);
+    return kind_table[static_cast<std::size_t>(kind) - 1];
+}
+
+const KindInfo* find_kind(std::string_view name) {
+    for (const KindInfo& info : kind_table) {
+        if (name == info.name)
+            return &info;
+    }
+    return nullptr;
+}
+
+const char* to_string(Kind kind) {
+    return info_of(kind).name;
 }
 
 const char* to_string(MemberState state) {
@@ -80,15 +116,29 @@ MemberState member_state_of(cluster::Status status, bool suspect) {
 }
 
 bool is_member_event(Kind kind) {
-    return kind >= Kind::MemberJoin && kind <= Kind::MemberCleared;
+    return info_of(kind).category == Category::Member;
 }
 
-Change change_of(const MemberEvent& event) {
+bool is_leader_event(Kind kind) {
+    return info_of(kind).category == Category::Leader;
+}
+
+Kind kind_of(MemberEvent::Kind kind) {
     static constexpr Kind kinds[] = {Kind::MemberJoin,   Kind::MemberLeave, Kind::MemberFailed,
                                      Kind::MemberUpdate, Kind::MemberReap,  Kind::MemberSuspect,
                                      Kind::MemberCleared};
+    return kinds[static_cast<std::size_t>(kind)];
+}
+
+Kind kind_of(election::Event::Kind kind) {
+    static constexpr Kind kinds[] = {Kind::LeaderAcquired, Kind::LeaderLost, Kind::NewLeader,
+                                     Kind::QuorumLost, Kind::QuorumRegained};
+    return kinds[static_cast<std::size_t>(kind)];
+}
+
+Change change_of(const MemberEvent& event) {
     Change change;
-    change.kind = kinds[static_cast<std::size_t>(event.kind)];
+    change.kind = kind_of(event.kind);
     change.subject = event.name;
     change.from = member_state_of(event.from, /*suspect=*/false);
     change.to = member_state_of(event.to, event.kind == MemberEvent::Kind::Suspect);
@@ -121,10 +171,8 @@ Change change_of(const cluster::IncomingEvent& event) {
 }
 
 Change change_of(const election::Event& event) {
-    static constexpr Kind kinds[] = {Kind::LeaderAcquired, Kind::LeaderLost, Kind::NewLeader,
-                                     Kind::QuorumLost, Kind::QuorumRegained};
     Change change;
-    change.kind = kinds[static_cast<std::size_t>(event.kind)];
+    change.kind = kind_of(event.kind);
     change.subject = event.leader;
     change.number = event.term;
     return change;

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -21,7 +22,7 @@
 
 namespace muster::history {
 
-// These numbers are stored on disk. Add new kinds only at the end.
+// These numbers are stored on disk. Add new kinds only at the end, each with a row in change.cpp.
 enum class Kind : std::uint8_t {
     Start = 1,  // this agent started; later changes were observed by the new process
     MemberJoin,
@@ -46,7 +47,59 @@ enum class Kind : std::uint8_t {
     MembersBack,     // at least half are reachable again
 };
 inline constexpr Kind last_kind = Kind::MembersBack;
-const char* to_string(Kind kind);  // "start", "member-join", ..., "gap", "members-back"
+
+// A set of kinds, with one bit for each.
+using KindBits = std::uint32_t;
+static_assert(static_cast<unsigned>(last_kind) < 32);
+constexpr KindBits bit_of(Kind kind) {
+    return 1U << static_cast<unsigned>(kind);
+}
+
+enum class Category : std::uint8_t {
+    Member,  // describes a member's new state; all such kinds have the same fields
+    Leader,  // `subject` is the leader and `number` is its term
+    Reachability,
+    Other,
+};
+
+// Which API streams carry a kind. Hooks and watches can select every kind.
+enum class Streams : std::uint8_t {
+    None,
+    Serf,      // Serf has this kind, so all clients get it, and a hook's `*` includes it
+    Extended,  // only clients that use an extended encoding
+    ByName,    // like Extended, but `*` excludes it because it is expensive to compute
+};
+
+// One value of a change, with its names in JSON and in a hook's environment.
+struct Field {
+    enum class Source : std::uint8_t {
+        Subject,
+        SubjectIfAny,  // omitted from JSON if it is empty
+        Number,
+        NumberBefore,
+        Fingerprint,        // `number` in hex
+        FingerprintBefore,  // `number_before` in hex
+        Payload,            // null in JSON if it is empty
+        PayloadText,
+        Address,  // `endpoint`
+    };
+    Source source;
+    const char* json_key;
+    const char* variable;  // null if there is none
+};
+
+// Describes one kind to stream filters, hooks and the JSON writer.
+struct KindInfo {
+    Kind kind;
+    const char* name;  // "start", "member-join", ...
+    Category category;
+    Streams streams;
+    std::span<const Field> fields;  // in output order; empty for Category::Member
+};
+std::span<const KindInfo> all_kinds();  // in the order of Kind
+const KindInfo& info_of(Kind kind);
+const KindInfo* find_kind(std::string_view name);  // null if this version does not know the name
+const char* to_string(Kind kind);
 
 enum class MemberState : std::uint8_t { None, Alive, Suspect, Left, Failed };
 inline constexpr MemberState last_member_state = MemberState::Failed;
@@ -71,11 +124,17 @@ struct Change {
     Bytes by;                   // the member that reported it
     std::vector<Bytes> others;  // the members that confirmed it
     unsigned health = 0;        // this agent's health score at the time; 0 is healthy
-    // Depends on `kind`: the leader's term, a user event's Lamport time, the number of changes in a
-    // gap, a ring's new fingerprint, or the number of reachable members.
+    // Two columns whose meaning depends on `kind`. The kind's row in change.cpp names them. Code
+    // that handles one kind reads them through the accessors below.
     std::uint64_t number = 0;
-    std::uint64_t number_before = 0;  // a ring's old fingerprint, or the number of known members
-    Bytes payload;                    // a user event's payload; for Start, the agent's version
+    std::uint64_t number_before = 0;
+    Bytes payload;  // a user event's payload; for Start, the agent's version
+
+    std::uint64_t term() const { return number; }                       // Category::Leader
+    std::uint64_t ltime() const { return number; }                      // Kind::UserEvent
+    std::uint64_t lost() const { return number; }                       // Kind::Gap
+    std::uint64_t fingerprint() const { return number; }                // Kind::Ring
+    std::uint64_t fingerprint_before() const { return number_before; }  // Kind::Ring
 };
 
 // Causes that do not come from a packet. "restart" and "resync" mark changes found by comparing the
@@ -84,7 +143,11 @@ inline constexpr std::string_view cause_restart = "restart";
 inline constexpr std::string_view cause_resync = "resync";
 inline constexpr std::string_view cause_conflict = "conflict";
 
-bool is_member_event(Kind kind);  // true if the change describes a member's new state
+bool is_member_event(Kind kind);
+bool is_leader_event(Kind kind);
+
+Kind kind_of(MemberEvent::Kind kind);
+Kind kind_of(election::Event::Kind kind);
 
 // Convert a node's output to a Change. The caller fills in the times and `health`.
 Change change_of(const MemberEvent& event);

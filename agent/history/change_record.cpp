@@ -35,19 +35,54 @@ void write_member(format::JsonEncoder& json, const ChangeRecord& change) {
     json.end_map();
 }
 
+void write_field(format::JsonEncoder& json, const Field& field, const ChangeRecord& change) {
+    const char* key = field.json_key;
+    switch (field.source) {
+        case Field::Source::Subject:
+            return json.text_field(key, change.subject);
+        case Field::Source::SubjectIfAny:
+            if (!change.subject.empty())
+                json.text_field(key, change.subject);
+            return;
+        case Field::Source::Number:
+            return json.uint_field(key, change.number);
+        case Field::Source::NumberBefore:
+            return json.uint_field(key, change.number_before);
+        case Field::Source::Fingerprint:
+            return json.text_field(key, change.fingerprint);
+        case Field::Source::FingerprintBefore:
+            return json.text_field(key, change.fingerprint_before);
+        case Field::Source::Payload:
+            return json.payload_field(key, change.payload);
+        case Field::Source::PayloadText:
+            return json.text_field(key, change.payload);
+        case Field::Source::Address:
+            return json.text_field(key, claimant_address(change));
+    }
+}
+
+// Returns the row that describes the record. An event from a newer version borrows the row of a
+// similar kind.
+const KindInfo& row_for(const ChangeRecord& change) {
+    if (const KindInfo* info = find_kind(change.event))
+        return *info;
+    if (change.event.starts_with("member-"))
+        return info_of(Kind::MemberUpdate);
+    return info_of(change.event.starts_with("quorum-") ? Kind::QuorumLost : Kind::Start);
+}
+
 }  // namespace
 
 bool is_member_event(const ChangeRecord& change) {
-    return change.event.starts_with("member-");
+    return row_for(change).category == Category::Member;
 }
 
 bool is_leader_event(const ChangeRecord& change) {
-    return change.event == "leader-acquired" || change.event == "leader-lost" ||
-           change.event == "new-leader" || change.event.starts_with("quorum-");
+    return row_for(change).category == Category::Leader;
 }
 
 bool is_reachability_event(const ChangeRecord& change) {
-    return change.event == "members-missing" || change.event == "members-back";
+    return row_for(change).category == Category::Reachability;
 }
 
 std::string claimant_address(const ChangeRecord& change) {
@@ -60,32 +95,11 @@ void write_json(format::JsonEncoder& json, const ChangeRecord& change) {
     json.uint_field("seq", change.seq);
     json.text_field("time", format::to_rfc3339(change.wall_ns));
     json.text_field("event", change.event);
-    if (is_member_event(change)) {
+    const KindInfo& info = row_for(change);
+    if (info.category == Category::Member)
         write_member(json, change);
-    } else if (is_leader_event(change)) {
-        json.text_field("leader", change.subject);
-        json.uint_field("term", change.number);
-    } else if (change.event == "ring-changed") {
-        json.text_field("ring", change.subject);
-        json.text_field("before", change.fingerprint_before);
-        json.text_field("after", change.fingerprint);
-    } else if (change.event == "user") {
-        json.text_field("name", change.subject);
-        json.payload_field("payload", change.payload);
-        json.uint_field("ltime", change.number);
-    } else if (is_reachability_event(change)) {
-        json.uint_field("alive", change.number);
-        json.uint_field("known", change.number_before);
-    } else if (change.event == "gap") {
-        if (!change.subject.empty())  // only this hook lost them; the history has them
-            json.text_field("hook", change.subject);
-        json.uint_field("lost", change.number);
-    } else {
-        json.text_field("member", change.subject);
-        const bool is_conflict = change.event == "conflict";
-        json.text_field(is_conflict ? "other" : "version",
-                        is_conflict ? claimant_address(change) : change.payload);
-    }
+    for (const Field& field : info.fields)
+        write_field(json, field, change);
     json.uint_field("health", change.health);
     json.end_map();
 }
@@ -98,15 +112,6 @@ std::string to_json(const ChangeRecord& change) {
 }
 
 namespace {
-
-std::optional<Kind> parse_kind(BytesView name) {
-    for (auto kind = static_cast<unsigned>(Kind::Start); kind <= static_cast<unsigned>(last_kind);
-         ++kind) {
-        if (name == to_string(static_cast<Kind>(kind)))
-            return static_cast<Kind>(kind);
-    }
-    return std::nullopt;
-}
 
 MemberState parse_member_state(BytesView name) {
     for (unsigned state = 0; state <= static_cast<unsigned>(last_member_state); ++state) {
@@ -139,13 +144,13 @@ std::uint64_t parse_fingerprint(BytesView digits) {
 }  // namespace
 
 std::optional<Change> change_from(const ChangeRecord& record) {
-    const std::optional<Kind> kind = parse_kind(record.event);
-    if (!kind)
+    const KindInfo* info = find_kind(record.event);
+    if (info == nullptr)
         return std::nullopt;
     Change change;
     change.seq = record.seq;
     change.wall_ns = record.wall_ns;
-    change.kind = *kind;
+    change.kind = info->kind;
     change.subject = record.subject;
     change.from = parse_member_state(record.from);
     change.to = parse_member_state(record.to);
@@ -158,7 +163,7 @@ std::optional<Change> change_from(const ChangeRecord& record) {
     change.by = record.by;
     change.others = record.others;
     change.health = static_cast<unsigned>(record.health);
-    const bool is_ring = *kind == Kind::Ring;
+    const bool is_ring = info->kind == Kind::Ring;
     change.number = is_ring ? parse_fingerprint(record.fingerprint) : record.number;
     change.number_before =
         is_ring ? parse_fingerprint(record.fingerprint_before) : record.number_before;

@@ -31,14 +31,14 @@ struct ChangeRecord {
     std::uint64_t health = 0;
     format::TextMap tags;
     std::optional<format::TextMap> tags_before;  // nullopt if the tags did not change
-    std::uint64_t number = 0;         // term, Lamport time, lost changes or alive members
-    std::uint64_t number_before = 0;  // known members
+    std::uint64_t number = 0;                    // as in Change, but 0 for a ring
+    std::uint64_t number_before = 0;
     Bytes fingerprint;
     Bytes fingerprint_before;
     Bytes payload;
 };
 
-// Event categories. Each category has its own JSON fields.
+// These test the event's Category.
 bool is_member_event(const ChangeRecord& change);
 bool is_leader_event(const ChangeRecord& change);
 bool is_reachability_event(const ChangeRecord& change);

@@ -11,26 +11,7 @@ namespace muster::hooks {
 namespace {
 
 using history::Kind;
-
-constexpr unsigned first_kind = static_cast<unsigned>(Kind::Start);
-constexpr unsigned last_kind = static_cast<unsigned>(history::last_kind);
-static_assert(last_kind < 32, "one bit for each");
-
-constexpr std::uint32_t bit(Kind kind) {
-    return 1U << static_cast<unsigned>(kind);
-}
-
-// The kinds that Serf's `*` covers, apart from user events and queries.
-constexpr std::uint32_t serf_kinds = bit(Kind::MemberJoin) | bit(Kind::MemberLeave) |
-                                     bit(Kind::MemberFailed) | bit(Kind::MemberUpdate) |
-                                     bit(Kind::MemberReap);
-
-constexpr std::uint32_t all_kinds() {
-    std::uint32_t bits = 0;
-    for (unsigned kind = first_kind; kind <= last_kind; ++kind)
-        bits |= 1U << kind;
-    return bits & ~bit(Kind::UserEvent);
-}
+using history::KindInfo;
 
 std::string_view trimmed(std::string_view text) {
     const std::size_t begin = text.find_first_not_of(" \t");
@@ -42,8 +23,8 @@ std::string_view trimmed(std::string_view text) {
 // Returns every filter that takes no name, wildcards first.
 std::vector<std::string> known_filters() {
     std::vector<std::string> known{"*", "all"};
-    for (unsigned kind = first_kind; kind <= last_kind; ++kind)
-        known.emplace_back(history::to_string(static_cast<Kind>(kind)));
+    for (const KindInfo& info : history::all_kinds())
+        known.emplace_back(info.name);
     known.emplace_back("query");
     return known;
 }
@@ -107,7 +88,11 @@ Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
 
 bool EventSet::add(std::string_view filter) {
     if (filter == "*" || filter == "all") {
-        kinds_ |= filter == "*" ? serf_kinds : all_kinds();
+        for (const KindInfo& info : history::all_kinds()) {
+            const bool selected = filter == "all" || info.streams == history::Streams::Serf;
+            if (selected && info.kind != Kind::UserEvent)
+                kinds_ |= history::bit_of(info.kind);
+        }
         user_events_.add({});
         queries_.add({});
         return true;
@@ -119,25 +104,22 @@ bool EventSet::add(std::string_view filter) {
             return true;
         }
     }
-    for (unsigned kind = first_kind; kind <= last_kind; ++kind) {
-        if (filter == history::to_string(static_cast<Kind>(kind))) {
-            kinds_ |= 1U << kind;
-            return true;
-        }
-    }
-    return false;
+    const KindInfo* info = history::find_kind(filter);
+    if (info != nullptr)
+        kinds_ |= history::bit_of(info->kind);
+    return info != nullptr;
 }
 
 bool EventSet::contains(history::Kind kind, BytesView subject) const {
     if (kind == Kind::UserEvent)
         return user_events_.contains(subject);
-    return (kinds_ & bit(kind)) != 0;
+    return (kinds_ & history::bit_of(kind)) != 0;
 }
 
 std::optional<Kind> EventSet::sample_kind() const {
-    for (unsigned kind = first_kind; kind <= last_kind; ++kind) {
-        if ((kinds_ & bit(static_cast<Kind>(kind))) != 0)
-            return static_cast<Kind>(kind);
+    for (const KindInfo& info : history::all_kinds()) {
+        if ((kinds_ & history::bit_of(info.kind)) != 0)
+            return info.kind;
     }
     return std::nullopt;
 }

@@ -1,10 +1,6 @@
 // EventSet is a set of event types, parsed from a hook's `on`, a Serf event filter or `muster watch
-// --on`. The filters are:
-//
-//     *  start  gap  member-join  member-leave  member-failed  member-update  member-reap
-//     member-suspect  member-cleared  conflict  user  user:NAME  query  query:NAME
-//     leader-acquired  leader-lost  new-leader  quorum-lost  quorum-regained  ring-changed
-//     members-missing  members-back
+// --on`. A filter is `*`, `all`, `query`, `query:NAME`, `user:NAME`, or the name of a kind in
+// agent/history/change.cpp.
 //
 // As in Serf, `*` means member-join to member-reap, user and query, and `user:` means `user`. `all`
 // means every event.
@@ -58,7 +54,7 @@ private:
     };
     bool add(std::string_view filter);  // returns false for an unknown filter
 
-    std::uint32_t kinds_ = 0;  // one bit per kind, except UserEvent
+    history::KindBits kinds_ = 0;  // never includes UserEvent
     Names user_events_;
     Names queries_;
 };

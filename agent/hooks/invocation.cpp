@@ -95,9 +95,27 @@ void set_configured(Environment& environment, const Spec& spec) {
     }
 }
 
-bool is_leader_event(Kind kind) {
-    return kind == Kind::LeaderAcquired || kind == Kind::LeaderLost || kind == Kind::NewLeader ||
-           kind == Kind::QuorumLost || kind == Kind::QuorumRegained;
+std::string field_text(history::Field::Source source, const Change& change) {
+    using Source = history::Field::Source;
+    switch (source) {
+        case Source::Subject:
+        case Source::SubjectIfAny:
+            return change.subject;
+        case Source::Number:
+            return std::to_string(change.number);
+        case Source::NumberBefore:
+            return std::to_string(change.number_before);
+        case Source::Fingerprint:
+            return ring::fingerprint_text(change.fingerprint());
+        case Source::FingerprintBefore:
+            return ring::fingerprint_text(change.fingerprint_before());
+        case Source::Address:
+            return change.endpoint.to_string();
+        case Source::Payload:
+        case Source::PayloadText:
+            break;
+    }
+    return change.payload;
 }
 
 // Sets the variables that describe a single change.
@@ -110,23 +128,10 @@ void set_change(Environment& environment, const Change& change) {
         environment.set("MUSTER_INCARNATION", change.incarnation);
         environment.set("MUSTER_CAUSE", change.cause);
         environment.set("MUSTER_CAUSE_BY", change.by);
-    } else if (change.kind == Kind::Conflict) {
-        environment.set("MUSTER_MEMBER", change.subject);
-        environment.set("MUSTER_OTHER", change.endpoint.to_string());
-    } else if (change.kind == Kind::UserEvent) {
-        environment.set("MUSTER_USER_EVENT", change.subject);
-        environment.set("MUSTER_USER_LTIME", change.number);
-    } else if (change.kind == Kind::Ring) {
-        environment.set("MUSTER_RING", change.subject);
-        environment.set("MUSTER_RING_BEFORE", ring::fingerprint_text(change.number_before));
-        environment.set("MUSTER_RING_AFTER", ring::fingerprint_text(change.number));
-    } else if (change.kind == Kind::MembersMissing || change.kind == Kind::MembersBack) {
-        environment.set("MUSTER_ALIVE", change.number);
-        environment.set("MUSTER_KNOWN", change.number_before);
-    } else if (change.kind == Kind::Start) {
-        environment.set("MUSTER_VERSION", change.payload);
-    } else if (change.kind == Kind::Gap) {
-        environment.set("MUSTER_LOST", change.number);
+    }
+    for (const history::Field& field : history::info_of(change.kind).fields) {
+        if (field.variable != nullptr)
+            environment.set(field.variable, field_text(field.source, change));
     }
 }
 
@@ -214,7 +219,7 @@ Invocation make_invocation(const Call& call, const Spec& spec, const Caller& cal
     set_common(environment, is_resync ? "resync" : history::to_string(last.kind), spec, caller);
     if (last.kind == Kind::UserEvent) {
         environment.set("SERF_USER_EVENT", last.subject);
-        environment.set("SERF_USER_LTIME", last.number);
+        environment.set("SERF_USER_LTIME", last.ltime());
     }
     environment.set("MUSTER_SEQ", last.seq);
     environment.set("MUSTER_TIME", format::to_rfc3339(last.wall_ns));
@@ -223,8 +228,8 @@ Invocation make_invocation(const Call& call, const Spec& spec, const Caller& cal
     environment.set("MUSTER_COUNT", call.changes.size());
     // The term is a fencing token, so a leader event reports its own. The hook must not use the
     // term of a leader that was elected since.
-    if (is_leader_event(last.kind))
-        set_leader(environment, last.subject, last.number);
+    if (history::is_leader_event(last.kind))
+        set_leader(environment, last.subject, last.term());
     else
         set_leader(environment, caller.leader, caller.term);
     if (call.changes.size() == 1)
@@ -287,8 +292,8 @@ std::string change_json(const history::Change& change) {
         record.tags_before = decode_or_empty(*change.tags_before);
     record.payload = change.payload;
     if (change.kind == history::Kind::Ring) {
-        record.fingerprint = ring::fingerprint_text(change.number);
-        record.fingerprint_before = ring::fingerprint_text(change.number_before);
+        record.fingerprint = ring::fingerprint_text(change.fingerprint());
+        record.fingerprint_before = ring::fingerprint_text(change.fingerprint_before());
     } else {
         record.number = change.number;
         record.number_before = change.number_before;

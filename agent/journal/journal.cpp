@@ -87,7 +87,8 @@ std::vector<cluster::IncomingEvent> Journal::recent_user_events() const {
     std::vector<cluster::IncomingEvent> events;
     for (history::Change& change : page ? page->changes : std::vector<history::Change>()) {
         if (change.kind == history::Kind::UserEvent)
-            events.push_back({change.number, std::move(change.subject), std::move(change.payload)});
+            events.push_back(
+                {change.ltime(), std::move(change.subject), std::move(change.payload)});
     }
     return events;
 }
@@ -97,7 +98,7 @@ cluster::LamportTime Journal::earliest_unwritten_ltime() const {
     const auto scan = [&](const std::vector<history::Change>& changes) {
         for (const history::Change& change : changes) {
             if (change.kind == history::Kind::UserEvent)
-                earliest = std::min(earliest, change.number);
+                earliest = std::min(earliest, change.ltime());
         }
     };
     scan(pending_changes_);

@@ -96,7 +96,7 @@ public:
         if (change.kind == history::Kind::Ring) {
             if (!set_previous_fingerprint(change))
                 return false;
-            if (change.number == change.number_before)
+            if (change.fingerprint() == change.fingerprint_before())
                 return true;
         }
         if (!history::is_member_event(change.kind))
@@ -128,7 +128,7 @@ public:
         gap.clock_ns = batch.clock_ns;
         if (!deliveries_.take_lost(hook, gap.number))
             return false;
-        return gap.number == 0 || (insert(gap) && deliveries_.add_for_hook(gap, hook));
+        return gap.lost() == 0 || (insert(gap) && deliveries_.add_for_hook(gap, hook));
     }
 
 private:
