@@ -54,7 +54,7 @@ void RingController::publish(const ring::Change& change) {
         if (!error.empty())
             return log_.warn("ring " + event->ring + ": its change is not told: " + error);
         log_.info("ring " + event->ring + ": " + percent(*event->moved) + " of the keys moved");
-        bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_ring_change(*event); });
+        bus_.publish_event(*event);
     };
     submit(std::move(job));
 }

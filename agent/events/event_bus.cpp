@@ -27,6 +27,10 @@ void EventBus::publish(const std::function<void(Subscriber&)>& deliver) {
         std::erase(subscribers_, nullptr);
 }
 
+void EventBus::publish_event(const Event& event) {
+    publish([&event](Subscriber& subscriber) { subscriber.on_event(event); });
+}
+
 void EventBus::publish_view(std::uint64_t index) {
     if (index == published_index_)
         return;

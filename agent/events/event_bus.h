@@ -18,6 +18,7 @@ public:
 
     // Calls `deliver` for each subscriber, in the order of subscription.
     void publish(const std::function<void(Subscriber&)>& deliver);
+    void publish_event(const Event& event);
     // Publishes the view's index, unless it is the one that was published last.
     void publish_view(std::uint64_t index);
 

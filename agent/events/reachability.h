@@ -12,9 +12,5 @@ struct Reachability {
 
     bool fewer_than_half() const { return 2 * alive < known; }
 };
-// Returns the event name used in streams and in the history.
-inline const char* event_name(const Reachability& reachability) {
-    return reachability.fewer_than_half() ? "members-missing" : "members-back";
-}
 
 }  // namespace muster::events

@@ -55,7 +55,7 @@ void EventRecorder::record(const MemberEvent& event) {
     log_.write(event.kind == MemberEvent::Kind::Failed ? LogLevel::Warn : LogLevel::Info,
                events::describe(event, driver_.node().name()), events::log_fields_of(change));
     append(std::move(change));
-    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_member_event(event); });
+    bus_.publish_event(event);
 }
 
 void EventRecorder::record(const NameConflict& conflict) {
@@ -69,14 +69,14 @@ void EventRecorder::record(const cluster::IncomingEvent& event) {
     notices_.write({Notice::Level::Debug, "heard the user event " + event.name + " (" +
                                               std::to_string(event.payload.size()) + " bytes)"});
     append(history::change_of(event));
-    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_user_event(event); });
+    bus_.publish_event(event);
 }
 
 void EventRecorder::record(const cluster::IncomingQuery& query) {
     notices_.write(
         {Notice::Level::Debug, "heard the query " + query.name + " of " +
                                    (query.source.empty() ? "an old agent" : query.source)});
-    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_query(query); });
+    bus_.publish_event(query);
 }
 
 void EventRecorder::record(const election::Event& event) {
@@ -86,7 +86,7 @@ void EventRecorder::record(const election::Event& event) {
     log_.write(is_loss ? LogLevel::Warn : LogLevel::Info, election_log_line(event),
                events::log_fields_of(change));
     append(std::move(change));
-    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_leadership(event); });
+    bus_.publish_event(event);
 }
 
 void EventRecorder::record(const ring::Change& change) {
@@ -102,11 +102,11 @@ void EventRecorder::record(const events::Reachability& reachability) {
                too_few ? "only " + counts + ": this host, or many others, may be cut off"
                        : counts + " again");
     history::Change change;
-    change.kind = too_few ? history::Kind::MembersMissing : history::Kind::MembersBack;
+    change.kind = *events::kind_of(reachability);
     change.number = reachability.alive;
     change.number_before = reachability.known;
     append(std::move(change));
-    bus_.publish([&](events::Subscriber& subscriber) { subscriber.on_reachability(reachability); });
+    bus_.publish_event(reachability);
 }
 
 }  // namespace muster

@@ -1,6 +1,6 @@
-// Which events a stream carries: Serf's comma-separated filters (docs/protocol/rpc.md section 4.6),
-// and for our own clients the suspicions, the leaders and the missing that Serf does not tell.
-// Pure.
+// EventFilter selects the events of one stream. It parses Serf's comma-separated filters
+// (docs/protocol/rpc.md section 4.6). Clients that use an extended encoding may also select the
+// kinds that muster adds; see history::Streams. Pure.
 #pragma once
 
 #include <cstdint>
@@ -8,52 +8,34 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/events/reachability.h"
-#include "agent/node/effects.h"
+#include "agent/events/event.h"
 
 namespace muster::api {
 
 class EventFilter {
 public:
-    // What a client may have us remember for one stream.
+    // Limits the memory that a client can occupy with one stream.
     static constexpr std::size_t max_size = 4096;
 
-    // None if a filter is not one, or if all together have more than max_size bytes. "" is "*";
-    // "user:" is "user", as in Serf.
+    // Returns nullopt if a filter is unknown or `type` is longer than max_size bytes. As in Serf,
+    // "" means "*" and "user:" means "user".
     static std::optional<EventFilter> parse(std::string_view type, bool extended);
 
-    bool matches(election::Event::Kind kind) const {
-        return (leadership_ & (1U << static_cast<unsigned>(kind))) != 0;
-    }
-    bool matches(MemberEvent::Kind kind) const { return (kinds_ & bit(kind)) != 0; }
-    bool matches_user_event(BytesView name) const { return user_events_.match(name); }
-    // Only if it was asked for by its name: it costs the agent the points of its rings.
-    bool matches_ring_change() const { return ring_changes_; }
-    bool matches(const events::Reachability& turnout) const {
-        return turnout.fewer_than_half() ? members_missing_ : members_back_;
-    }
-    bool matches_query(BytesView name) const { return queries_.match(name); }
+    bool matches(const events::Event& event) const;
+    // REQUIRES: `kind` is not UserEvent, because user events are selected by name.
+    bool contains(history::Kind kind) const { return (kinds_ & history::bit_of(kind)) != 0; }
 
 private:
     struct Names {
         bool all = false;
-        std::vector<Bytes> some;
+        std::vector<Bytes> listed;
 
-        void add(std::string_view name);
-        bool match(BytesView name) const;
+        void add(std::string_view name);  // an empty name adds all names
+        bool contains(BytesView name) const;
     };
-    static std::uint8_t bit(MemberEvent::Kind kind) {
-        return static_cast<std::uint8_t>(1U << static_cast<unsigned>(kind));
-    }
-    bool add(std::string_view filter, bool extended);
-    bool add_leadership(std::string_view filter, bool extended);
-    bool add_turnout(std::string_view filter);
+    bool add(std::string_view filter, bool extended);  // returns false for an unknown filter
 
-    std::uint8_t kinds_ = 0;
-    bool ring_changes_ = false;
-    bool members_missing_ = false;
-    bool members_back_ = false;
-    std::uint8_t leadership_ = 0;
+    history::KindBits kinds_ = 0;
     Names user_events_;
     Names queries_;
 };

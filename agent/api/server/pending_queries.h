@@ -1,10 +1,8 @@
-// The queries that one connection was told of and may answer: Serf's RPC numbers them 1, 2, ... on
-// each connection, since the cluster's own names for them are nothing to a client
-// (docs/protocol/rpc.md section 4.6). Pure.
+// PendingQueries maps IDs to the queries that one connection received and may respond to. Serf's
+// RPC numbers them 1, 2, ... on each connection (docs/protocol/rpc.md section 4.6). Pure.
 //
-// Bounded: a client that hears many queries and answers none keeps the newest max_kept; answered
-// ones make room first. Whether one can still be answered is the node's to say; this only remembers
-// which one was meant.
+// It keeps at most max_kept entries, and evicts answered queries first, then the oldest. It does
+// not track deadlines: the node decides whether a response is still possible.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +17,12 @@ class PendingQueries {
 public:
     static constexpr std::size_t max_kept = 1024;
 
-    // The number of this query on this connection. Every record has one of its own, even of the
-    // same query.
+    // Returns a new ID, even if the same query was added before for another stream.
     std::uint64_t add(cluster::QueryHandle handle);
-    // None: there never was such a number, or it was forgotten.
+    // Returns nullopt if the ID was never assigned or has been removed.
     std::optional<cluster::QueryHandle> find(std::uint64_t id) const;
     void note_answered(std::uint64_t id);
-    // It can no longer be answered.
+    // Removes a query that can no longer be answered.
     void forget(std::uint64_t id) { handles_.erase(id); }
 
 private:

@@ -3,51 +3,45 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/messages/messages.h"
-#include "agent/api/server/ring_replies.h"
+#include "agent/api/protocol/errors.h"
 
 namespace muster::api {
 
 namespace {
 
 void send_record(std::uint64_t seq, const SharedBytes& body, format::Encoding encoding,
-                 Link& link) {
+                 ReplySink& sink) {
     std::string header;
     format::make_encoder(encoding, header)->header({.seq = seq}, /*body_follows=*/true);
-    link.send(header, body);
+    sink.send(header, body);
 }
 
-// A query as one stream is told of it.
-class QueryRecord final : public SharedRecord {
-public:
-    QueryRecord(const QueryNews& news, std::uint64_t id) : news_(news), id_(id) {}
+// Sends the count of dropped records, if there is one, and resets it.
+void report_loss(std::uint64_t seq, std::uint64_t& lost, format::Encoding encoding,
+                 ReplySink& sink) {
+    const std::uint64_t count = std::exchange(lost, 0);
+    if (count != 0 && encoding != format::Encoding::Serf)
+        send_record(seq, lost_record(encoding, count), encoding, sink);
+}
 
-private:
-    void write(format::Encoder& encoder) const override {
-        write_query(encoder, news_.query, id_, news_.deadline_ns, news_.wall_ns);
+// Returns true if the caller may send a record. Otherwise counts the record in `lost`.
+bool admit_record(std::uint64_t seq, std::uint64_t& lost, format::Encoding encoding,
+                  ReplySink& sink) {
+    if (sink.congested()) {
+        ++lost;
+        return false;
     }
-
-    QueryNews news_;
-    std::uint64_t id_;
-};
+    report_loss(seq, lost, encoding, sink);
+    return true;
+}
 
 }  // namespace
-
-const SharedBytes& SharedRecord::in(format::Encoding encoding) {
-    SharedBytes& body = bodies_[static_cast<std::size_t>(encoding)];
-    if (!body) {
-        auto bytes = std::make_shared<std::string>();
-        write(*format::make_encoder(encoding, *bytes));
-        body = std::move(bytes);
-    }
-    return body;
-}
 
 std::optional<LogLevel> parse_log_level(std::string_view name) {
     const auto equal = [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; };
     for (const LogLevel level :
          {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err}) {
-        const std::string_view known = to_string(level);
+        const std::string_view known = log_level_name(level);
         if (std::equal(name.begin(), name.end(), known.begin(), known.end(), equal))
             return level;
     }
@@ -76,108 +70,45 @@ void Subscriptions::stop(std::uint64_t seq) {
         monitor_.reset();
 }
 
-std::uint64_t Subscriptions::deliver(EventRecord& record, format::Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(EventRecord& record, format::Encoding encoding,
+                                     ReplySink& sink) {
+    const auto* query = std::get_if<cluster::IncomingQuery>(&record.event());
     std::uint64_t dropped = 0;
     for (auto& [seq, stream] : streams_) {
-        if (stream.filter.matches(record.kind()))
-            dropped += deliver_to(seq, stream, record, encoding, link);
-    }
-    return dropped;
-}
-
-std::uint64_t Subscriptions::deliver(UserEventRecord& record, format::Encoding encoding,
-                                     Link& link) {
-    std::uint64_t dropped = 0;
-    for (auto& [seq, stream] : streams_) {
-        if (stream.filter.matches_user_event(record.name()))
-            dropped += deliver_to(seq, stream, record, encoding, link);
-    }
-    return dropped;
-}
-
-std::uint64_t Subscriptions::deliver(const QueryNews& news, format::Encoding encoding, Link& link) {
-    std::uint64_t dropped = 0;
-    for (auto& [seq, stream] : streams_) {
-        if (!stream.filter.matches_query(news.query.name))
+        if (!stream.filter.matches(record.event()))
             continue;
-        // One that is lost needs no number: nobody can answer it.
-        QueryRecord record(news, link.congested() ? 0 : pending_.add(news.query.handle));
-        dropped += deliver_to(seq, stream, record, encoding, link);
+        if (!admit_record(seq, stream.lost, encoding, sink)) {
+            ++dropped;
+            continue;
+        }
+        // A dropped query gets no ID, because the client cannot respond to it.
+        const std::uint64_t query_id = query != nullptr ? pending_.add(query->handle) : 0;
+        send_record(seq, record.body(encoding, query_id), encoding, sink);
     }
     return dropped;
 }
 
-std::uint64_t Subscriptions::deliver(LeadershipRecord& record, format::Encoding encoding,
-                                     Link& link) {
-    std::uint64_t dropped = 0;
-    for (auto& [seq, stream] : streams_) {
-        if (stream.filter.matches(record.kind()))
-            dropped += deliver_to(seq, stream, record, encoding, link);
-    }
-    return dropped;
-}
-
-std::uint64_t Subscriptions::deliver(TurnoutRecord& record, format::Encoding encoding, Link& link) {
-    std::uint64_t dropped = 0;
-    for (auto& [seq, stream] : streams_) {
-        if (stream.filter.matches(record.turnout()))
-            dropped += deliver_to(seq, stream, record, encoding, link);
-    }
-    return dropped;
-}
-
-std::uint64_t Subscriptions::deliver(MonitorRecord& record, format::Encoding encoding, Link& link) {
+std::uint64_t Subscriptions::deliver(MonitorRecord& record, format::Encoding encoding,
+                                     ReplySink& sink) {
     if (!monitor_ || record.level() < monitor_->second.level)
         return 0;
-    return deliver_to(monitor_->first, monitor_->second, record, encoding, link);
-}
-
-void RingChangeRecord::write(format::Encoder& encoder) const {
-    write_ring_change(encoder, *change_, wall_ns_);
-}
-
-std::uint64_t Subscriptions::deliver(RingChangeRecord& record, format::Encoding encoding,
-                                     Link& link) {
-    std::uint64_t dropped = 0;
-    for (auto& [seq, stream] : streams_) {
-        if (stream.filter.matches_ring_change())
-            dropped += deliver_to(seq, stream, record, encoding, link);
-    }
-    return dropped;
+    if (!admit_record(monitor_->first, monitor_->second.lost, encoding, sink))
+        return 1;
+    send_record(monitor_->first, record.body(encoding), encoding, sink);
+    return 0;
 }
 
 bool Subscriptions::wants_ring_changes() const {
     return std::any_of(streams_.begin(), streams_.end(), [](const auto& stream) {
-        return stream.second.filter.matches_ring_change();
+        return stream.second.filter.contains(history::Kind::Ring);
     });
 }
 
-std::uint64_t Subscriptions::deliver_to(std::uint64_t seq, Subscription& to, SharedRecord& record,
-                                        format::Encoding encoding, Link& link) {
-    if (link.congested()) {
-        ++to.lost;
-        return 1;
-    }
-    report_loss(seq, to, encoding, link);
-    send_record(seq, record.in(encoding), encoding, link);
-    return 0;
-}
-
-void Subscriptions::report_losses(format::Encoding encoding, Link& link) {
+void Subscriptions::report_losses(format::Encoding encoding, ReplySink& sink) {
     for (auto& [seq, stream] : streams_)
-        report_loss(seq, stream, encoding, link);
+        report_loss(seq, stream.lost, encoding, sink);
     if (monitor_)
-        report_loss(monitor_->first, monitor_->second, encoding, link);
-}
-
-void Subscriptions::report_loss(std::uint64_t seq, Subscription& to, format::Encoding encoding,
-                                Link& link) {
-    const std::uint64_t lost = std::exchange(to.lost, 0);
-    if (lost == 0 || encoding == format::Encoding::Serf)
-        return;
-    auto body = std::make_shared<std::string>();
-    write_lost(*format::make_encoder(encoding, *body), lost);
-    send_record(seq, body, encoding, link);
+        report_loss(monitor_->first, monitor_->second.lost, encoding, sink);
 }
 
 }  // namespace muster::api

@@ -8,7 +8,7 @@ using Kind = MemberEvent::Kind;
 
 namespace {
 
-// The kinds that pass, by their initials; "?" if the filter is none.
+// Returns the initials of the member events that match, or "?" if the filter is invalid.
 std::string passing(std::string_view type, bool extended) {
     const auto filter = EventFilter::parse(type, extended);
     if (!filter)
@@ -18,7 +18,9 @@ std::string passing(std::string_view type, bool extended) {
          {std::pair(Kind::Join, 'J'), std::pair(Kind::Leave, 'L'), std::pair(Kind::Failed, 'F'),
           std::pair(Kind::Update, 'U'), std::pair(Kind::Reap, 'R'), std::pair(Kind::Suspect, 'S'),
           std::pair(Kind::Cleared, 'C')}) {
-        if (filter->matches(kind))
+        MemberEvent event{};
+        event.kind = kind;
+        if (filter->matches(event))
             passed += initial;
     }
     return passed;
@@ -26,8 +28,8 @@ std::string passing(std::string_view type, bool extended) {
 
 }  // namespace
 
-TEST_CASE("event filters are Serf's, and ours for those who know them") {
-    const auto [type, serf, ours] = GENERATE(table<const char*, const char*, const char*>({
+TEST_CASE("EventFilter: only extended clients may select muster's member events") {
+    const auto [type, serf, extended] = GENERATE(table<const char*, const char*, const char*>({
         {"", "JLFUR", "JLFURSC"},
         {"*", "JLFUR", "JLFURSC"},
         {"member-join", "J", "J"},
@@ -50,10 +52,10 @@ TEST_CASE("event filters are Serf's, and ours for those who know them") {
     }));
     CAPTURE(type);
     CHECK(passing(type, /*extended=*/false) == serf);
-    CHECK(passing(type, /*extended=*/true) == ours);
+    CHECK(passing(type, /*extended=*/true) == extended);
 }
 
-TEST_CASE("user events and queries pass by name, or all of them") {
+TEST_CASE("EventFilter: user events and queries match by name or all at once") {
     const auto [type, user_events, queries] = GENERATE(table<const char*, bool, bool>({
         {"*", true, true},
         {"user", true, false},
@@ -68,17 +70,20 @@ TEST_CASE("user events and queries pass by name, or all of them") {
     CAPTURE(type);
     const auto filter = EventFilter::parse(type, /*extended=*/false);
     REQUIRE(filter);
-    CHECK(filter->matches_user_event("deploy") == user_events);
-    CHECK(filter->matches_query("deploy") == queries);
+    cluster::IncomingEvent event{};
+    cluster::IncomingQuery query{};
+    event.name = query.name = "deploy";
+    CHECK(filter->matches(event) == user_events);
+    CHECK(filter->matches(query) == queries);
 }
 
-TEST_CASE("what a client may have remembered for a stream is bounded") {
-    const std::string most = "user:" + std::string(EventFilter::max_size - 5, 'x');
-    CHECK(EventFilter::parse(most, /*extended=*/true));
-    CHECK_FALSE(EventFilter::parse(most + "x", /*extended=*/true));
+TEST_CASE("EventFilter: the size of a filter is limited") {
+    const std::string longest = "user:" + std::string(EventFilter::max_size - 5, 'x');
+    CHECK(EventFilter::parse(longest, /*extended=*/true));
+    CHECK_FALSE(EventFilter::parse(longest + "x", /*extended=*/true));
 }
 
-TEST_CASE("the missing pass for those who know them") {
+TEST_CASE("EventFilter: only extended clients may select reachability events") {
     const auto [type, serf, missing, back] = GENERATE(table<const char*, bool, bool, bool>({
         {"*", true, true, true},
         {"", true, true, true},
@@ -93,10 +98,18 @@ TEST_CASE("the missing pass for those who know them") {
     REQUIRE(filter);
     CHECK(filter->matches(events::Reachability{1, 3}) == missing);
     CHECK(filter->matches(events::Reachability{2, 3}) == back);
-    const auto of_serf = EventFilter::parse(type, /*extended=*/false);
-    REQUIRE(of_serf.has_value() == serf);
-    if (of_serf) {
-        CHECK_FALSE(of_serf->matches(events::Reachability{1, 3}));
-        CHECK_FALSE(of_serf->matches(events::Reachability{2, 3}));
+    const auto serf_filter = EventFilter::parse(type, /*extended=*/false);
+    REQUIRE(serf_filter.has_value() == serf);
+    if (serf_filter) {
+        CHECK_FALSE(serf_filter->matches(events::Reachability{1, 3}));
+        CHECK_FALSE(serf_filter->matches(events::Reachability{2, 3}));
     }
+}
+
+TEST_CASE("EventFilter: ring changes must be named, and journal-only kinds are rejected") {
+    CHECK(EventFilter::parse("ring-changed", /*extended=*/true)->matches(events::RingChange{}));
+    CHECK_FALSE(EventFilter::parse("*", /*extended=*/true)->matches(events::RingChange{}));
+    CHECK_FALSE(EventFilter::parse("ring-changed", /*extended=*/false));
+    for (const char* type : {"start", "conflict", "gap"})
+        CHECK_FALSE(EventFilter::parse(type, /*extended=*/true));
 }

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/events/event.h"
+
 using namespace muster;
 using namespace std::chrono_literals;
 
@@ -69,6 +71,7 @@ TEST_CASE("an agent that was just started cries only when it has had its time") 
 }
 
 TEST_CASE("the two crossings have their names") {
-    CHECK(std::string(events::event_name(events::Reachability{3, 10})) == "members-missing");
-    CHECK(std::string(events::event_name(events::Reachability{5, 10})) == "members-back");
+    CHECK(std::string(to_string(*events::kind_of(events::Reachability{3, 10}))) ==
+          "members-missing");
+    CHECK(std::string(to_string(*events::kind_of(events::Reachability{5, 10}))) == "members-back");
 }

@@ -17,11 +17,6 @@ struct Recorder final : events::Subscriber {
         if (reaction)
             reaction();
     }
-    void on_member_event(const MemberEvent& /*event*/) override {}
-    void on_user_event(const cluster::IncomingEvent& /*event*/) override {}
-    void on_query(const cluster::IncomingQuery& /*query*/) override {}
-    void on_leadership(const election::Event& /*event*/) override {}
-    void on_log(LogLevel /*level*/, std::int64_t /*wall_ns*/, std::string_view /*text*/) override {}
 
     Indexes seen;
     std::function<void()> reaction;
