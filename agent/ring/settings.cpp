@@ -89,11 +89,13 @@ public:
             error = parse(*value);
             if (error) {
                 error = std::string(key) + ": " + *error;
+                failed_key = key;
             }
         }
     }
 
     ParseError error;
+    std::string_view failed_key;
 };
 
 }  // namespace
@@ -105,7 +107,7 @@ bool RingSettings::matches_filter(const cluster::Tags& member) const {
     });
 }
 
-Result<RingSettings> settings_of(const RawRingSettings& text) {
+Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* invalid_key) {
     if (!text.name) {
         return Error{"a [[ring]] needs a name"};
     }
@@ -128,39 +130,18 @@ Result<RingSettings> settings_of(const RawRingSettings& text) {
           [&](Duration value) { return parse_settle(value, settings.settle); });
     if (!parse.error && settings.tags.weight == settings.tags.zone) {
         parse.error = "weight_tag: '" + settings.tags.weight + "' is its zone_tag as well";
+        parse.failed_key = "weight_tag";
     }
     if (parse.error) {
+        if (invalid_key != nullptr) {
+            *invalid_key = parse.failed_key;
+        }
         return Error{"ring '" + *text.name + "': " + *parse.error};
     }
     if (settings.placement.algorithm == Algorithm::Rendezvous) {
         settings.placement.vnodes = 0;
     }
     return settings;
-}
-
-Result<std::vector<RingSettings>> rings_of(const std::vector<RawRingSettings>& texts) {
-    std::vector<RingSettings> rings;
-    for (const RawRingSettings& text : texts) {
-        Result<RingSettings> ring = settings_of(text);
-        if (!ring) {
-            return ring.error();
-        }
-        const bool duplicate = std::any_of(rings.begin(), rings.end(), [&ring](const auto& other) {
-            return other.name == ring->name;
-        });
-        if (duplicate) {
-            return Error{"ring '" + ring->name + "': there are two of this name"};
-        }
-        rings.push_back(*std::move(ring));
-    }
-    if (rings.size() > max_rings) {
-        return Error{std::to_string(rings.size()) + " rings are configured, more than " +
-                     std::to_string(max_rings)};
-    }
-    if (rings.empty()) {
-        rings.emplace_back();
-    }
-    return rings;
 }
 
 }  // namespace muster::ring

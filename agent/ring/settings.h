@@ -40,10 +40,9 @@ struct RawRingSettings {
     std::optional<Duration> settle;
 };
 
-// Validates one ring. An error names the ring, the key and the allowed values.
-Result<RingSettings> settings_of(const RawRingSettings& text);
-// Validates all rings of a configuration, and rejects duplicate names and more than max_rings.
-// Returns the default ring if `texts` is empty.
-Result<std::vector<RingSettings>> rings_of(const std::vector<RawRingSettings>& texts);
+// Validates one ring. An error names the ring, the key and the allowed values. If a value is
+// invalid and `invalid_key` is not null, the value's key is stored there.
+Result<RingSettings> settings_of(const RawRingSettings& text,
+                                 std::string_view* invalid_key = nullptr);
 
 }  // namespace muster::ring

@@ -50,12 +50,11 @@ std::optional<std::string> store_ring_value(const ConfigValue& setting,
     return std::nullopt;
 }
 
-// Returns the origin of the key that `error` names, or that of the table if it names none.
-const Origin& origin_of_error(const std::string& error, const ConfigTable& table) {
+// Returns the origin of `key`, or that of the table if it does not set the key.
+const Origin& origin_of_key(std::string_view key, const ConfigTable& table) {
     const auto found =
-        std::find_if(table.values.begin(), table.values.end(), [&](const ConfigValue& setting) {
-            return error.find("': " + std::string(setting.option->key) + ": ") != std::string::npos;
-        });
+        std::find_if(table.values.begin(), table.values.end(),
+                     [&](const ConfigValue& setting) { return setting.option->key == key; });
     return found == table.values.end() ? table.origin : found->origin;
 }
 
@@ -89,9 +88,10 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         }
         if (errors.size() > before)
             continue;
-        const Result<ring::RingSettings> ring = ring::settings_of(text);
+        std::string_view invalid_key;
+        const Result<ring::RingSettings> ring = ring::settings_of(text, &invalid_key);
         if (!ring) {
-            errors.push_back(location_prefix(origin_of_error(ring.error().text, table)) +
+            errors.push_back(location_prefix(origin_of_key(invalid_key, table)) +
                              ring.error().text);
             continue;
         }

@@ -18,10 +18,7 @@ RawRingSettings named(const std::string& name) {
 }  // namespace
 
 TEST_CASE("without configuration there is one ring of all members") {
-    const auto rings = rings_of({});
-    REQUIRE(rings);
-    REQUIRE(rings->size() == 1);
-    const RingSettings& ring = rings->front();
+    const RingSettings ring;
     CHECK(ring.name == "default");
     CHECK(ring.placement == Placement{Algorithm::Vnodes, 448});
     CHECK(ring.replicas == 1);
@@ -102,20 +99,11 @@ TEST_CASE("what is wrong with a ring is said with its key and what is possible")
     }));
     RawRingSettings text = named("r");
     change(text);
-    const auto ring = settings_of(text);
+    std::string_view invalid_key;
+    const auto ring = settings_of(text, &invalid_key);
     REQUIRE_FALSE(ring);
     CHECK(ring.error().text == expected);
-    CHECK(rings_of({named("good"), text}).error().text == expected);
-}
-
-TEST_CASE("rings have different names, and are not too many") {
-    CHECK(rings_of({named("a"), named("b"), named("a")}).error().text ==
-          "ring 'a': there are two of this name");
-    std::vector<RawRingSettings> many(17);
-    for (std::size_t i = 0; i < many.size(); ++i) {
-        many[i].name = "r" + std::to_string(i);
+    if (text.name) {
+        CHECK_THAT(ring.error().text, Catch::Contains("': " + std::string(invalid_key) + ": "));
     }
-    CHECK(rings_of(many).error().text == "17 rings are configured, more than 16");
-    many.pop_back();
-    CHECK(rings_of(many)->size() == 16);
 }
