@@ -61,24 +61,6 @@ std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
     return unresolved;
 }
 
-std::vector<diagnostics::Facts::Sender> recent_senders(const diagnostics::DecryptFailures& failures,
-                                                       TimePoint now,
-                                                       const std::vector<MemberView>& members) {
-    std::vector<diagnostics::Facts::Sender> senders;
-    for (const diagnostics::DecryptFailures::Sender& sender : failures.senders()) {
-        if (now - sender.last > diagnostics::decrypt_failure_ttl)
-            continue;
-        const auto member = std::find_if(
-            members.begin(), members.end(),
-            [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
-        std::string label = sender.from.plain().ip_text();
-        if (member != members.end())
-            label += " (" + events::quote_name(member->name) + ")";
-        senders.push_back({std::move(label), sender.packets});
-    }
-    return senders;
-}
-
 }  // namespace
 
 AgentStatus StatusController::summary() const {
@@ -164,12 +146,11 @@ std::optional<std::string> StatusController::partition_warning() const {
            " known members reachable since " + time_of_day(*since);
 }
 
-// ---- Warnings for `muster info` ----
+// ---- Facts for `muster info` and `muster doctor` ----
 
 std::vector<std::string> StatusController::key_warnings() const {
     const swim::Seal& seal = agent_.seal;
-    std::vector<std::string> all = diagnostics::decrypt_warnings(
-        agent_.transport.decrypt_failures(), now(), agent_.driver.members());
+    std::vector<std::string> all;
     if (!seal.has_keys()) {
         all.emplace_back(
             "gossip is not encrypted: whoever is on this network can read it, and join (see "
@@ -188,62 +169,36 @@ std::vector<std::string> StatusController::key_warnings() const {
     return all;
 }
 
-std::vector<std::string> StatusController::warnings() const {
-    std::vector<std::string> all;
-    if (const std::string& warning = agent_.discovery.address().choice().warning; !warning.empty())
-        all.push_back(warning);
-    for (std::string& warning : key_warnings())
-        all.push_back(std::move(warning));
-    if (const auto health = agent_.driver.node().health(); health > 0) {
-        all.push_back("this agent's health score is " + std::to_string(health) +
-                      " (0 is healthy): it hears less from the others than it should, or is short "
-                      "of CPU");
-    }
-    if (const std::optional<std::string> warning = partition_warning())
-        all.push_back(*warning);
-    if (const std::string& error = agent_.snapshotter.last_error(); !error.empty()) {
-        all.push_back(
-            error +
-            ": what this agent learns now would not survive its restart; it is tried again");
-    }
-    if (const std::string& error = agent_.leader.store_error(); !error.empty())
-        all.push_back(error + ": this agent does not vote until it is restarted");
-    if (const std::string& error = agent_.journal.last_error(); !error.empty()) {
-        all.push_back(error +
-                      ": the history is kept in memory until it can be written; it is tried again");
-    }
-    if (const std::uint64_t lost = agent_.journal.lost(); lost > 0) {
-        all.push_back(std::to_string(lost) +
-                      " changes are missing in the history, because it was written too slowly");
-    }
-    for (const hooks::HookStatus& hook : agent_.hooks.status()) {
-        if (hook.breaker != hooks::CircuitBreaker::State::Closed)
-            all.push_back("hook " + hook.name + " keeps failing (" + hook.last_why +
-                          "): it is stopped, and what waits for it is kept (see `muster hooks "
-                          "status`)");
-        if (hook.dead > 0)
-            all.push_back(std::to_string(hook.dead) + " events of hook " + hook.name +
-                          " are set aside (see `muster hooks list --dead`)");
-    }
-    if (const std::uint64_t dropped = agent_.log.dropped(); dropped > 0) {
-        all.push_back(std::to_string(dropped) +
-                      " log lines were dropped, because whoever reads stderr was too slow");
-    }
-    return all;
+// Returns the facts that both `muster info` and `muster doctor` report.
+diagnostics::Facts StatusController::shared_facts() const {
+    diagnostics::Facts facts;
+    facts.advertise_warning = agent_.discovery.address().choice().warning;
+    if (const auto& failures = agent_.transport.decrypt_failures(); !failures.empty())
+        facts.decrypt_failures =
+            diagnostics::recent_senders(failures, now(), agent_.driver.members());
+    facts.health = agent_.driver.node().health();
+    facts.missing_since = partition_warning();
+    facts.store_error = agent_.snapshotter.last_error();
+    facts.vote_error = agent_.leader.store_error();
+    facts.journal_error = agent_.journal.last_error();
+    facts.hooks = agent_.hooks.status();
+    return facts;
 }
 
-// ---- Facts for `muster doctor` ----
+std::vector<std::string> StatusController::warnings() const {
+    diagnostics::Facts facts = shared_facts();
+    facts.key_warnings = key_warnings();
+    facts.journal_lost = agent_.journal.lost();
+    facts.log_dropped = agent_.log.dropped();
+    return diagnostics::warnings(facts);
+}
 
 std::vector<api::Finding> StatusController::findings() const {
-    diagnostics::Facts facts;
+    diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
     add_election_facts(facts);
-    facts.hooks = agent_.hooks.status();
-    facts.health = agent_.driver.node().health();
     facts.recent = agent_.health.recent_counters();
     facts.worst_lag = agent_.loop.lag().worst(now());
-    facts.store_error = agent_.snapshotter.last_error();
-    facts.journal_error = agent_.journal.last_error();
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now()))
         facts.clock_step = step->by;
@@ -262,19 +217,15 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
         facts.own_seed = seed->to_string();
     facts.bind = address.bind();
     facts.advertise = node.advertise();
-    facts.advertise_warning = address.choice().warning;
     facts.members_at_own_address = members_at_address(members, node.advertise());
     facts.other_family_members = members_of_other_family(members, facts.bind);
-    facts.missing_since = partition_warning();
     facts.paths = node.probe_paths(now());
-    facts.decrypt_failures = recent_senders(agent_.transport.decrypt_failures(), now(), members);
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
 }
 
 void StatusController::add_election_facts(diagnostics::Facts& facts) const {
     const diagnostics::HealthWindow& window = agent_.health.window();
     const election::LeaderStatus status = agent_.driver.leader();
-    facts.vote_error = agent_.leader.store_error();
     if (const auto since = window.leaderless_since(now()); since && !can_elect(status)) {
         diagnostics::Facts::NoLeader outage;
         outage.since = time_of_day(*since);

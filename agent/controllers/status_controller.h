@@ -44,7 +44,7 @@ public:
 
     void set_start_time(TimePoint started) { started_ = started; }
     AgentStatus summary() const;
-    // Returns the warnings that concern encryption. They are also logged at startup.
+    // Returns the warnings that concern the encryption settings. They are also logged at startup.
     std::vector<std::string> key_warnings() const;
 
     TimePoint now() const override { return agent_.loop.now(); }
@@ -61,6 +61,7 @@ private:
     // Returns a text such as "3 of 10 known members reachable since 03:12", or nullopt if at least
     // half are reachable.
     std::optional<std::string> partition_warning() const;
+    diagnostics::Facts shared_facts() const;
     void add_network_facts(diagnostics::Facts& facts) const;
     void add_election_facts(diagnostics::Facts& facts) const;
 

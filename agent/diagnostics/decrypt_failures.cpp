@@ -28,33 +28,18 @@ void DecryptFailures::record_success(const Endpoint& from) {
     std::erase_if(senders_, [&](const Sender& sender) { return sender.from == from; });
 }
 
-std::optional<Endpoint> only_member_at(const Endpoint& host, std::span<const MemberView> members) {
-    std::optional<Endpoint> found;
-    for (const MemberView& member : members) {
-        if (!member.endpoint.same_host(host))
-            continue;
-        if (found)
-            return std::nullopt;
-        found = member.endpoint.plain();
-    }
-    return found;
-}
-
-std::vector<std::string> decrypt_warnings(const DecryptFailures& failures, TimePoint now,
-                                          std::span<const MemberView> members) {
-    std::vector<std::string> all;
+std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePoint now,
+                                         std::span<const MemberView> members) {
+    std::vector<RecentSender> all;
     for (const DecryptFailures::Sender& sender : failures.senders()) {
         if (now - sender.last > decrypt_failure_ttl)
             continue;
         const auto member = std::find_if(
             members.begin(), members.end(),
             [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
-        if (member == members.end())
-            continue;
-        all.push_back(std::to_string(sender.packets) +
-                      (sender.packets == 1 ? " packet from " : " packets from ") +
-                      sender.from.ip_text() + " (" + events::quote_name(member->name) +
-                      ") could not be decrypted: is its key current?");
+        const bool is_member = member != members.end();
+        const std::string name = is_member ? " (" + events::quote_name(member->name) + ")" : "";
+        all.push_back({sender.from.ip_text() + name, sender.packets, is_member});
     }
     return all;
 }

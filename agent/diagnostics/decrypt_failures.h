@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -40,13 +39,13 @@ private:
     std::vector<Sender> senders_;
 };
 
-// Returns the endpoint of the only member on `host`, or nullopt if there are none or several. Used
-// to identify the sender of a stream, whose source port is arbitrary.
-std::optional<Endpoint> only_member_at(const Endpoint& host, std::span<const MemberView> members);
-
-// Returns a warning for each recent sender that has a member's address, such as "5 packets from
-// 10.0.0.7 (n3) could not be decrypted: is its key current?".
-std::vector<std::string> decrypt_warnings(const DecryptFailures& failures, TimePoint now,
-                                          std::span<const MemberView> members);
+struct RecentSender {
+    std::string description;  // such as "10.0.0.7 (n3)"
+    std::uint64_t packets = 0;
+    bool is_member = false;
+};
+// Returns the senders that have not expired, each with the name of the member at its address.
+std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePoint now,
+                                         std::span<const MemberView> members);
 
 }  // namespace muster::diagnostics

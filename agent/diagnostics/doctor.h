@@ -1,5 +1,5 @@
 // The rules of `muster doctor`. Each rule detects one kind of problem from a set of facts, and
-// returns findings with evidence and advice. Pure.
+// returns findings with evidence and advice. Some rules also add a warning for `muster info`. Pure.
 //
 // Findings concern this agent. agent/history/explain.h covers the problems of a single other
 // member. A finding disappears a few minutes after its cause does.
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent/api/messages/finding.h"
+#include "agent/diagnostics/decrypt_failures.h"
 #include "agent/diagnostics/health_window.h"
 #include "agent/hooks/scheduler.h"
 #include "agent/node/node.h"
@@ -39,12 +40,11 @@ struct Facts {
     ProbePaths paths;
     HealthCounters recent;
     Duration worst_lag{};  // the recent maximum of the event loop's lag
-    // A sender of packets that failed to decrypt, such as "10.0.0.7 (n3)".
-    struct Sender {
-        std::string description;
-        std::uint64_t packets = 0;
-    };
-    std::vector<Sender> decrypt_failures;
+    std::vector<RecentSender> decrypt_failures;
+    std::vector<std::string> key_warnings;  // about the encryption settings
+    // Totals since the start. `recent` has the same counts for the last minutes.
+    std::uint64_t journal_lost = 0;
+    std::uint64_t log_dropped = 0;
     Endpoint advertise;
     std::string advertise_warning;  // empty if there is none
     std::string store_error;        // each of these three is empty if writes succeed
@@ -80,5 +80,7 @@ struct Facts {
 
 // Applies all rules. Findings that can explain other findings come first.
 std::vector<api::Finding> diagnose(const Facts& facts);
+// Applies the same rules, and returns the one-line warnings that `muster info` shows.
+std::vector<std::string> warnings(const Facts& facts);
 
 }  // namespace muster::diagnostics

@@ -830,6 +830,20 @@ std::optional<MemberView> Node::member(BytesView name) const {
                             impl_->config.swim.name);
 }
 
+std::optional<Endpoint> Node::only_member_at(const Endpoint& host) const {
+    std::optional<Endpoint> found;
+    for (const auto& [name, member] : impl_->cluster.members().table()) {
+        if (!member.endpoint.same_host(host)) {
+            continue;
+        }
+        if (found) {
+            return std::nullopt;
+        }
+        found = member.endpoint.plain();
+    }
+    return found;
+}
+
 const Bytes& Node::name() const {
     return impl_->config.swim.name;
 }

@@ -226,6 +226,8 @@ public:
     // Appends member_count() entries to `out`, in no particular order.
     void members(std::vector<MemberView>& out) const;
     std::optional<MemberView> member(BytesView name) const;
+    // Returns the endpoint of the only member on `host`, or nullopt if there are none or several.
+    std::optional<Endpoint> only_member_at(const Endpoint& host) const;
     const Bytes& name() const;
     const cluster::Tags& tags() const;  // this node's tags, without the muster tag
     // Returns the rings that this node uses. REQUIRES: started.

@@ -107,7 +107,7 @@ void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const En
                                       const swim::StreamError& error) {
     if (id.inbound && error.reason == swim::RejectReason::Decrypt) {
         // A stream's source port is ephemeral, so the sender is identified by its host.
-        const auto sender = diagnostics::only_member_at(from, driver_.members());
+        const auto sender = driver_.node().only_member_at(from);
         decrypt_failures_.record_failure(now,
                                          sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "agent/diagnostics/doctor.h"
+
 using namespace muster;
 using namespace std::chrono_literals;
 
@@ -23,6 +25,13 @@ MemberView member(BytesView name, const Endpoint& endpoint) {
 
 using Texts = std::vector<std::string>;
 
+Texts info_warnings(const diagnostics::DecryptFailures& table, TimePoint now,
+                    std::span<const MemberView> members) {
+    diagnostics::Facts facts;
+    facts.decrypt_failures = diagnostics::recent_senders(table, now, members);
+    return diagnostics::warnings(facts);
+}
+
 }  // namespace
 
 TEST_CASE("a member whose packets cannot be opened is named, with how many") {
@@ -36,35 +45,22 @@ TEST_CASE("a member whose packets cannot be opened is named, with how many") {
     const std::vector<MemberView> members{member("n3", at("10.0.0.7").mapped()),
                                           member("it is me", at("10.0.0.8")),
                                           member("n5", at("10.0.0.9"))};
-    CHECK(diagnostics::decrypt_warnings(table, start + 1s, members) ==
+    CHECK(info_warnings(table, start + 1s, members) ==
           Texts{"5 packets from 10.0.0.7 (n3) could not be decrypted: is its key current?",
                 "1 packet from 10.0.0.8 ('it is me') could not be decrypted: is its key current?"});
-    CHECK(diagnostics::decrypt_warnings(table, start + 1s, {}).empty());
-}
-
-TEST_CASE("a stream is of the only member at the host that it comes from") {
-    const std::vector<MemberView> members{
-        member("n1", at("10.0.0.1")), member("n3", at("10.0.0.7").mapped()),
-        member("n4", at("10.0.0.9:1")), member("n5", at("10.0.0.9:2"))};
-    CHECK(diagnostics::only_member_at(at("10.0.0.7:50123"), members) == at("10.0.0.7"));
-    CHECK_FALSE(diagnostics::only_member_at(at("10.0.0.8:50123"), members));
-    CHECK_FALSE(diagnostics::only_member_at(at("10.0.0.9:50123"), members));
+    CHECK(info_warnings(table, start + 1s, {}).empty());
 }
 
 TEST_CASE("who can be opened again, or is quiet for long, is forgotten") {
     diagnostics::DecryptFailures table;
     const std::vector<MemberView> members{member("n3", at("10.0.0.7"))};
     table.record_failure(start, at("10.0.0.7"));
-    CHECK(diagnostics::decrypt_warnings(table, start + diagnostics::decrypt_failure_ttl, members)
-              .size() == 1);
-    CHECK(
-        diagnostics::decrypt_warnings(table, start + diagnostics::decrypt_failure_ttl + 1s, members)
-            .empty());
+    CHECK(info_warnings(table, start + diagnostics::decrypt_failure_ttl, members).size() == 1);
+    CHECK(info_warnings(table, start + diagnostics::decrypt_failure_ttl + 1s, members).empty());
 
     // Counted afresh afterwards.
     table.record_failure(start + 1h, at("10.0.0.7"));
-    CHECK(
-        diagnostics::decrypt_warnings(table, start + 1h, members)[0].starts_with("1 packet from"));
+    CHECK(info_warnings(table, start + 1h, members)[0].starts_with("1 packet from"));
 
     table.record_success(at("10.0.0.8"));
     CHECK_FALSE(table.empty());

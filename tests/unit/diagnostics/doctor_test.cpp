@@ -312,3 +312,29 @@ TEST_CASE("what explains more comes first") {
     CHECK_THAT(all[1].finding, Contains("health score"));
     CHECK_THAT(all[2].finding, Contains("fewer than half"));
 }
+
+TEST_CASE("warnings: muster info lists its conditions in a fixed order") {
+    diagnostics::Facts facts = healthy();
+    CHECK(diagnostics::warnings(facts).empty());
+    facts.advertise_warning = "<address>";
+    facts.decrypt_failures = {{"<member>", 2, true}, {"<other>", 1, false}};
+    facts.key_warnings = {"<keys>"};
+    facts.health = 71;
+    facts.missing_since = "<partition>";
+    facts.store_error = "<store>";
+    facts.vote_error = "<vote>";
+    facts.journal_error = "<journal>";
+    facts.journal_lost = 72;
+    hooks::HookStatus& hook = facts.hooks.emplace_back();
+    hook.breaker = hooks::CircuitBreaker::State::Open;
+    hook.last_why = "<breaker>";
+    hook.dead = 73;
+    facts.log_dropped = 74;
+    const std::vector<std::string> expected{"<address>",   "<member>",  "<keys>", "71",
+                                            "<partition>", "<store>",   "<vote>", "<journal>",
+                                            "72",          "<breaker>", "73",     "74"};
+    const std::vector<std::string> all = diagnostics::warnings(facts);
+    REQUIRE(all.size() == expected.size());
+    for (std::size_t i = 0; i < all.size(); ++i)
+        CHECK_THAT(all[i], Contains(expected[i]));
+}

@@ -455,3 +455,19 @@ TEST_CASE("a message of the election of a later version is counted, and changes 
     alone.keep(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x01\x01\x80", 5)));
     CHECK(count() == 1);
 }
+
+TEST_CASE("Node: only_member_at identifies a host that has exactly one member") {
+    Alone alone;
+    const auto at = [](const char* text) { return *Endpoint::parse(text, 7946); };
+    for (const auto& [name, where] :
+         {std::pair("n3", at("10.0.0.7").mapped()), std::pair("n4", at("10.0.0.9:1")),
+          std::pair("n5", at("10.0.0.9:2"))}) {
+        Bytes packet;
+        encode(swim::Alive{1, name, where.ip(), where.port(), no_tags, vsn}, packet);
+        alone.keep(alone.node.receive(alone.now, where, packet));
+    }
+    REQUIRE(alone.node.member_count() == 4);
+    CHECK(alone.node.only_member_at(at("10.0.0.7:50123")) == at("10.0.0.7"));
+    CHECK_FALSE(alone.node.only_member_at(at("10.0.0.8:50123")));
+    CHECK_FALSE(alone.node.only_member_at(at("10.0.0.9:50123")));
+}
