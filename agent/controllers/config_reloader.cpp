@@ -56,6 +56,9 @@ Result<api::Reloaded> ConfigReloader::reload() {
 }
 
 Result<api::Reloaded> ConfigReloader::apply(const ReloadedConfig& config) {
+    // New tags are gossiped at once and cannot be taken back, so check the hooks first.
+    if (const auto filters = hooks_.compile_filters(config.hooks); !filters)
+        return filters.error();
     api::Reloaded reloaded{.changed = hooks_.describe_changes(config.hooks),
                            .needs_restart = config.needs_restart};
     describe_tag_changes(configured_tags_, config.tags, reloaded.changed);

@@ -42,7 +42,11 @@ Result<cluster::LamportTime> MessagingController::query(const cluster::QueryRequ
 
 std::optional<Error> MessagingController::respond(cluster::QueryHandle handle,
                                                   const Bytes& payload) {
-    return driver_.respond(handle, payload);
+    std::optional<Error> error = driver_.respond(handle, payload);
+    // Serf's RPC has this prefix for all queries, not only for key queries.
+    if (error)
+        error->text.insert(0, "failed to respond to key query: ");
+    return error;
 }
 
 void MessagingController::keys(cluster::KeyAction action, const Bytes& key,

@@ -383,21 +383,17 @@ void Queries::send_key_response(TimePoint now, const Querier& querier, KeyAction
 
 std::optional<Error> Queries::respond(TimePoint now, QueryHandle handle, BytesView payload,
                                       const Members& members, Output& out) {
-    // Serf uses this prefix for all queries, not only for key queries.
-    const auto refuse = [](const std::string& why) {
-        return Error{"failed to respond to key query: " + why};
-    };
     IncomingQueryState* query = incoming_.find(handle);
     if (query == nullptr || query->key_action || now >= query->deadline) {
-        return refuse("response is past the deadline");
+        return Error{"response is past the deadline", ErrorCode::PastDeadline};
     }
     if (query->responded) {
-        return refuse("response already sent");
+        return Error{"response already sent"};
     }
     const auto error =
         send(now, query->querier, response_to(query->querier, 0, payload), members, out);
     query->responded = !error;
-    return error ? std::optional(refuse(*error)) : std::nullopt;
+    return error ? std::optional(Error{*error}) : std::nullopt;
 }
 
 QueryResponse Queries::response_to(const Querier& querier, std::uint32_t flags,

@@ -30,12 +30,6 @@ std::string failure_reason(const ProcessPool::Completion& completion, Duration t
     return process::describe_failure(completion.end);
 }
 
-// Serf puts this prefix on every rejected response, even if the query is not a key query.
-std::string strip_serf_prefix(const std::string& error) {
-    constexpr std::string_view prefix = "failed to respond to key query: ";
-    return error.starts_with(prefix) ? error.substr(prefix.size()) : error;
-}
-
 RunResult to_run_result(const ProcessPool::Completion& completion, Duration timeout) {
     RunResult result;
     result.why = failure_reason(completion, timeout);
@@ -70,19 +64,32 @@ std::optional<Error> Dispatcher::open(const std::vector<Spec>& specs) {
     return std::nullopt;
 }
 
-std::optional<Error> Dispatcher::configure(const std::vector<Spec>& specs) {
-    std::map<std::string, Hook> hooks;
-    auto routes = std::make_shared<history::HookRoutes>();
+Result<std::vector<Filter>> Dispatcher::compile_filters(const std::vector<Spec>& specs) const {
+    std::vector<Filter> filters;
     const Bytes self = deps_.caller().name;
     for (const Spec& spec : specs) {
         Result<Filter> filter = Filter::compile(spec, self);
         if (!filter)
             return Error{"hook " + spec.name + ": " + filter.error().text};
-        routes->push_back(
-            {spec.name, spec.queue,
-             [filter = *filter](const history::Change& change) { return filter.matches(change); }});
+        filters.push_back(*std::move(filter));
+    }
+    return filters;
+}
+
+std::optional<Error> Dispatcher::configure(const std::vector<Spec>& specs) {
+    const Result<std::vector<Filter>> filters = compile_filters(specs);
+    if (!filters)
+        return filters.error();
+    std::map<std::string, Hook> hooks;
+    auto routes = std::make_shared<history::HookRoutes>();
+    for (std::size_t i = 0; i < specs.size(); ++i) {
+        const Spec& spec = specs[i];
+        const Filter& filter = (*filters)[i];
+        routes->push_back({spec.name, spec.queue, [filter](const history::Change& change) {
+                               return filter.matches(change);
+                           }});
         const auto known = hooks_.find(spec.name);
-        hooks.emplace(spec.name, Hook{std::make_shared<Spec>(spec), *std::move(filter),
+        hooks.emplace(spec.name, Hook{std::make_shared<Spec>(spec), filter,
                                       known == hooks_.end() ? 0 : known->second.running_queries});
     }
     specs_ = specs;
@@ -350,7 +357,7 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
                     std::string why = failure_reason(completion, timeout);
                     if (why.empty() && !completion.end.output.empty()) {
                         if (const auto send_error = deps_.respond(handle, completion.end.output))
-                            why = strip_serf_prefix(send_error->text);
+                            why = send_error->text;
                     }
                     if (!why.empty()) {
                         std::string text = "hook ";

@@ -50,6 +50,8 @@ public:
     // Replaces the set of hooks. Nothing is run again, and the pending deliveries of removed hooks
     // are discarded. If a regex is invalid, returns an error and changes nothing.
     std::optional<Error> configure(const std::vector<Spec>& specs);
+    // Returns each hook's filter, or the error that configure() would return. Changes nothing.
+    Result<std::vector<Filter>> compile_filters(const std::vector<Spec>& specs) const;
     // Returns a human-readable description of each change that configure() would make.
     std::vector<std::string> describe_changes(const std::vector<Spec>& specs) const;
     // Call on_readable() when this descriptor is readable.

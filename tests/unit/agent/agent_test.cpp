@@ -371,3 +371,34 @@ TEST_CASE("tags that do not fit change nothing, and say by how much") {
     });
     CHECK_FALSE(error.empty());
 }
+
+TEST_CASE("Agent: a reload with an invalid hook does not change the tags") {
+    Fixture f;
+    f.config.node.tags = {{"role", "web"}};
+    f.config.reload = []() -> Result<ReloadedConfig> {
+        ReloadedConfig config;
+        config.tags = {{"role", "db"}};
+        config.hooks.emplace_back().member = "(";
+        return config;
+    };
+    f.start();
+    f.run([&] {
+        f.agent->reload();
+        CHECK(f.agent->backend().members.tags() == cluster::Tags{{"role", "web"}});
+        f.agent->stop(0);
+    });
+    CHECK(f.logged("member: "));
+}
+
+TEST_CASE("Agent: a late query response fails with Serf's text and a code") {
+    Fixture f;
+    f.start();
+    std::optional<Error> error;
+    f.run([&] {
+        error = f.agent->backend().messaging.respond(4711, "x");
+        f.agent->stop(0);
+    });
+    REQUIRE(error);
+    CHECK(error->text == "failed to respond to key query: response is past the deadline");
+    CHECK(error->code == ErrorCode::PastDeadline);
+}

@@ -268,18 +268,22 @@ TEST_CASE("another's query is acked at once, told, and answered once, in time") 
 
     agent.out.clear();
     CHECK(agent.cluster.respond(agent.now, heard.handle, Bytes(1024, 'x'), agent.out)->text ==
-          "failed to respond to key query: response exceeds limit of 1024 bytes");
+          "response exceeds limit of 1024 bytes");
     CHECK(agent.out.directs.empty());
     REQUIRE_FALSE(agent.cluster.respond(agent.now, heard.handle, "0.3", agent.out));
     REQUIRE(agent.out.directs.size() == 1);
     CHECK(agent.out.directs[0].message == encoded(QueryResponse{0, "self", 90, 9, "0.3"}));
     CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->text ==
-          "failed to respond to key query: response already sent");
+          "response already sent");
+    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->code ==
+          ErrorCode::Other);
     agent.now += 5s;
     CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->text ==
-          "failed to respond to key query: response is past the deadline");
+          "response is past the deadline");
+    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->code ==
+          ErrorCode::PastDeadline);
     CHECK(agent.cluster.respond(agent.now, 4711, "0.4", agent.out)->text ==
-          "failed to respond to key query: response is past the deadline");
+          "response is past the deadline");
 }
 
 TEST_CASE("a query's timeout is cut to what can be reckoned with") {
