@@ -257,7 +257,7 @@ std::optional<Error> Agent::Impl::start_http() {
     http::Config settings = *config.http;
     settings.max_connections = reserve_http_clients(settings.max_connections, log);
     settings.warn = [this](const std::string& text) {
-        loop.post([this, text] { notices.warn(text); });
+        loop.post([this, text] { notices.write({Notice::Level::Warning, text}); });
     };
     if (std::error_code ignored; !std::filesystem::is_directory(settings.files, ignored)) {
         log.warn("HTTP has no page: there is no directory " + settings.files + " (see http_files)");

@@ -190,9 +190,9 @@ int print_import(const std::vector<std::string>& names) {
         // The keyring file may be on another host.
         environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };
         environment.list_directory = nullptr;
-        // Drop the file name and line from each error, because the file does not exist.
-        for (const std::string& error : load({"--validate", "--config=made"}, environment).errors)
-            errors.push_back("as musterd's " + error.substr(error.find(": ") + 2));
+        const std::string config_flag = "--config=" + std::string(generated_file);
+        for (const std::string& error : load({"--validate", config_flag}, environment).errors)
+            errors.push_back("as musterd's " + error);
     }
     for (const std::string& note : imported.notes)
         std::fprintf(stderr, "musterd: %s\n", note.c_str());

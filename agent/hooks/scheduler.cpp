@@ -262,12 +262,18 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
                    seconds_text(std::max(delay, until_trial));
         hook.queue.postpone(id, timestamp.monotonic + delay, attempts);
     }
-    if (should_log)  // log only the first of several failures to start
-        out.warnings.push_back(std::move(warning));
+    if (should_log) {  // log only the first of several failures to start
+        // The log's limit on retries must not suppress a dead letter.
+        const bool is_dead = outcome.type == history::DeliveryOutcome::Type::Dead;
+        out.warnings.push_back({Notice::Level::Warning, std::move(warning),
+                                is_dead ? spec.name + ":dead" : spec.name});
+    }
     if (stopped && counts_as_attempt) {
-        out.warnings.push_back("hook " + spec.name + " keeps failing: it is stopped for " +
-                               seconds_text(hook.breaker.open_until() - timestamp.monotonic) +
-                               ", and what waits for it is kept");
+        out.warnings.push_back({Notice::Level::Warning,
+                                "hook " + spec.name + " keeps failing: it is stopped for " +
+                                    seconds_text(hook.breaker.open_until() - timestamp.monotonic) +
+                                    ", and what waits for it is kept",
+                                spec.name});
     }
     // The journal needs an update only if the attempt count changed.
     if (!counts_as_attempt)
@@ -300,10 +306,12 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
         ++hook->stats.failed;
         hook->stats.last_status = result.status;
         hook->stats.last_why = result.why;
-        out.warnings.push_back("hook " + entry.hook + ": " + result.why);
+        out.warnings.push_back(
+            {Notice::Level::Warning, "hook " + entry.hook + ": " + result.why, entry.hook});
     } else if (result.ran) {
         if (hook->breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed)
-            out.warnings.push_back("hook " + entry.hook + " works again");
+            out.warnings.push_back(
+                {Notice::Level::Warning, "hook " + entry.hook + " works again", entry.hook});
         hook->breaker.record_success();
         hook->last_trial = 0;
         ++hook->stats.done;

@@ -21,6 +21,7 @@
 #include "agent/history/outbox.h"
 #include "agent/hooks/circuit_breaker.h"
 #include "agent/hooks/spec.h"
+#include "swim/base/notice.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
 
@@ -99,7 +100,7 @@ public:
         std::vector<Start> starts;
         std::vector<history::DeliveryOutcome> outcomes;  // to be written to the journal
         std::vector<std::string> resync;                 // hooks to notify of lost events
-        std::vector<std::string> warnings;               // to be logged
+        std::vector<Notice> warnings;                    // to be logged
     };
 
     // `seed` seeds the retry jitter.

@@ -42,7 +42,6 @@ public:
     // Schedules a function on the event loop. Must be callable from any thread while the Journal
     // exists.
     using Post = std::function<void(std::function<void()>)>;
-    using LogFn = std::function<void(Notice::Level level, const std::string& text)>;
     // Returns the members as this agent currently reports them.
     using MembersFn = std::function<history::MemberSnapshot()>;
     // Receives the result of a read.

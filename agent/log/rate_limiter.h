@@ -19,10 +19,6 @@ public:
     // of this kind that were suppressed since the last admitted one.
     std::optional<std::uint64_t> admit(TimePoint now, std::string_view kind);
 
-    // Returns the kind of a message: its text without the words that contain digits. Such words
-    // (addresses, counts, names) vary between occurrences.
-    static std::string kind_of(std::string_view text);
-
     static constexpr std::uint64_t burst = 5;
     static constexpr Duration window = std::chrono::seconds(30);
     static constexpr std::size_t max_kinds = 64;

@@ -753,13 +753,6 @@ Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> u
     return effects;
 }
 
-Effects Node::set_rings(TimePoint now, std::vector<ring::RingSettings> settings) {
-    Effects effects = impl_->acquire_effects();
-    impl_->rings.configure(now, std::move(settings));
-    impl_->run_to_quiescence(now, effects);
-    return effects;
-}
-
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     Effects effects = impl_->acquire_effects();
     impl_->swim.move(now, advertise, effects.wire);

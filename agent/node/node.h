@@ -195,8 +195,6 @@ public:
     // Drains this node until `until`, which may be `never`. Passing nullopt ends the drain. Other
     // members see the drain in the muster tag. The request completes when that has been broadcast.
     Effects drain(TimePoint now, RequestId request, std::optional<TimePoint> until);
-    // Replaces the rings' settings. Only the simulator calls this. REQUIRES: `settings` are valid.
-    Effects set_rings(TimePoint now, std::vector<ring::RingSettings> settings);
     // Announces a new address for this node, with a higher incarnation.
     Effects set_advertise(TimePoint now, const Endpoint& advertise);
 

@@ -37,13 +37,6 @@ void RingUpdater::start(TimePoint now, const std::vector<ring::RingSettings>& se
     }
 }
 
-void RingUpdater::configure(TimePoint now, std::vector<ring::RingSettings> settings) {
-    rings_->configure(now, std::move(settings));
-    for (const auto& [name, member] : members_.table()) {
-        update_member(now, name);
-    }
-}
-
 void RingUpdater::update_member(TimePoint now, BytesView name) {
     const cluster::Member* member = members_.find(name);
     const ring::Eligibility eligibility = eligibility_of(member);

@@ -18,8 +18,6 @@ public:
     // Creates the rings. With `wait_for_join` they stay empty until the first join is done, or
     // times out. Otherwise a node that has not joined yet would own every key.
     void start(TimePoint now, const std::vector<ring::RingSettings>& settings, bool wait_for_join);
-    // Replaces the rings' settings. REQUIRES: started.
-    void configure(TimePoint now, std::vector<ring::RingSettings> settings);
     // Passes a member's current status and tags to every ring. REQUIRES: started.
     void update_member(TimePoint now, BytesView name);
     // Applies the changes that have settled and appends them to `changes`. The two flags come from

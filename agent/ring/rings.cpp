@@ -30,24 +30,6 @@ void Rings::on_join_finished() {
     }
 }
 
-void Rings::configure(TimePoint now, std::vector<RingSettings> settings) {
-    MUSTER_ASSERT(!settings.empty());
-    std::vector<Tracker> trackers;
-    for (RingSettings& each : settings) {
-        const auto existing = std::find_if(
-            trackers_.begin(), trackers_.end(),
-            [&each](const Tracker& tracker) { return tracker.settings().name == each.name; });
-        if (existing == trackers_.end()) {
-            trackers.emplace_back(std::move(each), start_time_);
-        } else {
-            trackers.push_back(std::move(*existing));
-            trackers.back().configure(now, std::move(each));
-            trackers_.erase(existing);
-        }
-    }
-    trackers_ = std::move(trackers);
-}
-
 void Rings::tick(TimePoint now, std::vector<Change>& ring_changes) {
     waiting_for_join_ = waiting_for_join_ && now < start_time_ + startup_period;
     if (waiting_for_join_) {

@@ -24,10 +24,6 @@ public:
     bool waits_for_join() const { return waiting_for_join_; }
     // Call when this agent's first join has succeeded or failed, or if there is no member to join.
     void on_join_finished();
-    // Applies reloaded settings. A ring whose name is unchanged keeps its members until the set
-    // that is eligible under the new settings has settled. The caller must call update_member() for
-    // every member before the next tick().
-    void configure(TimePoint now, std::vector<RingSettings> settings);
 
     void tick(TimePoint now, std::vector<Change>& ring_changes);
     TimePoint next_deadline() const;

@@ -44,12 +44,6 @@ void Tracker::on_join_finished() {
     apply_immediately_ = true;
 }
 
-void Tracker::configure(TimePoint now, RingSettings settings) {
-    settings_ = std::move(settings);
-    eligible_.clear();
-    record_change(now);
-}
-
 void Tracker::record_change(TimePoint now) {
     if (first_change_ == never) {
         first_change_ = now;

@@ -56,8 +56,6 @@ public:
     // Call when this agent's first join has succeeded or failed. The next tick() applies the
     // eligible set without waiting.
     void on_join_finished();
-    // Applies reloaded settings. The caller must then call update_member() for every member.
-    void configure(TimePoint now, RingSettings settings);
 
     // Applies the changes that are due and appends them to `ring_changes`. Call after each input
     // and at next_deadline().

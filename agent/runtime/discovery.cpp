@@ -87,7 +87,7 @@ void Discovery::on_seeds_resolved(const std::vector<net::Resolved>& seeds) {
     for (const net::Resolved& seed : seeds) {
         if (!seed.error.empty()) {
             unresolved_seeds_.push_back(seed.seed + ": " + seed.error);
-            notices_.warn("seed " + unresolved_seeds_.back());
+            notices_.write({Notice::Level::Warning, "seed " + unresolved_seeds_.back()});
         }
         endpoints.insert(endpoints.end(), seed.endpoints.begin(), seed.endpoints.end());
     }

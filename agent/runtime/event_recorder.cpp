@@ -60,7 +60,9 @@ void EventRecorder::record(const MemberEvent& event) {
 
 void EventRecorder::record(const NameConflict& conflict) {
     history::Change change = history::change_of(conflict);
-    notices_.write({Notice::Level::Error, events::describe(conflict, driver_.node().name())},
+    const Bytes& self = driver_.node().name();
+    notices_.write({Notice::Level::Error, events::describe(conflict, self),
+                    conflict.name == self ? "self" : "other"},
                    events::log_fields_of(change));
     append(std::move(change));
 }

@@ -85,10 +85,12 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
     driver_.count_rejected(reason);
     if (reason == swim::RejectReason::Decrypt)
         decrypt_failures_.record_failure(now, from);
-    notices_.warn("a packet from " + from.to_string() +
-                  (reason == swim::RejectReason::Decrypt
-                       ? " was refused: none of our keys opens it (is its key current?)"
-                       : " was refused: it carries another label"));
+    notices_.write({Notice::Level::Warning,
+                    "a packet from " + from.to_string() +
+                        (reason == swim::RejectReason::Decrypt
+                             ? " was refused: none of our keys opens it (is its key current?)"
+                             : " was refused: it carries another label"),
+                    to_string(reason)});
 }
 
 void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
@@ -111,13 +113,16 @@ void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const En
         decrypt_failures_.record_failure(now,
                                          sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
     }
-    notices_.warn("a stream from " + from.to_string() + " was refused: " + error.detail);
+    notices_.write({Notice::Level::Warning,
+                    "a stream from " + from.to_string() + " was refused: " + error.detail,
+                    to_string(error.reason)});
     driver_.stream_rejected(now, id, error);
 }
 
 void GossipTransport::stream_mislabelled(const Endpoint& from, swim::RejectReason reason) {
     driver_.count_rejected(reason);
-    notices_.warn("a stream from " + from.to_string() + " was refused: it carries another label");
+    notices_.write({Notice::Level::Warning, "a stream from " + from.to_string() +
+                                                " was refused: it carries another label"});
 }
 
 }  // namespace muster

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <optional>
-#include <utility>
+#include <string>
 
 namespace muster {
 
@@ -28,8 +28,7 @@ void NoticeLog::write(const Notice& notice, const LogFields& fields) {
     const LogLevel level = level_of(notice.level);
     if (!log_.is_enabled(level))
         return;
-    const std::optional<std::uint64_t> suppressed =
-        limiter_.admit(clock_.now(), RateLimiter::kind_of(notice.text));
+    const std::optional<std::uint64_t> suppressed = limiter_.admit(clock_.now(), notice.kind());
     if (!suppressed)
         return;
     if (*suppressed == 0)
@@ -38,12 +37,8 @@ void NoticeLog::write(const Notice& notice, const LogFields& fields) {
                fields);
 }
 
-void NoticeLog::warn(std::string text) {
-    write({Notice::Level::Warning, std::move(text)});
-}
-
-std::function<void(Notice::Level, const std::string&)> NoticeLog::writer() {
-    return [this](Notice::Level level, const std::string& text) { write({level, text}); };
+LogFn NoticeLog::writer() {
+    return [this](const Notice& notice) { write(notice); };
 }
 
 }  // namespace muster

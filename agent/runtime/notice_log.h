@@ -2,9 +2,6 @@
 // cannot flood the log.
 #pragma once
 
-#include <functional>
-#include <string>
-
 #include "agent/log/log.h"
 #include "agent/log/rate_limiter.h"
 #include "agent/os/clock.h"
@@ -17,9 +14,8 @@ public:
     NoticeLog(Log& log, os::Clock& clock) : log_(log), clock_(clock) {}
 
     void write(const Notice& notice, const LogFields& fields = {});
-    void warn(std::string text);
     // Returns write() as a function, for the store, the journal and the hooks.
-    std::function<void(Notice::Level, const std::string&)> writer();
+    LogFn writer();
 
 private:
     Log& log_;

@@ -637,13 +637,6 @@ void World::drain(HostId host, std::optional<Duration> time) {
            });
 }
 
-void World::set_rings(HostId host, const std::vector<ring::RingSettings>& settings) {
-    submit(host, "is given rings",
-           [&settings](Node& node, TimePoint now, RequestId /*number*/) -> Result<Effects> {
-               return node.set_rings(now, settings);
-           });
-}
-
 std::optional<RequestId> World::user_event(HostId host, BytesView name, BytesView payload,
                                            bool coalesce) {
     return submit(host, "sends an event", [&](Node& node, TimePoint now, RequestId number) {

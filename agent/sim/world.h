@@ -98,7 +98,6 @@ public:
     // Drains the node for `time`. Duration::max() drains it indefinitely, and nullopt ends the
     // drain.
     void drain(HostId host, std::optional<Duration> time);
-    void set_rings(HostId host, const std::vector<ring::RingSettings>& settings);
     // These three return nullopt if the node rejects the request. Results are passed to the watch()
     // callbacks and recorded in the Host.
     std::optional<RequestId> user_event(HostId host, BytesView name, BytesView payload,

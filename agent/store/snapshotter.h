@@ -35,7 +35,6 @@ public:
     // Schedules a function on the event loop. Must be callable from any thread while the
     // Snapshotter exists.
     using Post = std::function<void(std::function<void()>)>;
-    using LogFn = std::function<void(Notice::Level level, const std::string& text)>;
 
     // Returns the earliest Lamport time of a user event that is not yet in the journal. A crash
     // could lose such events, so the saved event clock stays below this time.

@@ -15,9 +15,13 @@ std::string Origin::name_of(const Option& option) const {
     return option.flag();
 }
 
+std::string location_prefix(const std::string& file, unsigned line) {
+    return file == generated_file ? "" : file + ":" + std::to_string(line) + ": ";
+}
+
 std::string Origin::error_prefix(const Option& option) const {
     const std::string name = name_of(option);
-    return source == Source::File ? file + ":" + std::to_string(line) + ": " + name : name;
+    return source == Source::File ? location_prefix(file, line) + name : name;
 }
 
 std::string Origin::relative_to(const Origin& other) const {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "daemon/config/options.h"
@@ -11,6 +12,12 @@ namespace muster {
 
 // In increasing order of precedence.
 enum class Source : std::uint8_t { Default, File, Environment, Flag };
+
+// The file name of a configuration that exists only in memory.
+inline constexpr std::string_view generated_file = "<generated>";
+
+// Returns the start of an error about a line, "muster.toml:12: ". It is empty for generated_file.
+std::string location_prefix(const std::string& file, unsigned line);
 
 struct Origin {
     Source source = Source::Default;

@@ -155,7 +155,7 @@ public:
         std::stable_sort(errors_.begin(), errors_.end(), by_line);
         FileValues out{std::move(values_), std::move(rings_), std::move(hooks_), {}};
         for (auto& [line, text] : errors_)
-            out.errors.push_back(name_ + ":" + std::to_string(line) + ": " + text);
+            out.errors.push_back(location_prefix(name_, line) + text);
         return out;
     }
 

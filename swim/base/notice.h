@@ -1,20 +1,60 @@
 // Log records as values, so that pure code can return them to its caller.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "swim/base/bytes.h"
 
 namespace muster {
 
-// A log message. The code that writes it to the log is responsible for rate limiting.
+// A log message. The code that writes it to the log limits the rate of each kind(). Notices have
+// the same kind if they were created on the same source line and have the same topic.
 struct Notice {
     enum class Level : std::uint8_t { Debug, Info, Warning, Error };
+
+    Notice() = default;
+    // A topic, such as a hook's name, separates messages that must not suppress each other. It must
+    // not be chosen by a peer. The compiler supplies the last two arguments.
+    Notice(Level notice_level, std::string notice_text, std::string notice_topic = {},
+           const char* source_file = __builtin_FILE(), int source_line = __builtin_LINE())
+        : level(notice_level),
+          text(std::move(notice_text)),
+          topic(std::move(notice_topic)),
+          file(source_file),
+          line(source_line) {}
+
+    std::string kind() const {
+        return std::string(file) + ':' + std::to_string(line) + ':' + topic;
+    }
+
     Level level = Level::Info;
     std::string text;  // control characters not yet escaped
+    std::string topic;
+    const char* file = "";
+    int line = 0;
+};
+
+// A callback that takes notices. Calling it with a level and a text records the caller's line.
+class LogFn {
+public:
+    LogFn() = default;
+    template <std::invocable<const Notice&> Write>
+    LogFn(Write write) : write_(std::move(write)) {}  // NOLINT: implicit
+
+    void write(const Notice& notice) const { write_(notice); }
+    void operator()(Notice::Level level, std::string text, std::string topic = {},
+                    const char* file = __builtin_FILE(), int line = __builtin_LINE()) const {
+        write_({level, std::move(text), std::move(topic), file, line});
+    }
+
+private:
+    std::function<void(const Notice&)> write_;
 };
 
 // Levels of log records, with spdlog's numbers.

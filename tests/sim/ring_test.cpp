@@ -376,19 +376,5 @@ TEST_CASE("every agent answers which ring it uses, and no program is asked") {
     CHECK(programs == 0);
 }
 
-TEST_CASE("other settings take the place of the old ones when they have settled") {
-    Sim sim{seeds(1).front()};
-    sim.start(3);
-    sim.run_for(quiet);
-    const std::uint64_t before = used(sim, 0).fingerprint();
-    ring::RingSettings settings;
-    settings.placement.vnodes = 7;
-    sim.set_rings(0, {settings});
-    CHECK(used(sim, 0).fingerprint() == before);
-    sim.run_for(settle + 1s);
-    CHECK(used(sim, 0).placement().vnodes == 7);
-    CHECK(used(sim, 0).members().size() == 3);
-}
-
 }  // namespace
 }  // namespace muster::sim

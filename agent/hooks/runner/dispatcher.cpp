@@ -202,8 +202,8 @@ void Dispatcher::on_readable() {
 }
 
 void Dispatcher::apply(Scheduler::Actions actions) {
-    for (const std::string& warning : actions.warnings)
-        deps_.log(Notice::Level::Warning, warning);
+    for (const Notice& warning : actions.warnings)
+        deps_.log.write(warning);
     for (history::DeliveryOutcome& outcome : actions.outcomes)
         journal_.record_outcome(std::move(outcome));
     for (const std::string& hook : actions.resync)
@@ -266,7 +266,8 @@ std::vector<history::Change> Dispatcher::filter_changes(const Scheduler::Start& 
                   "hook " + name + ": change " + std::to_string(unmatched.front()) +
                       " waited for it and is dropped, as all such are: since its "
                       "configuration was changed it is not for that event any more (see "
-                      "`muster history`)");
+                      "`muster history`)",
+                  name);
     }
     apply(scheduler_.skip_deliveries(timestamp(), start.run, unmatched));
     return changes;
@@ -301,7 +302,8 @@ std::optional<Error> Dispatcher::run(const Spec& spec, Invocation invocation, Du
     const auto log_output = [this, name = spec.name,
                              done = std::move(done)](const ProcessPool::Completion& completion) {
         if (!completion.end.output.empty()) {
-            deps_.log(Notice::Level::Debug, "hook " + name + " wrote: " + completion.end.output);
+            deps_.log(Notice::Level::Debug, "hook " + name + " wrote: " + completion.end.output,
+                      name);
         }
         done(completion);
     };
@@ -342,7 +344,8 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
             std::max<std::size_t>(hook.spec->concurrency, min_query_concurrency)) {
             deps_.log(Notice::Level::Warning,
                       "hook " + name + " does not answer the query " + query.name +
-                          ": it answers " + std::to_string(hook.running_queries) + " already");
+                          ": it answers " + std::to_string(hook.running_queries) + " already",
+                      name);
             continue;
         }
         const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
@@ -363,12 +366,12 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
                         std::string text = "hook ";
                         text.append(hook_name).append(" did not answer the query ");
                         text.append(query_name).append(": ").append(why);
-                        deps_.log(Notice::Level::Warning, text);
+                        deps_.log(Notice::Level::Warning, text, hook_name);
                     }
                 });
         if (error) {
-            deps_.log(Notice::Level::Warning,
-                      "hook " + name + " cannot be started: " + error->text);
+            deps_.log(Notice::Level::Warning, "hook " + name + " cannot be started: " + error->text,
+                      name);
         } else {
             ++hook.running_queries;
         }

@@ -38,7 +38,7 @@ public:
         std::function<Conditions()> conditions;
         std::function<history::MemberSnapshot()> members;
         std::function<std::optional<Error>(cluster::QueryHandle, const Bytes&)> respond;
-        std::function<void(Notice::Level level, const std::string& text)> log;
+        LogFn log;
         std::function<void()> on_deadline_changed;  // next_deadline() may have changed
     };
     Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);

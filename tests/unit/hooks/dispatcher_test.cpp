@@ -62,29 +62,29 @@ struct HookWorld : World {
     explicit HookWorld(const std::string& its_directory, const std::vector<Spec>& specs)
         : World(its_directory) {
         open();
-        hooking.emplace(clock, *journaling,
-                        hooks::Dispatcher::Dependencies{
-                            .caller =
-                                [] {
-                                    hooks::Caller caller;
-                                    caller.name = "self";
-                                    caller.api = "/a.sock";
-                                    return caller;
-                                },
-                            .conditions = [this] { return conditions; },
-                            .members = [this] { return view; },
-                            .respond =
-                                [this](cluster::QueryHandle, const Bytes& payload) {
-                                    answers.push_back(payload);
-                                    return std::optional<Error>();
-                                },
-                            .log =
-                                [this](Notice::Level level, const std::string& text) {
-                                    if (level != Notice::Level::Debug)
-                                        notes.push_back(text);
-                                },
-                            .on_deadline_changed = [] {}},
-                        1);
+        hooking.emplace(
+            clock, *journaling,
+            hooks::Dispatcher::Dependencies{.caller =
+                                                [] {
+                                                    hooks::Caller caller;
+                                                    caller.name = "self";
+                                                    caller.api = "/a.sock";
+                                                    return caller;
+                                                },
+                                            .conditions = [this] { return conditions; },
+                                            .members = [this] { return view; },
+                                            .respond =
+                                                [this](cluster::QueryHandle, const Bytes& payload) {
+                                                    answers.push_back(payload);
+                                                    return std::optional<Error>();
+                                                },
+                                            .log =
+                                                [this](const Notice& notice) {
+                                                    if (notice.level != Notice::Level::Debug)
+                                                        notes.push_back(notice.text);
+                                                },
+                                            .on_deadline_changed = [] {}},
+            1);
         REQUIRE_FALSE(hooking->open(specs));
         until([this] { return journaling->is_idle(); });
     }

@@ -72,8 +72,8 @@ struct World {
     explicit World(const std::string& its_directory) : directory(its_directory) {
         journaling.emplace(
             clock, [this](std::function<void()> what) { posts.post(std::move(what)); },
-            [this](Notice::Level level, const std::string& text) {
-                (level == Notice::Level::Error ? errors : said).push_back(text);
+            [this](const Notice& notice) {
+                (notice.level == Notice::Level::Error ? errors : said).push_back(notice.text);
             },
             [this] {
                 ++looks;

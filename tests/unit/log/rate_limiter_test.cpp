@@ -1,6 +1,9 @@
 #include "agent/log/rate_limiter.h"
 
 #include <catch2/catch.hpp>
+#include <vector>
+
+#include "swim/base/notice.h"
 
 using namespace muster;
 using namespace std::chrono_literals;
@@ -41,12 +44,18 @@ TEST_CASE("kinds without end cost no memory without end: the rest share one acco
     CHECK(limit.admit(later, "label") == 0U);
 }
 
-TEST_CASE("the kind of a text is without the words that differ from case to case") {
-    CHECK(RateLimiter::kind_of("cannot join 10.0.0.1:7946: connection refused") ==
-          RateLimiter::kind_of("cannot join 10.0.0.2:7946: connection refused"));
-    CHECK(RateLimiter::kind_of("cannot join 10.0.0.1:7946: connection refused") !=
-          RateLimiter::kind_of("cannot join 10.0.0.1:7946: no route to host"));
-    CHECK(RateLimiter::kind_of("").empty());
-    CHECK(RateLimiter::kind_of(std::string(1 << 20, 'x')).size() < 256);
-    CHECK(RateLimiter::kind_of("  7 ") == RateLimiter::kind_of("  8 "));
+TEST_CASE("Notice: the kind depends on the source line and the topic, not on the text") {
+    const auto kind_of = [](const char* text, const char* topic) {
+        return Notice(Notice::Level::Warning, text, topic).kind();
+    };
+    CHECK(kind_of("cannot join web-a", "") == kind_of("cannot join 10.0.0.2:7946", ""));
+    CHECK(kind_of("text", "one") != kind_of("text", "other"));
+    std::vector<Notice> notices;
+    notices.push_back({Notice::Level::Warning, "text"});
+    notices.push_back({Notice::Level::Warning, "text"});
+    const LogFn write = [&](const Notice& notice) { notices.push_back(notice); };
+    write(Notice::Level::Warning, "text");
+    write(Notice::Level::Warning, "text");
+    CHECK(notices.at(0).kind() != notices.at(1).kind());
+    CHECK(notices.at(2).kind() != notices.at(3).kind());
 }

@@ -229,36 +229,6 @@ TEST_CASE("a ring has the members that its filter lets through") {
     CHECK(ring.used().empty());
 }
 
-TEST_CASE("other settings settle as well, and what is in use stays until then") {
-    std::vector<Change> adoptions;
-    RingSettings other;
-    other.name = "other";
-    Rings rings({RingSettings{}, other}, TimePoint{});
-    rings.update_member(at(0s), "a", Eligibility::Eligible, {}, false);
-    rings.tick(at(0s), adoptions);
-    CHECK(adoptions.size() == 2);
-    RingSettings changed;
-    changed.placement.vnodes = 160;
-    RingSettings added;
-    added.name = "added";
-    rings.configure(at(1h), {added, changed});
-    rings.update_member(at(1h), "a", Eligibility::Eligible, {}, false);
-    adoptions.clear();
-    rings.tick(at(1h), adoptions);
-    rings.check(at(1h));
-    // A new ring has nothing to wait for.
-    REQUIRE(adoptions.size() == 1);
-    CHECK(adoptions.front().ring == "added");
-    CHECK(rings.find("other") == nullptr);
-    REQUIRE(rings.find("default") != nullptr);
-    CHECK(rings.find("default")->in_use()->placement().vnodes == default_vnodes);
-    CHECK(rings.next_deadline() == at(1h + 3s));
-    rings.tick(at(1h + 3s), adoptions);
-    CHECK(rings.find("default")->in_use()->placement().vnodes == 160);
-    CHECK(rings.find("default")->in_use()->members().size() == 1);
-    CHECK(rings.all().size() == 2);
-}
-
 // E2, E3: who remembers much and who has just come see the same from here on.
 TEST_CASE("agents with different pasts use the same within five settles of the last change") {
     const auto seed = GENERATE(range(1U, 41U));

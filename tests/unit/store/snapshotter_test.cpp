@@ -50,9 +50,9 @@ struct KeptNode {
     Node node;
     store::Snapshotter keeping{clock,
                                [this](std::function<void()> what) { posts.post(std::move(what)); },
-                               [this](Notice::Level level, const std::string& text) {
-                                   if (level == Notice::Level::Error)
-                                       errors.push_back(text);
+                               [this](const Notice& notice) {
+                                   if (notice.level == Notice::Level::Error)
+                                       errors.push_back(notice.text);
                                },
                                [this] { return unwritten; }, [] {}};
 };
