@@ -1,13 +1,13 @@
-// The exit statuses of `muster`: scripts rely on them.
+// The exit codes of `muster`. Scripts rely on them.
 #pragma once
 
 namespace muster::cli {
 
 enum class ExitStatus : int {
-    Done = 0,        // or: the answer is yes
-    Error = 1,       // also: no agent answers
+    Done = 0,        // success, or the answer is yes
+    Error = 1,       // includes an agent that cannot be reached
     Usage = 2,       // the command line is wrong
-    NotReached = 3,  // not in the time given
+    NotReached = 3,  // the condition did not hold before the timeout
     No = 4,          // the answer is no
 };
 

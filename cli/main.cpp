@@ -5,18 +5,18 @@
 #include <cstdlib>
 
 #include "agent/os/inherited.h"
-#include "cli/run.h"
+#include "cli/cli.h"
 #include "swim/base/errno_text.h"
 
 namespace {
 
 class ProcessTerminal final : public muster::cli::Terminal {
 public:
-    // Flushed at once: a line of a stream is of use only when it is seen.
+    // Flushes at once, so that streaming commands work in a pipeline.
     bool out(std::string_view text) override {
         if (write(text, stdout))
             return true;
-        // Whoever reads no more, as `head` does, knows it.
+        // A reader that has exited, such as `head`, needs no error message.
         if (const int error = errno; error != EPIPE)
             err("muster: cannot write the output: " + muster::errno_text(error) + "\n");
         return false;
@@ -32,7 +32,7 @@ public:
                                      " bytes"};
         }
         if (std::ferror(stdin) != 0)
-            return muster::Error{"standard input cannot be read"};
+            return muster::Error{"cannot read standard input"};
         return text;
     }
     bool is_interactive() const override { return ::isatty(STDOUT_FILENO) == 1; }
@@ -49,7 +49,7 @@ private:
 int main(int argc, char** argv) {
     muster::os::repair_inherited_state();
     const std::vector<std::string> arguments(argv + (argc > 0 ? 1 : 0), argv + argc);
-    // One thread, and nobody sets a variable: NOLINTBEGIN(concurrency-mt-unsafe)
+    // There is only one thread so far.  NOLINTBEGIN(concurrency-mt-unsafe)
     const muster::api::SocketEnvironment environment{
         .muster_api = std::getenv("MUSTER_API"),
         .xdg_runtime_dir = std::getenv("XDG_RUNTIME_DIR"),

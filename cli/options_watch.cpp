@@ -66,7 +66,7 @@ void WatchCommand::add_to(CLI::App& app) {
 
 CommandOptions WatchCommand::chosen() {
     WatchOptions watch = raw_->watch;
-    if (const auto interest = api::watch_interest(watch.on); !interest)
+    if (const auto interest = api::watched_events(watch.on); !interest)
         throw CLI::ValidationError("--on", interest.error().text);
     if (!raw_->timeout.empty()) {
         const Result<Duration> timeout = format::parse_duration(raw_->timeout);

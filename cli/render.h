@@ -14,16 +14,16 @@
 namespace muster::cli {
 
 // Sorted by name.
-std::string members_text(const api::ReadMembers& reply, bool detailed);
+std::string members_text(const api::MembersReply& reply, bool detailed);
 
-std::string joined_text(const api::ReadJoined& reply);
-std::string joined_json(const api::ReadJoined& reply);
+std::string joined_text(const api::JoinReply& reply);
+std::string joined_json(const api::JoinReply& reply);
 
-std::string info_text(const api::ReadStats& reply);
+std::string info_text(const api::StatsReply& reply);
 
 // A line with its end.
-std::string log_text(const api::ReadLog& record);
-std::string log_json(const api::ReadLog& record);
+std::string log_text(const api::LogLine& record);
+std::string log_json(const api::LogLine& record);
 
 // {"left":true}
 std::string left_json();

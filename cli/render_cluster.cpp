@@ -59,7 +59,7 @@ std::string name_list(std::span<const Bytes> names) {
     return text;
 }
 
-std::string tags_text(const api::ReadTags& reply) {
+std::string tags_text(const api::TagsReply& reply) {
     if (!reply.tags)
         return "the tags are changed\n";
     std::string text;
@@ -68,7 +68,7 @@ std::string tags_text(const api::ReadTags& reply) {
     return "the tags are now: " + (text.empty() ? "none" : text) + "\n";
 }
 
-std::string tags_json(const api::ReadTags& reply) {
+std::string tags_json(const api::TagsReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
@@ -84,14 +84,14 @@ std::string tags_json(const api::ReadTags& reply) {
     return text += '\n';
 }
 
-std::string event_text(const Bytes& name, const api::ReadLtime& reply) {
+std::string event_text(const Bytes& name, const api::LtimeReply& reply) {
     std::string text = "the event " + printable(name) + " is on its way";
     if (reply.ltime)
         text += " (LTime " + std::to_string(*reply.ltime) + ")";
     return text + "\n";
 }
 
-std::string event_json(const api::ReadLtime& reply) {
+std::string event_json(const api::LtimeReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
@@ -100,7 +100,8 @@ std::string event_json(const api::ReadLtime& reply) {
     return text += '\n';
 }
 
-std::string answer_text(const api::ReadAnswer& answer, const HeardAnswers& heard, bool wants_acks) {
+std::string answer_text(const api::QueryResponse& answer, const HeardAnswers& heard,
+                        bool wants_acks) {
     if (answer.type == "ack")
         return "ack from " + printable(answer.from) + "\n";
     if (answer.type == "response")
@@ -115,7 +116,7 @@ std::string answer_text(const api::ReadAnswer& answer, const HeardAnswers& heard
     return text;
 }
 
-std::string answer_json(const api::ReadAnswer& answer, const HeardAnswers& heard) {
+std::string answer_json(const api::QueryResponse& answer, const HeardAnswers& heard) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);

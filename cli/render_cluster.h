@@ -7,28 +7,29 @@
 #include <vector>
 
 #include "agent/api/messages/reply_reader.h"
-#include "cli/rotation.h"
+#include "cli/commands/keys/rotation_plan.h"
 #include "swim/base/time.h"
 
 namespace muster::cli {
 
-std::string tags_text(const api::ReadTags& reply);
-std::string tags_json(const api::ReadTags& reply);
+std::string tags_text(const api::TagsReply& reply);
+std::string tags_json(const api::TagsReply& reply);
 
-std::string event_text(const Bytes& name, const api::ReadLtime& reply);
-std::string event_json(const api::ReadLtime& reply);
+std::string event_text(const Bytes& name, const api::LtimeReply& reply);
+std::string event_json(const api::LtimeReply& reply);
 
 // A line or more for each answer. Of the end, what the agent has not counted comes from `heard`.
 struct HeardAnswers {
     std::uint64_t acks = 0;
     std::uint64_t responses = 0;
 };
-std::string answer_text(const api::ReadAnswer& answer, const HeardAnswers& heard, bool wants_acks);
-std::string answer_json(const api::ReadAnswer& answer, const HeardAnswers& heard);
+std::string answer_text(const api::QueryResponse& answer, const HeardAnswers& heard,
+                        bool wants_acks);
+std::string answer_json(const api::QueryResponse& answer, const HeardAnswers& heard);
 
 // The keys themselves are shown: whoever may ask for them may see them.
-std::string keys_text(const api::ReadKeys& reply);
-std::string keys_json(const api::ReadKeys& reply);
+std::string keys_text(const api::KeysReply& reply);
+std::string keys_json(const api::KeysReply& reply);
 
 // A row a member, without any key.
 std::string key_status_text(std::span<const Holding> holdings);

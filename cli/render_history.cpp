@@ -73,7 +73,7 @@ std::string change_json(const ChangeRecord& change) {
     return history::to_json(change) + '\n';
 }
 
-std::string story_text(const api::ReadStory& story) {
+std::string story_text(const api::ExplainReply& story) {
     std::string text;
     for (const Bytes& sentence : story.sentences)
         text += printable(sentence) + "\n";

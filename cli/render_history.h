@@ -16,7 +16,7 @@ std::string change_text(const history::ChangeRecord& change);
 std::string change_json(const history::ChangeRecord& change);
 
 // Why a member stands as it does: a sentence a line.
-std::string story_text(const api::ReadStory& story);
+std::string story_text(const api::ExplainReply& story);
 
 // What is wrong, with its evidence and its remedy.
 std::string findings_text(const std::vector<api::Finding>& findings);

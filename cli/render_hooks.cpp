@@ -13,8 +13,8 @@ namespace muster::cli {
 
 namespace {
 
-using api::ReadHook;
-using api::ReadLetter;
+using api::DeadLetterInfo;
+using api::HookInfo;
 using format::JsonEncoder;
 using format::printable;
 
@@ -32,7 +32,7 @@ std::string word(const Bytes& bytes) {
     return is_plain ? text : "'" + text + "'";
 }
 
-std::string command(const ReadHook& hook) {
+std::string command(const HookInfo& hook) {
     if (hook.shell && !hook.run.empty())
         return printable(hook.run.back());
     std::string text;
@@ -41,7 +41,7 @@ std::string command(const ReadHook& hook) {
     return text;
 }
 
-std::string state(const ReadHook& hook) {
+std::string state(const HookInfo& hook) {
     if (hook.breaker == "open")
         return "paused, for " + time_text(hook.opens_in_ms);
     return hook.breaker == "half-open" ? "trying again" : "ready";
@@ -86,22 +86,22 @@ void numbers(JsonEncoder& json, std::string_view key, const std::vector<std::uin
 
 }  // namespace
 
-std::string hooks_text(const std::vector<ReadHook>& hooks) {
+std::string hooks_text(const std::vector<HookInfo>& hooks) {
     if (hooks.empty())
         return "no hooks are configured\n";
     std::vector<Row> rows{{"NAME", "ON", "TIMEOUT", "RETRIES", "RUN"}};
-    for (const ReadHook& hook : hooks)
+    for (const HookInfo& hook : hooks)
         rows.push_back({printable(hook.name), printable(hook.on), time_text(hook.timeout_ms),
                         std::to_string(hook.retries), command(hook)});
     return render_table(rows);
 }
 
-std::string hooks_status_text(const std::vector<ReadHook>& hooks) {
+std::string hooks_status_text(const std::vector<HookInfo>& hooks) {
     if (hooks.empty())
         return "no hooks are configured\n";
     std::vector<Row> rows{{"NAME", "STATE", "WAITING", "OLDEST", "RUNNING", "DONE", "FAILED",
                            "DEAD", "SKIPPED", "LOST", "LAST FAILURE"}};
-    for (const ReadHook& hook : hooks) {
+    for (const HookInfo& hook : hooks) {
         rows.push_back({printable(hook.name), state(hook), std::to_string(hook.waiting),
                         hook.waiting == 0 ? "-" : time_text(hook.oldest_ms),
                         std::to_string(hook.running), std::to_string(hook.done),
@@ -112,9 +112,9 @@ std::string hooks_status_text(const std::vector<ReadHook>& hooks) {
     return render_table(rows);
 }
 
-std::string hooks_json(const std::vector<ReadHook>& hooks) {
+std::string hooks_json(const std::vector<HookInfo>& hooks) {
     std::string text;
-    for (const ReadHook& hook : hooks) {
+    for (const HookInfo& hook : hooks) {
         const bool has_failed = !hook.last_why.empty();
         text += api::object([&](JsonEncoder& json) {
             json.text_field("name", hook.name);
@@ -147,12 +147,12 @@ std::string hooks_json(const std::vector<ReadHook>& hooks) {
     return text;
 }
 
-std::string letters_text(const std::vector<ReadLetter>& letters) {
+std::string letters_text(const std::vector<DeadLetterInfo>& letters) {
     if (letters.empty())
         return "nothing was given up\n";
     std::vector<Row> rows{
         {"HOOK", "SEQ", "EVENT", "SUBJECT", "GIVEN UP", "TRIES", "WHY", "OUTPUT"}};
-    for (const ReadLetter& letter : letters) {
+    for (const DeadLetterInfo& letter : letters) {
         rows.push_back({printable(letter.hook), std::to_string(letter.seq), printable(letter.event),
                         letter.subject.empty() ? "-" : printable(letter.subject),
                         format::to_rfc3339(letter.at_ns), std::to_string(letter.attempts),
@@ -163,9 +163,9 @@ std::string letters_text(const std::vector<ReadLetter>& letters) {
     return render_table(rows);
 }
 
-std::string letters_json(const std::vector<ReadLetter>& letters) {
+std::string letters_json(const std::vector<DeadLetterInfo>& letters) {
     std::string text;
-    for (const ReadLetter& letter : letters) {
+    for (const DeadLetterInfo& letter : letters) {
         text += api::object([&](JsonEncoder& json) {
             json.text_field("hook", letter.hook);
             json.uint_field("seq", letter.seq);
@@ -183,7 +183,7 @@ std::string letters_json(const std::vector<ReadLetter>& letters) {
 }
 
 std::string changed_letters_text(const Bytes& hook, bool drops,
-                                 const api::ReadChangedLetters& changed) {
+                                 const api::ChangeLettersReply& changed) {
     std::string text = std::to_string(changed.count) + " of " + printable(hook) +
                        (drops ? " dropped\n" : " to be run again\n");
     if (changed.not_dead.empty())
@@ -196,7 +196,7 @@ std::string changed_letters_text(const Bytes& hook, bool drops,
 }
 
 std::string changed_letters_json(const Bytes& hook, bool drops,
-                                 const api::ReadChangedLetters& changed) {
+                                 const api::ChangeLettersReply& changed) {
     return api::object([&](JsonEncoder& json) {
         json.text_field("hook", hook);
         json.uint_field(drops ? "dropped" : "replayed", changed.count);
@@ -204,7 +204,7 @@ std::string changed_letters_json(const Bytes& hook, bool drops,
     });
 }
 
-std::string hook_test_text(const api::ReadHookTest& test) {
+std::string hook_test_text(const api::HookTestReply& test) {
     std::string text;
     for (std::size_t start = 0; start < test.output.size();) {
         const std::size_t end = std::min(test.output.find('\n', start), test.output.size());
@@ -214,7 +214,7 @@ std::string hook_test_text(const api::ReadHookTest& test) {
     return text;
 }
 
-std::string hook_test_json(const Bytes& hook, const api::ReadHookTest& test) {
+std::string hook_test_json(const Bytes& hook, const api::HookTestReply& test) {
     return api::object([&](JsonEncoder& json) {
         json.text_field("hook", hook);
         json.boolean_field("ok", test.why.empty());
@@ -224,7 +224,7 @@ std::string hook_test_json(const Bytes& hook, const api::ReadHookTest& test) {
     });
 }
 
-std::string reloaded_text(const api::ReadReloaded& reloaded) {
+std::string reloaded_text(const api::ReloadReply& reloaded) {
     std::string text;
     if (reloaded.changed.empty())
         text += "nothing has changed that is in use\n";
@@ -235,16 +235,16 @@ std::string reloaded_text(const api::ReadReloaded& reloaded) {
     return text;
 }
 
-std::string reloaded_json(const api::ReadReloaded& reloaded) {
+std::string reloaded_json(const api::ReloadReply& reloaded) {
     return api::object([&](JsonEncoder& json) {
         json.text_list_field("changed", reloaded.changed);
         json.text_list_field("needs_restart", reloaded.needs_restart);
     });
 }
 
-std::string configuration_text(const std::vector<api::ReadConfigEntry>& entries) {
+std::string configuration_text(const std::vector<api::ConfigEntry>& entries) {
     std::vector<Row> rows{{"KEY", "VALUE", "FROM"}};
-    for (const api::ReadConfigEntry& entry : entries) {
+    for (const api::ConfigEntry& entry : entries) {
         const std::string from = printable(entry.where);
         rows.push_back({printable(entry.key), entry.value.empty() ? "-" : printable(entry.value),
                         entry.source == "profile" ? "profile " + from
@@ -254,9 +254,9 @@ std::string configuration_text(const std::vector<api::ReadConfigEntry>& entries)
     return render_table(rows);
 }
 
-std::string configuration_json(const std::vector<api::ReadConfigEntry>& entries) {
+std::string configuration_json(const std::vector<api::ConfigEntry>& entries) {
     std::string text;
-    for (const api::ReadConfigEntry& entry : entries) {
+    for (const api::ConfigEntry& entry : entries) {
         text += api::object([&](JsonEncoder& json) {
             json.text_field("key", entry.key);
             json.text_field("value", entry.value);

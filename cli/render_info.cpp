@@ -32,7 +32,7 @@ bool is_for_machines(std::string_view section) {
 
 }  // namespace
 
-std::string info_text(const api::ReadStats& reply) {
+std::string info_text(const api::StatsReply& reply) {
     std::string text;
     for (const Bytes& warning : reply.warnings.value_or(std::vector<Bytes>()))
         text += "warning: " + printable(warning) + "\n";

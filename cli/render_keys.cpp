@@ -3,7 +3,7 @@
 #include "agent/api/messages/shapes.h"
 #include "agent/format/encoder.h"
 #include "agent/format/escape.h"
-#include "cli/fingerprint.h"
+#include "cli/commands/keys/fingerprint.h"
 #include "cli/render.h"
 #include "cli/render_cluster.h"
 #include "cli/table.h"
@@ -65,7 +65,7 @@ std::string remark(const Holding& holding) {
 
 }  // namespace
 
-std::string keys_text(const api::ReadKeys& reply) {
+std::string keys_text(const api::KeysReply& reply) {
     std::string text;
     if (reply.keys) {
         std::vector<Row> rows{{"KEY", "MEMBERS", "ENCRYPT WITH IT"}};
@@ -91,7 +91,7 @@ std::string keys_text(const api::ReadKeys& reply) {
     return text;
 }
 
-std::string keys_json(const api::ReadKeys& reply) {
+std::string keys_json(const api::KeysReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);

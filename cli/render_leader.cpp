@@ -17,9 +17,9 @@ void text_or_null(JsonEncoder& json, std::string_view key, BytesView text) {
     text.empty() ? json.nil() : json.text(text);
 }
 
-std::string names(const api::ReadLeader& reply, bool reachable) {
+std::string names(const api::LeaderReply& reply, bool reachable) {
     std::string text;
-    for (const api::ReadVoter& voter : reply.voters) {
+    for (const api::LeaderReply::Voter& voter : reply.voters) {
         if (voter.reachable == reachable)
             text += (text.empty() ? "" : ", ") + printable(voter.name);
     }
@@ -30,9 +30,9 @@ std::string ms_text(std::uint64_t ms) {
     return std::to_string(ms) + " ms";
 }
 
-std::string conflict_text(const api::ReadLeader& reply) {
+std::string conflict_text(const api::LeaderReply& reply) {
     std::string text;
-    for (const api::ReadConflict& other : reply.conflict) {
+    for (const api::LeaderReply::Conflict& other : reply.conflict) {
         text += "another cluster of voters is seen: " + printable(other.cluster);
         if (!other.leader.empty())
             text +=
@@ -42,7 +42,7 @@ std::string conflict_text(const api::ReadLeader& reply) {
     return text;
 }
 
-std::string voters_line(const api::ReadLeader& reply) {
+std::string voters_line(const api::LeaderReply& reply) {
     if (reply.voters.empty())
         return "";
     const std::string silent = names(reply, false);
@@ -54,7 +54,7 @@ std::string voters_line(const api::ReadLeader& reply) {
 
 }  // namespace
 
-std::string leader_text(const api::ReadLeader& reply) {
+std::string leader_text(const api::LeaderReply& reply) {
     if (!reply.leader)
         return "none: " + printable(reply.reason) + "\n" + voters_line(reply) +
                conflict_text(reply);
@@ -75,12 +75,12 @@ std::string leader_text(const api::ReadLeader& reply) {
     return text + conflict_text(reply);
 }
 
-std::string voters_text(const api::ReadLeader& reply) {
+std::string voters_text(const api::LeaderReply& reply) {
     if (reply.voters.empty())
         return "no voters are known" +
                (reply.reason.empty() ? "" : ": " + printable(reply.reason)) + "\n";
     std::string text;
-    for (const api::ReadVoter& voter : reply.voters) {
+    for (const api::LeaderReply::Voter& voter : reply.voters) {
         text += printable(voter.name) + "  " + (voter.id.empty() ? "?" : printable(voter.id)) +
                 (voter.reachable ? "  reachable" : "  not reachable") +
                 (reply.leader && voter.name == *reply.leader ? "  leads\n" : "\n");
@@ -90,7 +90,7 @@ std::string voters_text(const api::ReadLeader& reply) {
     return text;
 }
 
-std::string voters_json(const api::ReadLeader& reply) {
+std::string voters_json(const api::LeaderReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
@@ -102,7 +102,7 @@ std::string voters_json(const api::ReadLeader& reply) {
     known("target", reply.target);
     json.key("voters");
     json.begin_list(reply.voters.size());
-    for (const api::ReadVoter& voter : reply.voters) {
+    for (const api::LeaderReply::Voter& voter : reply.voters) {
         json.begin_map(3);
         json.text_field("name", voter.name);
         text_or_null(json, "id", voter.id);
@@ -114,7 +114,7 @@ std::string voters_json(const api::ReadLeader& reply) {
     return text += '\n';
 }
 
-std::string given_up_json(const api::ReadLed& reply) {
+std::string given_up_json(const api::ElectionReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
@@ -123,7 +123,7 @@ std::string given_up_json(const api::ReadLed& reply) {
     return text += '\n';
 }
 
-std::string token_text(std::uint64_t token, const api::ReadLed& reply) {
+std::string token_text(std::uint64_t token, const api::ElectionReply& reply) {
     const std::string what = "token " + std::to_string(token);
     if (reply.verdict == "newest")
         return what + " is the newest\n";
@@ -135,7 +135,7 @@ std::string token_text(std::uint64_t token, const api::ReadLed& reply) {
     return what + ": no leader can be asked, so nobody can say\n";
 }
 
-std::string token_json(const api::ReadLed& reply) {
+std::string token_json(const api::ElectionReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);
@@ -147,12 +147,12 @@ std::string token_json(const api::ReadLed& reply) {
     return text += '\n';
 }
 
-std::string reset_text(const api::ReadLed& reply) {
+std::string reset_text(const api::ElectionReply& reply) {
     return "this host is another voter now, of no cluster: " + printable(reply.id) + "; it waits " +
            ms_text(reply.waits_ms) + " for what it had promised\n";
 }
 
-std::string reset_json(const api::ReadLed& reply) {
+std::string reset_json(const api::ElectionReply& reply) {
     std::string text;
     JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);

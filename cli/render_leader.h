@@ -8,16 +8,16 @@
 
 namespace muster::cli {
 
-std::string leader_text(const api::ReadLeader& reply);
+std::string leader_text(const api::LeaderReply& reply);
 
-std::string voters_text(const api::ReadLeader& reply);
-std::string voters_json(const api::ReadLeader& reply);
+std::string voters_text(const api::LeaderReply& reply);
+std::string voters_json(const api::LeaderReply& reply);
 
 // Of a leadership that was given up: {"term":7}
-std::string given_up_json(const api::ReadLed& reply);
-std::string token_text(std::uint64_t token, const api::ReadLed& reply);
-std::string token_json(const api::ReadLed& reply);
-std::string reset_text(const api::ReadLed& reply);
-std::string reset_json(const api::ReadLed& reply);
+std::string given_up_json(const api::ElectionReply& reply);
+std::string token_text(std::uint64_t token, const api::ElectionReply& reply);
+std::string token_json(const api::ElectionReply& reply);
+std::string reset_text(const api::ElectionReply& reply);
+std::string reset_json(const api::ElectionReply& reply);
 
 }  // namespace muster::cli

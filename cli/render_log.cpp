@@ -33,7 +33,7 @@ std::string lost_text(std::uint64_t count) {
 
 }  // namespace
 
-std::string log_text(const api::ReadLog& record) {
+std::string log_text(const api::LogLine& record) {
     if (record.lost)
         return "(" + lost_text(*record.lost) + ")\n";
     std::string text;
@@ -44,7 +44,7 @@ std::string log_text(const api::ReadLog& record) {
     return text + format::printable(record.text) + "\n";
 }
 
-std::string log_json(const api::ReadLog& record) {
+std::string log_json(const api::LogLine& record) {
     std::string text;
     format::JsonEncoder json(text, api::true_bytes);
     SerfLine line{record.level, record.text};

@@ -11,7 +11,7 @@ namespace muster::cli {
 
 namespace {
 
-using api::ReadMember;
+using api::MemberInfo;
 using format::printable;
 
 std::string tags_text(const format::TextMap& tags) {
@@ -29,7 +29,7 @@ std::string or_dash(const std::optional<Number>& number) {
     return number ? std::to_string(*number) : "-";
 }
 
-std::string status_text(const ReadMember& member) {
+std::string status_text(const MemberInfo& member) {
     std::string text = printable(member.shown_status());
     if (member.held_until_ns)
         text += *member.held_until_ns == 0
@@ -40,7 +40,7 @@ std::string status_text(const ReadMember& member) {
     return text;
 }
 
-Row row_of(const ReadMember& member, bool detailed) {
+Row row_of(const MemberInfo& member, bool detailed) {
     Row row{printable(member.name), member.endpoint.plain().to_string(), status_text(member)};
     if (detailed) {
         const swim::Versions& versions = member.versions;
@@ -56,12 +56,12 @@ Row row_of(const ReadMember& member, bool detailed) {
 
 }  // namespace
 
-std::string members_text(const api::ReadMembers& reply, bool detailed) {
+std::string members_text(const api::MembersReply& reply, bool detailed) {
     std::vector<Row> rows;
     rows.push_back(
         detailed ? Row{"NAME", "ADDRESS", "STATUS", "SINCE", "INCARNATION", "PROTOCOL", "TAGS"}
                  : Row{"NAME", "ADDRESS", "STATUS", "TAGS"});
-    for (const ReadMember* member : api::by_name(reply.members))
+    for (const MemberInfo* member : api::by_name(reply.members))
         rows.push_back(row_of(*member, detailed));
     // No white space at the end of a line without tags.
     for (Row& row : rows) {
@@ -71,7 +71,7 @@ std::string members_text(const api::ReadMembers& reply, bool detailed) {
     return render_table(rows);
 }
 
-std::string joined_text(const api::ReadJoined& reply) {
+std::string joined_text(const api::JoinReply& reply) {
     std::string text = "joined through " + std::to_string(reply.joined) +
                        (reply.joined == 1 ? " agent\n" : " agents\n");
     if (reply.failed) {
@@ -82,7 +82,7 @@ std::string joined_text(const api::ReadJoined& reply) {
     return text;
 }
 
-std::string joined_json(const api::ReadJoined& reply) {
+std::string joined_json(const api::JoinReply& reply) {
     std::string text;
     format::JsonEncoder json(text, api::true_bytes);
     json.begin_map(0);

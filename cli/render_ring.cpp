@@ -35,7 +35,7 @@ std::string pending_text(const std::optional<ReadPending>& pending) {
                    : std::string();
 }
 
-std::string why_differs(const api::ReadRingStatus::Differing& other) {
+std::string why_differs(const api::RingStatusReply::Differing& other) {
     if (!other.error.empty())
         return "its answer cannot be read: " + printable(other.error);
     if (!other.fingerprint)
@@ -53,7 +53,7 @@ std::string ring_owners_text(const Bytes& key, const std::vector<Bytes>& owners)
     return printable(key) + ": " + (owners.empty() ? "no owner" : name_list(owners)) + "\n";
 }
 
-std::string ring_owners_json(const api::ReadRingOwners& reply, const Bytes& key,
+std::string ring_owners_json(const api::RingOwnersReply& reply, const Bytes& key,
                              const std::vector<Bytes>& owners) {
     return api::object([&](JsonEncoder& json) {
         json.text_field("ring", reply.ring);
@@ -63,7 +63,7 @@ std::string ring_owners_json(const api::ReadRingOwners& reply, const Bytes& key,
     });
 }
 
-std::string ring_show_text(const api::ReadRing& ring) {
+std::string ring_show_text(const api::RingReply& ring) {
     std::string text = "ring " + printable(ring.ring) + ", " + printable(ring.algorithm) +
                        ", fingerprint " + printable(ring.fingerprint);
     text += ring.since_ns != 0 ? ", since " + format::to_rfc3339(ring.since_ns) + "\n" : "\n";
@@ -73,7 +73,7 @@ std::string ring_show_text(const api::ReadRing& ring) {
     if (!ring.held.empty())
         text += "held out: " + name_list(ring.held) + "\n";
     std::vector<Row> rows{{"NAME", "WEIGHT", "SHARE", "ZONE"}};
-    for (const api::ReadRing::Member& member : ring.members) {
+    for (const api::RingReply::Member& member : ring.members) {
         Row row{printable(member.name),
                 std::to_string(member.weight) + (member.bad_weight ? " (bad tag)" : ""),
                 percent(member.share), printable(member.zone)};
@@ -84,20 +84,20 @@ std::string ring_show_text(const api::ReadRing& ring) {
     return text + render_table(rows);
 }
 
-std::string ring_diff_text(const api::ReadRingDiff& diff, bool has_happened) {
+std::string ring_diff_text(const api::RingDiffReply& diff, bool has_happened) {
     std::string text = percent(diff.moved) +
                        (has_happened ? " of the keys have moved" : " of the keys would move") +
                        (diff.exact ? "\n" : ", as is to be expected\n");
     if (!diff.listed)
         return text + "(too many pairs of members to list)\n";
     std::vector<Row> rows{{"SHARE", "FROM", "TO"}};
-    for (const api::ReadRingDiff::Move& move : diff.moves)
+    for (const api::RingDiffReply::Move& move : diff.moves)
         rows.push_back({percent(move.share), move.from ? printable(*move.from) : "nobody",
                         move.to ? printable(*move.to) : "nobody"});
     return rows.size() > 1 ? text + render_table(rows) : text;
 }
 
-std::string ring_diff_json(const api::ReadRingDiff& diff) {
+std::string ring_diff_json(const api::RingDiffReply& diff) {
     return api::object([&](JsonEncoder& json) {
         json.text_field("ring", diff.ring);
         json.text_field("fingerprint", diff.fingerprint);
@@ -107,7 +107,7 @@ std::string ring_diff_json(const api::ReadRingDiff& diff) {
         json.boolean_field("listed", diff.listed);
         json.key("moves");
         json.begin_list(diff.moves.size());
-        for (const api::ReadRingDiff::Move& move : diff.moves) {
+        for (const api::RingDiffReply::Move& move : diff.moves) {
             json.begin_map(0);
             api::text_or_nil(json, "from", move.from);
             api::text_or_nil(json, "to", move.to);
@@ -118,18 +118,18 @@ std::string ring_diff_json(const api::ReadRingDiff& diff) {
     });
 }
 
-std::string ring_status_text(const api::ReadRingStatus& status) {
+std::string ring_status_text(const api::RingStatusReply& status) {
     std::string text = "ring " + printable(status.ring) + ": this agent uses " +
                        printable(status.fingerprint) + pending_text(status.pending) + "\n";
     text += "the same: " + (status.agree.empty() ? "nobody" : name_list(status.agree)) + "\n";
-    for (const api::ReadRingStatus::Differing& other : status.differ)
+    for (const api::RingStatusReply::Differing& other : status.differ)
         text += "another: " + printable(other.name) + ": " + why_differs(other) + "\n";
     if (!status.silent.empty())
         text += "no answer: " + name_list(status.silent) + "\n";
     return text;
 }
 
-std::string ring_export_json(const api::ReadRingExport& whole) {
+std::string ring_export_json(const api::RingExportReply& whole) {
     return api::object([&](JsonEncoder& json) {
         json.text_field("ring", whole.ring);
         json.text_field("fingerprint", whole.fingerprint);
@@ -137,7 +137,7 @@ std::string ring_export_json(const api::ReadRingExport& whole) {
         json.uint_field("vnodes", whole.vnodes);
         json.key("members");
         json.begin_list(whole.members.size());
-        for (const api::ReadRingExport::Member& member : whole.members) {
+        for (const api::RingExportReply::Member& member : whole.members) {
             json.begin_map(0);
             json.text_field("name", member.name);
             json.uint_field("weight", member.weight);
@@ -157,7 +157,7 @@ std::string ring_export_json(const api::ReadRingExport& whole) {
     });
 }
 
-std::string drain_text(const api::ReadDrain& drain) {
+std::string drain_text(const api::DrainReply& drain) {
     if (!drain.draining)
         return "this host is not drained\n";
     return "this host is drained " +
@@ -166,7 +166,7 @@ std::string drain_text(const api::ReadDrain& drain) {
            "\n";
 }
 
-std::string drain_json(const api::ReadDrain& drain) {
+std::string drain_json(const api::DrainReply& drain) {
     return api::object([&](JsonEncoder& json) {
         json.boolean_field("draining", drain.draining);
         api::text_or_nil(json, "until",

@@ -20,7 +20,7 @@ std::string in_ms(Duration time) {
 }
 
 // `above`: the member of the line to which this one belongs.
-std::string how(const api::ReadTrace::Member& member, const Bytes& above) {
+std::string how(const api::TraceReply::Member& member, const Bytes& above) {
     if (!member.after)
         return "no answer";
     std::string text = in_ms(*member.after);
@@ -35,12 +35,12 @@ std::string how(const api::ReadTrace::Member& member, const Bytes& above) {
 
 }  // namespace
 
-std::string trace_text(const api::ReadTrace& trace) {
+std::string trace_text(const api::TraceReply& trace) {
     std::string text;
     std::vector<Bytes> path;  // from who asked to the last line
     std::size_t answered = 0;
     Duration last{};
-    for (const api::ReadTrace::Member& member : trace.members) {
+    for (const api::TraceReply::Member& member : trace.members) {
         path.resize(std::min<std::size_t>(member.depth, path.size()));
         text += std::string(2 * path.size(), ' ') + printable(member.name) + "  " +
                 (path.empty() ? "sent it" : how(member, path.back())) + "\n";

@@ -8,6 +8,6 @@
 namespace muster::cli {
 
 // A tree, and how many had the message by when.
-std::string trace_text(const api::ReadTrace& trace);
+std::string trace_text(const api::TraceReply& trace);
 
 }  // namespace muster::cli

@@ -25,14 +25,14 @@ Deadline end_of(const cluster::QueryRequest& wanted) {
 
 // The next answer to the query that runs. At its end a serf may send acks and responses of nobody
 // (it reads channels that were just closed): those are skipped.
-Result<api::ReadAnswer> next_answer(Client& client, Deadline deadline) {
+Result<api::QueryResponse> next_answer(Client& client, Deadline deadline) {
     for (;;) {
         const Result<std::optional<api::Value>> record = client.next_record(deadline);
         if (!record)
             return record.error();
         if (!*record)
             return Error{"the agent does not end the query (is it stopped, or very busy?)"};
-        Result<api::ReadAnswer> answer = api::read_answer(**record);
+        Result<api::QueryResponse> answer = api::read_answer(**record);
         if (!answer || answer->type == "done" || !answer->from.empty())
             return answer;
     }
@@ -55,7 +55,7 @@ ExitStatus Run::operator()(const TagsOptions& asked) {
     const Result<Client::Reply> reply = client->call(Command::Tags, body);
     if (!reply || !reply->error.empty())
         return fail(reply ? BytesView(reply->error) : BytesView(reply.error().text));
-    const Result<api::ReadTags> tags = api::read_tags(reply->body);
+    const Result<api::TagsReply> tags = api::read_tags(reply->body);
     if (!tags)
         return fail(tags.error().text);
     return print(options_->json ? tags_json(*tags) : tags_text(*tags));
@@ -74,7 +74,7 @@ ExitStatus Run::operator()(const EventOptions& asked) {
     const Result<Client::Reply> reply = client->call(Command::Event, body);
     if (!reply || !reply->error.empty())
         return fail(reply ? BytesView(reply->error) : BytesView(reply.error().text));
-    const Result<api::ReadLtime> ltime = api::read_ltime(reply->body);
+    const Result<api::LtimeReply> ltime = api::read_ltime(reply->body);
     if (!ltime)
         return fail(ltime.error().text);
     return print(options_->json ? event_json(*ltime) : event_text(asked.name, *ltime));
@@ -100,7 +100,7 @@ ExitStatus Run::operator()(const QueryOptions& asked) {
     const Deadline deadline = end_of(wanted);
     HeardAnswers heard;
     for (;;) {
-        const Result<api::ReadAnswer> answer = next_answer(*client, deadline);
+        const Result<api::QueryResponse> answer = next_answer(*client, deadline);
         if (!answer)
             return fail(answer.error().text);
         heard.acks += answer->type == "ack" ? 1U : 0U;
@@ -119,7 +119,7 @@ ExitStatus Run::operator()(const RttOptions& asked) {
         return fail(client.error().text);
     Bytes other = asked.b;
     if (other.empty()) {
-        const Result<api::ReadStats> stats = client->stats();
+        const Result<api::StatsReply> stats = client->stats();
         if (!stats)
             return fail(stats.error().text);
         const auto agent = stats->sections.find("agent");
@@ -146,12 +146,12 @@ ExitStatus Run::operator()(const ReachabilityOptions&) {
     Result<Client> client = connect();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadMembers> members = client->members({});
+    const Result<api::MembersReply> members = client->members({});
     if (!members)
         return fail(members.error().text);
     Reachability found;
     found.total = members->members.size();
-    for (const api::ReadMember& member : members->members) {
+    for (const api::MemberInfo& member : members->members) {
         if (member.status == "alive")
             found.live.push_back(member.name);
     }
@@ -163,7 +163,7 @@ ExitStatus Run::operator()(const ReachabilityOptions&) {
     const Deadline deadline = end_of(ping);
     bool has_ended = false;
     while (!has_ended && !found.missing().empty()) {
-        const Result<api::ReadAnswer> answer = next_answer(*client, deadline);
+        const Result<api::QueryResponse> answer = next_answer(*client, deadline);
         if (!answer)
             return fail(answer.error().text);
         has_ended = answer->type == "done";

@@ -18,9 +18,9 @@
 #include "agent/os/clock.h"
 #include "agent/process/program.h"
 #include "agent/process/supervisor.h"
-#include "cli/asked_to_end.h"
-#include "cli/event_command.h"
+#include "cli/commands/watch/event_command.h"
 #include "cli/run_parts.h"
+#include "cli/termination_signals.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::cli {
@@ -68,7 +68,7 @@ private:
     Result<Led> ask(Command command, const std::string& body, Deadline deadline);
     Result<Led> hold(Deadline deadline, bool wants);
     Result<Led> hold_or_connect();
-    Result<api::ReadLeader> ask_leader();
+    Result<api::LeaderReply> ask_leader();
     Result<std::optional<Ended>> wait_to_lead();
     Ended not_run(const Led& led);
     std::string why_not(const Led& led) const;
@@ -87,7 +87,7 @@ private:
     const RunOptions& asked_;
     Terminal& terminal_;
     os::Clock clock_;
-    AskedToEnd signals_;
+    TerminationSignals signals_;
     process::SupervisedProcess command_;
     std::optional<LeaseCountdown> until_;
     LeaseTerms terms_;
@@ -101,7 +101,7 @@ Result<Led> CommandRun::ask(Command command, const std::string& body, Deadline d
     const Result<Client::Reply> reply = client_->call_within(command, body, deadline);
     if (!reply)
         return reply.error();
-    const Result<api::ReadLed> led = api::read_led(reply->body);
+    const Result<api::ElectionReply> led = api::read_led(reply->body);
     if (!led)
         return led.error();
     return Led{reply->error, *led};
@@ -140,7 +140,7 @@ Result<Led> CommandRun::hold_or_connect() {
     return led;
 }
 
-Result<api::ReadLeader> CommandRun::ask_leader() {
+Result<api::LeaderReply> CommandRun::ask_leader() {
     const Result<Client::Reply> reply =
         client_->call_within(Command::Leader, {}, Clock::now() + answer_patience);
     if (!reply)
@@ -153,7 +153,7 @@ Result<api::ReadLeader> CommandRun::ask_leader() {
 Ended CommandRun::not_run(const Led& led) {
     Ended ended{static_cast<int>(ExitStatus::No)};
     if (asked_.no_wait && led.reply.not_leader) {
-        const Result<api::ReadLeader> leader = ask_leader();
+        const Result<api::LeaderReply> leader = ask_leader();
         if (leader && leader->leader && !leader->self)
             return ended;
     }
@@ -274,7 +274,7 @@ void CommandRun::hold_anew() {
 std::string CommandRun::why_lost() {
     if (!refusal_.empty())
         return refusal_;
-    const Result<api::ReadLeader> leader = ask_leader();
+    const Result<api::LeaderReply> leader = ask_leader();
     if (!leader)
         return leader.error().text;
     if (leader->reachable < leader->needed)

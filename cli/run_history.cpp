@@ -5,10 +5,10 @@
 #include "agent/api/messages/history_reader.h"
 #include "agent/api/messages/shapes.h"
 #include "agent/format/escape.h"
+#include "cli/flag_set.h"
 #include "cli/render.h"
 #include "cli/render_history.h"
 #include "cli/run_parts.h"
-#include "cli/wall_clock.h"
 
 namespace muster::cli {
 
@@ -21,19 +21,19 @@ constexpr auto follow_looks_again = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Result<api::PastMoment> moment_of(std::string_view text) {
-    return api::parse_moment(text, wall_now());
+Result<api::TimeSpec> moment_of(std::string_view text) {
+    return api::parse_time_spec(text, wall_now());
 }
 
 ExitStatus Run::show_past(const MembersOptions& asked) {
-    const Result<api::PastMoment> moment = moment_of(asked.at);
+    const Result<api::TimeSpec> moment = moment_of(asked.at);
     if (!moment)
         return fail(moment.error().text);
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
     api::MembersAtRequest request;
-    api::set_moment(*moment, request);
+    api::set_time(*moment, request);
     const auto members = client->call_and_parse(Command::MembersAt, request, api::read_members);
     if (!members)
         return fail(members.error().text);

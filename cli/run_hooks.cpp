@@ -17,12 +17,12 @@ ExitStatus Run::operator()(const HooksOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    Result<std::vector<api::ReadHook>> hooks =
+    Result<std::vector<api::HookInfo>> hooks =
         client->call_and_parse(Command::Hooks, api::read_hooks);
     if (!hooks)
         return fail(hooks.error().text);
     if (!asked.hook.empty())
-        std::erase_if(*hooks, [&](const api::ReadHook& hook) { return hook.name != asked.hook; });
+        std::erase_if(*hooks, [&](const api::HookInfo& hook) { return hook.name != asked.hook; });
     if (!asked.hook.empty() && hooks->empty())
         return fail("there is no hook '" + format::printable(asked.hook) +
                     "' (see `muster hooks list`)");
@@ -37,10 +37,10 @@ ExitStatus Run::show_letters(const std::string& hook) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    std::vector<api::ReadLetter> letters;
+    std::vector<api::DeadLetterInfo> letters;
     api::DeadLettersRequest request{.hook = hook};
     for (bool more = true; more;) {
-        const Result<api::ReadLetters> page =
+        const Result<api::DeadLettersReply> page =
             client->call_and_parse(Command::HooksDead, request, api::read_letters);
         if (!page)
             return fail(page.error().text);
@@ -55,7 +55,7 @@ ExitStatus Run::operator()(const HookLettersOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadChangedLetters> changed = client->call_and_parse(
+    const Result<api::ChangeLettersReply> changed = client->call_and_parse(
         asked.drop ? Command::HooksDrop : Command::HooksReplay,
         api::ChangeLettersRequest{.hook = asked.hook, .seqs = asked.seqs, .all = asked.all},
         api::read_changed_letters);
@@ -71,7 +71,7 @@ ExitStatus Run::operator()(const HookTestOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadHookTest> test = client->call_and_parse(
+    const Result<api::HookTestReply> test = client->call_and_parse(
         Command::HooksTest, api::HookTestRequest{.hook = asked.hook}, api::read_hook_test);
     if (!test)
         return fail(test.error().text);
@@ -88,7 +88,7 @@ ExitStatus Run::operator()(const ReloadOptions& /*asked*/) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<api::ReadReloaded> reloaded =
+    const Result<api::ReloadReply> reloaded =
         client->call_and_parse(Command::Reload, api::read_reloaded);
     if (!reloaded)
         return fail(reloaded.error().text);
@@ -99,7 +99,7 @@ ExitStatus Run::operator()(const ConfigOptions& /*asked*/) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const Result<std::vector<api::ReadConfigEntry>> entries =
+    const Result<std::vector<api::ConfigEntry>> entries =
         client->call_and_parse(Command::Config, api::read_configuration);
     if (!entries)
         return fail(entries.error().text);

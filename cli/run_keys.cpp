@@ -2,8 +2,8 @@
 #include "agent/api/messages/shapes.h"
 #include "agent/format/encoder.h"
 #include "agent/format/escape.h"
-#include "cli/fingerprint.h"
-#include "cli/keygen.h"
+#include "cli/commands/keys/fingerprint.h"
+#include "cli/commands/keys/keygen.h"
 #include "cli/render.h"
 #include "cli/render_cluster.h"
 #include "cli/run_parts.h"
@@ -46,7 +46,7 @@ Result<std::vector<Holding>> look_at_keys(Client& client, const Bytes& used) {
     if (!listed->error.empty() && listed->keys.members == 0)
         return Error{listed->error};
     // After the keys, so that who has joined meanwhile is among those that have not said theirs.
-    const Result<api::ReadMembers> members = client.members({});
+    const Result<api::MembersReply> members = client.members({});
     if (!members)
         return members.error();
     return holdings(*members, listed->keys, used);
@@ -77,7 +77,7 @@ ExitStatus Run::operator()(const KeysOptions& asked) {
     const Result<Client::KeysReply> reply = client->keys(command_of(asked.action), trimmed(*key));
     if (!reply)
         return fail(reply.error().text);
-    const api::ReadKeys& keys = reply->keys;
+    const api::KeysReply& keys = reply->keys;
     if (keys.members == 0 && !reply->error.empty())
         return fail(reply->error);
     if (!terminal_->out(options_->json ? keys_json(keys) : keys_text(keys)))

@@ -25,7 +25,7 @@ constexpr auto look_again = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Result<api::ReadLeader> Run::ask_leader(Client& client) {
+Result<api::LeaderReply> Run::ask_leader(Client& client) {
     const Result<Client::Reply> reply = client.call(Command::Leader);
     if (!reply)
         return reply.error();
@@ -38,7 +38,7 @@ Result<Led> Run::ask_led(Client& client, Command command, const std::string& bod
     const Result<Client::Reply> reply = client.call(command, body);
     if (!reply)
         return reply.error();
-    const Result<api::ReadLed> led = api::read_led(reply->body);
+    const Result<api::ElectionReply> led = api::read_led(reply->body);
     if (!led)
         return led.error();
     return Led{reply->error, *led};
@@ -49,7 +49,7 @@ ExitStatus Run::refused(const Led& led) {
     return led.reply.not_leader ? ExitStatus::No : ExitStatus::Error;
 }
 
-ExitStatus Run::show_leader(const LeaderOptions& asked, const api::ReadLeader& leader) {
+ExitStatus Run::show_leader(const LeaderOptions& asked, const api::LeaderReply& leader) {
     if (asked.am_i && leader.self && !leader.fenced && !asked.unfenced)
         return fail(unfenced_remedy);
     const bool yes = asked.am_i ? leader.self : leader.leader.has_value();
@@ -70,7 +70,7 @@ ExitStatus Run::operator()(const LeaderOptions& asked) {
             return fail(error->text);
     }
     for (;;) {
-        const Result<api::ReadLeader> leader = ask_leader(*client);
+        const Result<api::LeaderReply> leader = ask_leader(*client);
         if (!leader)
             return fail(leader.error().text);
         const bool there = asked.am_i ? leader->self : leader->leader.has_value();
@@ -174,7 +174,7 @@ ExitStatus Run::operator()(const VotersOptions& asked) {
         if (!led->error.empty())
             return refused(*led);
     }
-    const Result<api::ReadLeader> leader = ask_leader(*client);
+    const Result<api::LeaderReply> leader = ask_leader(*client);
     if (!leader)
         return fail(leader.error().text);
     if (asked.action == Action::Recover && !options_->json) {

@@ -43,10 +43,10 @@ std::size_t end_of_batch(const std::vector<Bytes>& keys, std::size_t start, std:
     return end;
 }
 
-Result<api::ReadRingExport> export_once(Client& client, const std::string& ring) {
-    api::ReadRingExport whole;
+Result<api::RingExportReply> export_once(Client& client, const std::string& ring) {
+    api::RingExportReply whole;
     do {
-        const auto part = client.call_and_parse<api::ReadRingExport>(
+        const auto part = client.call_and_parse<api::RingExportReply>(
             Command::RingExport,
             api::RingExportRequest{.ring = ring, .from = whole.positions.size()},
             api::read_ring_export);
@@ -55,7 +55,7 @@ Result<api::ReadRingExport> export_once(Client& client, const std::string& ring)
         if (whole.fingerprint.empty())
             whole = *part;
         else if (part->fingerprint != whole.fingerprint || part->positions.empty())
-            return api::ReadRingExport{};  // it has changed meanwhile
+            return api::RingExportReply{};  // it has changed meanwhile
         else {
             whole.positions.insert(whole.positions.end(), part->positions.begin(),
                                    part->positions.end());
@@ -70,10 +70,10 @@ template <class Request>
 std::optional<Error> read_moment(const std::string& at, Request& request) {
     if (at.empty())
         return std::nullopt;
-    const Result<api::PastMoment> moment = moment_of(at);
+    const Result<api::TimeSpec> moment = moment_of(at);
     if (!moment)
         return moment.error();
-    api::set_moment(*moment, request);
+    api::set_time(*moment, request);
     return std::nullopt;
 }
 
@@ -84,7 +84,7 @@ Result<std::string> ring_disagreement(Client& client, const std::string& ring,
     constexpr Duration patience = std::chrono::seconds(2);
     constexpr Duration least = std::chrono::milliseconds(100);
     const Duration left = deadline - Clock::now();
-    const auto status = client.call_and_parse<api::ReadRingStatus>(
+    const auto status = client.call_and_parse<api::RingStatusReply>(
         Command::RingStatus,
         api::RingStatusRequest{.ring = ring, .timeout = std::clamp(left, least, patience)},
         api::read_ring_status);
@@ -123,14 +123,14 @@ ExitStatus Run::operator()(const RingOwnersOptions& asked) {
         const auto from = keys.begin() + static_cast<std::ptrdiff_t>(start);
         const auto to = keys.begin() + static_cast<std::ptrdiff_t>(end);
         const auto reply =
-            client->call_and_parse<api::ReadRingOwners>(Command::RingOwners,
-                                                        api::RingOwnersRequest{
-                                                            .ring = asked.ring,
-                                                            .keys = {from, to},
-                                                            .owners = asked.owners,
-                                                            .distinct_zones = asked.distinct_zones,
-                                                        },
-                                                        api::read_ring_owners);
+            client->call_and_parse<api::RingOwnersReply>(Command::RingOwners,
+                                                         api::RingOwnersRequest{
+                                                             .ring = asked.ring,
+                                                             .keys = {from, to},
+                                                             .owners = asked.owners,
+                                                             .distinct_zones = asked.distinct_zones,
+                                                         },
+                                                         api::read_ring_owners);
         if (!reply)
             return fail(reply.error().text);
         if (reply->owners.size() != end - start)
@@ -155,7 +155,8 @@ ExitStatus Run::operator()(const RingShowOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto ring = client->call_and_parse<api::ReadRing>(Command::Ring, request, api::read_ring);
+    const auto ring =
+        client->call_and_parse<api::RingReply>(Command::Ring, request, api::read_ring);
     if (!ring)
         return fail(ring.error().text);
     return print(options_->json ? ring_json(*ring) : ring_show_text(*ring));
@@ -169,18 +170,18 @@ ExitStatus Run::operator()(const RingDiffOptions& asked) {
     if (!client)
         return fail(client.error().text);
     const auto diff =
-        client->call_and_parse<api::ReadRingDiff>(Command::RingDiff, request, api::read_ring_diff);
+        client->call_and_parse<api::RingDiffReply>(Command::RingDiff, request, api::read_ring_diff);
     if (!diff)
         return fail(diff.error().text);
     return print(options_->json ? ring_diff_json(*diff)
-                                : ring_diff_text(*diff, /*has_happened=*/request.is_of_past()));
+                                : ring_diff_text(*diff, /*has_happened=*/request.is_historical()));
 }
 
 ExitStatus Run::operator()(const RingStatusOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto status = client->call_and_parse<api::ReadRingStatus>(
+    const auto status = client->call_and_parse<api::RingStatusReply>(
         Command::RingStatus, api::RingStatusRequest{.ring = asked.ring, .timeout = asked.timeout},
         api::read_ring_status);
     if (!status)
@@ -195,7 +196,7 @@ ExitStatus Run::operator()(const RingExportOptions& asked) {
     if (!client)
         return fail(client.error().text);
     for (int attempt = 0; attempt < export_attempts; ++attempt) {
-        const Result<api::ReadRingExport> whole = export_once(*client, asked.ring);
+        const Result<api::RingExportReply> whole = export_once(*client, asked.ring);
         if (!whole)
             return fail(whole.error().text);
         if (!whole->fingerprint.empty())
@@ -212,8 +213,8 @@ ExitStatus Run::operator()(const DrainOptions& asked) {
         return fail(client.error().text);
     const bool asks = asked.action == DrainOptions::Action::Status;
     const auto drain =
-        asks ? client->call_and_parse<api::ReadDrain>(Command::DrainStatus, api::read_drain)
-             : client->call_and_parse<api::ReadDrain>(
+        asks ? client->call_and_parse<api::DrainReply>(Command::DrainStatus, api::read_drain)
+             : client->call_and_parse<api::DrainReply>(
                    Command::Drain,
                    api::DrainRequest{.on = asked.action == DrainOptions::Action::On,
                                      .time = asked.time.value_or(Duration::zero())},

@@ -3,8 +3,8 @@
 #include "agent/api/messages/shapes.h"
 #include "agent/format/encoder.h"
 #include "agent/format/escape.h"
-#include "cli/fingerprint.h"
-#include "cli/keygen.h"
+#include "cli/commands/keys/fingerprint.h"
+#include "cli/commands/keys/keygen.h"
 #include "cli/render.h"
 #include "cli/render_cluster.h"
 #include "cli/run_parts.h"
@@ -107,7 +107,7 @@ std::optional<Error> RotationRun::take(Kind step) {
     const Result<Client::KeysReply> reply = client_->keys(command, key);
     if (!reply)
         return reply.error();
-    const api::ReadKeys& went = reply->keys;
+    const api::KeysReply& went = reply->keys;
     if (!reply->error.empty() && went.members == 0)
         return Error{reply->error};
     if (step == Kind::Use && reply->error.empty())

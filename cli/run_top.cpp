@@ -11,11 +11,11 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/asked_to_end.h"
+#include "cli/commands/top/poller.h"
+#include "cli/commands/top/render.h"
+#include "cli/flag_set.h"
 #include "cli/run_parts.h"
-#include "cli/top/poller.h"
-#include "cli/top/render.h"
-#include "cli/wall_clock.h"
+#include "cli/termination_signals.h"
 
 namespace muster::cli {
 
@@ -60,7 +60,7 @@ private:
     void take_keys();
 
     Terminal& terminal_;
-    AskedToEnd signals_;  // before the thread, which is to get none
+    TerminationSignals signals_;  // before the thread, which is to get none
     Poller asker_;
     std::shared_ptr<const Model> facts_;
     UiState view_;

@@ -11,7 +11,7 @@ ExitStatus Run::operator()(const TraceOptions& asked) {
     Result<Client> client = connect_to_musterd();
     if (!client)
         return fail(client.error().text);
-    const auto trace = client->call_and_parse<api::ReadTrace>(
+    const auto trace = client->call_and_parse<api::TraceReply>(
         api::Command::Trace, api::TraceRequest{.timeout = asked.timeout}, api::read_trace);
     if (!trace)
         return fail(trace.error().text);

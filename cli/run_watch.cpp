@@ -14,12 +14,12 @@
 #include "agent/history/change_record.h"
 #include "agent/hooks/invocation.h"
 #include "agent/hooks/scheduler.h"
-#include "cli/cursor.h"
-#include "cli/event_command.h"
+#include "cli/commands/watch/cursor.h"
+#include "cli/commands/watch/event_command.h"
+#include "cli/commands/watch/hook_environment.h"
+#include "cli/flag_set.h"
 #include "cli/render_history.h"
 #include "cli/run_parts.h"
-#include "cli/wall_clock.h"
-#include "cli/watch_caller.h"
 
 namespace muster::cli {
 
@@ -60,8 +60,8 @@ private:
     // run, with a word about it, is in ends_.
     std::optional<Error> follow();
     std::optional<Error> begin(Client& client);
-    std::optional<Error> change_journal(Client& client, const api::ReadWatch& reply);
-    std::optional<Error> take(Client& client, const api::ReadWatched& record);
+    std::optional<Error> change_journal(Client& client, const api::WatchReply& reply);
+    std::optional<Error> take(Client& client, const api::WatchRecord& record);
     std::optional<Error> tell_change(Client& client, const history::ChangeRecord& change);
     std::optional<Error> tell_gap(Client& client, std::uint64_t from,
                                   std::optional<std::uint64_t> to, std::uint64_t last);
@@ -188,7 +188,7 @@ std::optional<Error> WatchRun::follow() {
                 return record.error();
             if (!*record)
                 return std::nullopt;
-            const Result<api::ReadWatched> read = api::read_watched(**record);
+            const Result<api::WatchRecord> read = api::read_watched(**record);
             if (!read)
                 return read.error();
             if (auto error = take(*client, *read))
@@ -242,7 +242,7 @@ std::optional<Error> WatchRun::begin(Client& client) {
     return std::nullopt;
 }
 
-std::optional<Error> WatchRun::change_journal(Client& client, const api::ReadWatch& reply) {
+std::optional<Error> WatchRun::change_journal(Client& client, const api::WatchReply& reply) {
     const std::string before = std::exchange(journal_, reply.journal);
     say("the agent's journal is another one than before (was its data directory emptied, or "
         "has it another name now?): what followed change " +
@@ -257,7 +257,7 @@ std::optional<Error> WatchRun::change_journal(Client& client, const api::ReadWat
     return std::nullopt;
 }
 
-std::optional<Error> WatchRun::take(Client& client, const api::ReadWatched& record) {
+std::optional<Error> WatchRun::take(Client& client, const api::WatchRecord& record) {
     if (record.gap)
         return tell_gap(client, record.gap->from, record.gap->to, record.gap->to);
     if (record.change)

@@ -36,10 +36,10 @@ Agent& Agent::operator=(Agent&&) noexcept = default;
 Agent::~Agent() = default;
 
 std::vector<Member> Agent::members() {
-    const auto reply = parts_->call<api::ReadMembers>(api::Command::Members, api::read_members);
+    const auto reply = parts_->call<api::MembersReply>(api::Command::Members, api::read_members);
     std::vector<Member> members;
     members.reserve(reply.members.size());
-    for (const api::ReadMember& read : reply.members) {
+    for (const api::MemberInfo& read : reply.members) {
         Member& member = members.emplace_back();
         member.name = read.name;
         member.address = read.endpoint.ip_text();
@@ -52,7 +52,7 @@ std::vector<Member> Agent::members() {
 }
 
 Leader Agent::leader() {
-    const auto reply = parts_->call<api::ReadLeader>(api::Command::Leader, api::read_leader);
+    const auto reply = parts_->call<api::LeaderReply>(api::Command::Leader, api::read_leader);
     Leader leader;
     leader.name = reply.leader;
     leader.self = reply.self;

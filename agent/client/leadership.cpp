@@ -39,7 +39,7 @@ struct Leadership::Parts {
     void renew();
     struct HoldResult {
         std::string error;
-        api::ReadLed reply;
+        api::ElectionReply reply;
         TimePoint sent_at;
     };
     // Sends one LeaderHold request. An error means that the connection is unusable.
@@ -68,7 +68,7 @@ Result<Leadership::Parts::HoldResult> Leadership::Parts::send_hold(api::Client& 
     const auto reply = from.call_within(api::Command::LeaderHold, body, deadline);
     if (!reply)
         return reply.error();
-    Result<api::ReadLed> parsed = api::read_led(reply->body);
+    Result<api::ElectionReply> parsed = api::read_led(reply->body);
     if (!parsed)
         return parsed.error();
     return HoldResult{reply->error, *std::move(parsed), sent_at};
@@ -82,7 +82,7 @@ bool Leadership::Parts::acquire(api::Client& from, api::Deadline response_deadli
         return false;
     }
     connection.record_success();
-    const api::ReadLed& reply = held->reply;
+    const api::ElectionReply& reply = held->reply;
     if (!held->error.empty() && !reply.not_leader && !reply.gives_up && !reply.held)
         throw client::Error(held->error);
     if (!held->error.empty())

@@ -71,9 +71,9 @@ bool LiveRing::Parts::refresh(api::Client& agent) {
         connection.record_failure(reply.error());
         return false;
     }
-    Result<api::ReadRingExport> exported =
+    Result<api::RingExportReply> exported =
         reply->error.empty() ? api::read_ring_export(reply->body)
-                             : Result<api::ReadRingExport>(muster::Error{reply->error});
+                             : Result<api::RingExportReply>(muster::Error{reply->error});
     Result<RingCopy> built =
         exported ? copy_ring(*exported, copy) : Result<RingCopy>(exported.error());
     if (!built) {
@@ -111,7 +111,7 @@ void LiveRing::Parts::run() {
 }
 
 void LiveRing::Parts::follow(api::Client& agent) {
-    const Result<api::ReadWatch> watch = agent.watch({.on = "ring-changed"});
+    const Result<api::WatchReply> watch = agent.watch({.on = "ring-changed"});
     if (!watch && !agent.watch_rejected())
         return connection.record_failure(watch.error());
     if (trusted_from == api::Clock::time_point::max()) {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "agent/api/messages/address.h"
+#include "agent/api/protocol/socket_path.h"
 
 namespace muster::client {
 

@@ -7,14 +7,14 @@ namespace muster::client {
 
 namespace {
 
-ring::SharedMembers members_of(const api::ReadRingExport& exported) {
+ring::SharedMembers members_of(const api::RingExportReply& exported) {
     const bool uses_vnodes = exported.algorithm == ring::to_string(ring::Algorithm::Vnodes);
     const ring::Placement function{
         uses_vnodes ? ring::Algorithm::Vnodes : ring::Algorithm::Rendezvous,
         static_cast<std::uint32_t>(exported.vnodes)};
     std::vector<ring::Member> members;
     members.reserve(exported.members.size());
-    for (const api::ReadRingExport::Member& member : exported.members)
+    for (const api::RingExportReply::Member& member : exported.members)
         members.push_back({.name = member.name,
                            .weight = static_cast<std::uint32_t>(member.weight),
                            .zone = member.zone});
@@ -23,7 +23,7 @@ ring::SharedMembers members_of(const api::ReadRingExport& exported) {
 
 }  // namespace
 
-Result<RingCopy> copy_ring(const api::ReadRingExport& exported, const RingCopy& before) {
+Result<RingCopy> copy_ring(const api::RingExportReply& exported, const RingCopy& before) {
     ring::SharedMembers set = members_of(exported);
     if (ring::fingerprint_text(set->fingerprint()) != exported.fingerprint)
         return muster::Error{"the agent computes the ring " + exported.ring +

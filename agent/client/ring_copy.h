@@ -22,6 +22,6 @@ using RingCopy = std::shared_ptr<const Ring::Parts>;
 
 // Builds the ring, reusing the unchanged parts of `before`, which may be null. Returns an error if
 // the ring cannot be built or its fingerprint differs from the agent's.
-Result<RingCopy> copy_ring(const api::ReadRingExport& exported, const RingCopy& before);
+Result<RingCopy> copy_ring(const api::RingExportReply& exported, const RingCopy& before);
 
 }  // namespace muster::client

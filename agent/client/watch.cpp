@@ -57,7 +57,7 @@ std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadli
             record_failure(timeout_error());
         return std::nullopt;
     }
-    const Result<api::ReadWatch> reply = agent.finish_watch();
+    const Result<api::WatchReply> reply = agent.finish_watch();
     if (!reply) {
         const bool refused = agent.watch_rejected();
         record_failure(reply.error());
@@ -88,8 +88,8 @@ std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& give_up) {
     const auto record = agent->next_record(api::Clock::now() + partial_record_timeout);
     if (record && !*record)
         return std::nullopt;
-    const Result<api::ReadWatched> read =
-        record ? api::read_watched(**record) : Result<api::ReadWatched>(record.error());
+    const Result<api::WatchRecord> read =
+        record ? api::read_watched(**record) : Result<api::WatchRecord>(record.error());
     if (!read) {
         record_failure(read.error());
         return std::nullopt;

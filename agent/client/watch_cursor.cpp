@@ -53,7 +53,7 @@ std::string WatchCursor::cursor() const {
     return (journal_.empty() ? "" : journal_ + ":") + std::to_string(*next_ - 1);
 }
 
-std::optional<Gap> WatchCursor::on_started(const api::ReadWatch& reply) {
+std::optional<Gap> WatchCursor::on_started(const api::WatchReply& reply) {
     if (!journal_.empty() && journal_ != reply.journal) {
         const Gap gap{next_.value_or(1), std::nullopt};
         journal_ = reply.journal;
@@ -67,7 +67,7 @@ std::optional<Gap> WatchCursor::on_started(const api::ReadWatch& reply) {
     return std::nullopt;
 }
 
-std::optional<News> WatchCursor::on_record(const api::ReadWatched& record) {
+std::optional<News> WatchCursor::on_record(const api::WatchRecord& record) {
     if (record.gap) {
         next_ = record.gap->to + 1;
         return Gap{record.gap->from, record.gap->to};

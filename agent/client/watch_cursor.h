@@ -24,10 +24,10 @@ public:
 
     // Handles the reply to a watch request. Returns a gap if the agent's journal has been replaced.
     // The caller must then restart the watch in the new journal.
-    std::optional<Gap> on_started(const api::ReadWatch& reply);
+    std::optional<Gap> on_started(const api::WatchReply& reply);
     // Advances past a record and returns its change or gap. Returns nullopt for a duplicate or a
     // record that contains neither.
-    std::optional<News> on_record(const api::ReadWatched& record);
+    std::optional<News> on_record(const api::WatchRecord& record);
 
 private:
     std::string journal_;                // the journal's ID; empty accepts any journal

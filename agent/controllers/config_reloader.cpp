@@ -41,11 +41,11 @@ ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, hooks::Dispa
       entries_(std::move(entries)),
       configured_tags_(std::move(tags)) {}
 
-Result<api::Reloaded> ConfigReloader::reload() {
+Result<api::ReloadReply> ConfigReloader::reload() {
     if (!read_)
         return Error{"this agent has no configuration that could be read again"};
     const Result<ReloadedConfig> config = read_();
-    Result<api::Reloaded> reloaded = config ? apply(*config) : config.error();
+    Result<api::ReloadReply> reloaded = config ? apply(*config) : config.error();
     if (!reloaded) {
         log_.error(reloaded.error().text);
         return reloaded;
@@ -55,12 +55,12 @@ Result<api::Reloaded> ConfigReloader::reload() {
     return reloaded;
 }
 
-Result<api::Reloaded> ConfigReloader::apply(const ReloadedConfig& config) {
+Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     // New tags are gossiped at once and cannot be taken back, so check the hooks first.
     if (const auto filters = hooks_.compile_filters(config.hooks); !filters)
         return filters.error();
-    api::Reloaded reloaded{.changed = hooks_.describe_changes(config.hooks),
-                           .needs_restart = config.needs_restart};
+    api::ReloadReply reloaded{.changed = hooks_.describe_changes(config.hooks),
+                              .needs_restart = config.needs_restart};
     describe_tag_changes(configured_tags_, config.tags, reloaded.changed);
     if (config.tags != configured_tags_) {
         if (const std::optional<Error> error = driver_.configure_tags(config.tags)) {
@@ -83,7 +83,7 @@ Result<api::Reloaded> ConfigReloader::apply(const ReloadedConfig& config) {
     return reloaded;
 }
 
-void ConfigReloader::log_changes(const api::Reloaded& reloaded) {
+void ConfigReloader::log_changes(const api::ReloadReply& reloaded) {
     std::string text = "the configuration was read again: ";
     if (reloaded.changed.empty())
         text += "nothing has changed that is in use";

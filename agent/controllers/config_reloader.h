@@ -24,11 +24,11 @@ public:
 
     const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
     // Also logs the outcome, because a reload by signal has no client to reply to.
-    Result<api::Reloaded> reload() override;
+    Result<api::ReloadReply> reload() override;
 
 private:
-    Result<api::Reloaded> apply(const ReloadedConfig& config);
-    void log_changes(const api::Reloaded& reloaded);
+    Result<api::ReloadReply> apply(const ReloadedConfig& config);
+    void log_changes(const api::ReloadReply& reloaded);
 
     EventLoop& loop_;
     NodeDriver& driver_;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/config_entry.h"
+#include "agent/api/protocol/status.h"
 #include "agent/cluster/tags.h"
 #include "agent/hooks/spec.h"
 #include "swim/base/notice.h"

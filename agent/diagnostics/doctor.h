@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/finding.h"
+#include "agent/api/protocol/status.h"
 #include "agent/diagnostics/decrypt_failures.h"
 #include "agent/diagnostics/health_window.h"
 #include "agent/hooks/scheduler.h"

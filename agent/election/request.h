@@ -10,6 +10,7 @@
 #include "agent/election/event.h"
 #include "agent/election/ids.h"
 #include "swim/base/bytes.h"
+#include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::election {
@@ -80,7 +81,8 @@ using Request = std::variant<QueryLeader, CheckToken, Hold, Released, Resign, Ch
 
 struct Reply {
     std::uint64_t request = 0;
-    std::string error;               // empty on success
+    std::string error;  // empty on success
+    ErrorCode code = ErrorCode::Other;
     bool not_leader = false;         // the error is that this node is not the leader
     Term term = 0;                   // the term that was held or resigned; 0 if unfenced
     ClusterId cluster = no_cluster;  // the cluster that this term belongs to

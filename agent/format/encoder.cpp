@@ -30,6 +30,8 @@ void JsonEncoder::header(const ReplyHeader& header, bool body_follows) {
     append_number(header.seq, *out_);
     *out_ += ",\"Error\":";
     append_json_string(header.error, *out_);
+    if (!header.code.empty())
+        append_json_string(header.code, *out_ += ",\"Code\":");
     if (!body_follows)
         *out_ += "}\n";
 }

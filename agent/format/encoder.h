@@ -31,6 +31,7 @@ inline constexpr std::size_t encoding_count = 3;
 struct ReplyHeader {
     std::uint64_t seq = 0;
     std::string_view error = {};  // empty on success
+    std::string_view code = {};   // identifies the error; omitted if empty
 };
 
 using TextPair = std::pair<BytesView, BytesView>;

@@ -29,7 +29,9 @@ std::uint32_t size32(std::size_t size) {
 }  // namespace
 
 void MsgpackEncoder::header(const ReplyHeader& header, bool /*body_follows*/) {
-    begin_map(2);
+    begin_map(header.code.empty() ? 2 : 3);
+    if (!header.code.empty())
+        text_field("Code", header.code);
     text_field("Error", header.error);
     uint_field("Seq", header.seq);
 }

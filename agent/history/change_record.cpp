@@ -10,13 +10,13 @@ namespace muster::history {
 
 namespace {
 
-void write_tags(format::JsonEncoder& json, std::string_view key, const format::TextMap& tags) {
+void write_tags(format::Encoder& json, std::string_view key, const format::TextMap& tags) {
     const std::vector<format::TextPair> pairs(tags.begin(), tags.end());
     json.key(key);
     json.text_map(pairs);
 }
 
-void write_member(format::JsonEncoder& json, const ChangeRecord& change) {
+void write_member(format::Encoder& json, const ChangeRecord& change) {
     json.text_field("member", change.subject);
     json.text_field("from", change.from);
     json.text_field("to", change.to);
@@ -35,7 +35,7 @@ void write_member(format::JsonEncoder& json, const ChangeRecord& change) {
     json.end_map();
 }
 
-void write_field(format::JsonEncoder& json, const Field& field, const ChangeRecord& change) {
+void write_field(format::Encoder& json, const Field& field, const ChangeRecord& change) {
     const char* key = field.json_key;
     switch (field.source) {
         case Field::Source::Subject:
@@ -90,7 +90,7 @@ std::string claimant_address(const ChangeRecord& change) {
     return (is_ipv4 ? change.addr : "[" + change.addr + "]") + ":" + std::to_string(change.port);
 }
 
-void write_json(format::JsonEncoder& json, const ChangeRecord& change) {
+void write_json(format::Encoder& json, const ChangeRecord& change) {
     json.begin_map(0);
     json.uint_field("seq", change.seq);
     json.text_field("time", format::to_rfc3339(change.wall_ns));

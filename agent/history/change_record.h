@@ -18,8 +18,9 @@ namespace muster::history {
 struct ChangeRecord {
     std::uint64_t seq = 0;
     std::int64_t wall_ns = 0;
-    Bytes event;    // "member-join", ...
-    Bytes subject;  // name of the member, leader, ring or user event
+    std::int64_t clock_ns = 0;  // on the host's monotonic clock
+    Bytes event;                // "member-join", ...
+    Bytes subject;              // name of the member, leader, ring or user event
     Bytes from;
     Bytes to;
     std::uint64_t incarnation = 0;
@@ -46,13 +47,13 @@ bool is_reachability_event(const ChangeRecord& change);
 std::string claimant_address(const ChangeRecord& change);
 
 // Writes the record as a JSON object.
-void write_json(format::JsonEncoder& json, const ChangeRecord& change);
+void write_json(format::Encoder& json, const ChangeRecord& change);
 // Returns the line that `muster history --format json` prints, without the newline.
 std::string to_json(const ChangeRecord& change);
 
 // Converts a record back to a Change, so that `muster watch` can give its command the same input as
 // the agent gives a hook. Returns nullopt if this version does not know the event. A record lacks
-// `clock_ns`, the protocol versions and whether the address had its long form, so those are lost.
+// the protocol versions and whether the address had its long form, so those are lost.
 std::optional<Change> change_from(const ChangeRecord& record);
 
 }  // namespace muster::history

@@ -28,7 +28,7 @@ ApiClient::ApiClient(event_base* base, os::Clock& clock, int descriptor)
               static_cast<ApiClient*>(self)->expire();
           },
           this)),
-      splitter_(api::Framing::Msgpack, max_reply, reply_limits) {
+      framer_(api::Framing::Msgpack, max_reply, reply_limits) {
     bufferevent_setcb(
         socket_, [](bufferevent*, void* self) { static_cast<ApiClient*>(self)->read(); }, nullptr,
         [](bufferevent*, std::int16_t, void* self) {
@@ -94,18 +94,18 @@ void ApiClient::read() {
         const BytesView bytes(
             reinterpret_cast<const char*>(evbuffer_pullup(input, static_cast<ev_ssize_t>(size))),
             size);
-        switch (splitter_.look(bytes)) {
-            case api::Splitter::Outcome::Whole:
+        switch (framer_.scan(bytes)) {
+            case api::Framer::Outcome::Complete:
                 break;
-            case api::Splitter::Outcome::More:
+            case api::Framer::Outcome::Incomplete:
                 return;
-            case api::Splitter::Outcome::TooLarge:
-            case api::Splitter::Outcome::Malformed:
+            case api::Framer::Outcome::TooLarge:
+            case api::Framer::Outcome::Malformed:
                 return close("the agent's reply cannot be read");
         }
         const Result<api::Value> value =
-            api::parse_msgpack(bytes.substr(0, splitter_.size()), reply_limits);
-        evbuffer_drain(input, splitter_.size());
+            api::parse_msgpack(bytes.substr(0, framer_.size()), reply_limits);
+        evbuffer_drain(input, framer_.size());
         if (!value)
             return close("the agent's reply cannot be read: " + value.error().text);
         handle_value(*value);
@@ -117,7 +117,7 @@ void ApiClient::read() {
 void ApiClient::handle_value(const api::Value& value) {
     if (std::exchange(has_header_, false))
         return complete(header_error_, value);
-    const Result<api::ReadHeader> header = api::read_header(value);
+    const Result<api::ResponseHeader> header = api::read_header(value);
     if (!header)
         return close("the agent's reply cannot be read: " + header.error().text);
     header_seq_ = header->seq;

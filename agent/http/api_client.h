@@ -14,8 +14,8 @@
 #include <string>
 
 #include "agent/api/messages/messages.h"
-#include "agent/api/messages/splitter.h"
 #include "agent/api/messages/watch_messages.h"
+#include "agent/api/wire/framer.h"
 #include "agent/os/clock.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
@@ -79,7 +79,7 @@ private:
     os::Clock& clock_;
     bufferevent* socket_;
     event* timer_;
-    api::Splitter splitter_;
+    api::Framer framer_;
     std::deque<Pending> pending_;  // ordered by seq, as the replies are
     std::uint64_t last_seq_ = 0;
     std::uint64_t watch_seq_ = 0;  // 0 if no watch is active

@@ -304,7 +304,7 @@ void loop_lag(const MetricsInput& input, MetricsText& out) {
 }
 
 void leadership(const MetricsInput& input, MetricsText& out) {
-    const api::ReadLeader& leader = input.leader;
+    const api::LeaderReply& leader = input.leader;
     if (leader.mode == "off")
         return;
     out.family("muster_leader_known", Type::Gauge, "1: this agent knows who leads.");
@@ -330,26 +330,26 @@ void hooks(const MetricsInput& input, MetricsText& out) {
     if (input.hooks.empty())
         return;
     out.family("muster_hook_runs_total", Type::Counter, "Runs of hooks, by how they ended.");
-    for (const api::ReadHook& hook : input.hooks) {
+    for (const api::HookInfo& hook : input.hooks) {
         out.sample(static_cast<double>(hook.done), {{"hook", hook.name}, {"outcome", "done"}});
         out.sample(static_cast<double>(hook.failed), {{"hook", hook.name}, {"outcome", "failed"}});
     }
     out.family("muster_hook_events_total", Type::Counter,
                "Events that a hook was not, or not at last, given: set aside, lost, skipped.");
-    for (const api::ReadHook& hook : input.hooks) {
+    for (const api::HookInfo& hook : input.hooks) {
         out.sample(static_cast<double>(hook.given_up), {{"hook", hook.name}, {"fate", "dead"}});
         out.sample(static_cast<double>(hook.lost), {{"hook", hook.name}, {"fate", "lost"}});
         out.sample(static_cast<double>(hook.skipped), {{"hook", hook.name}, {"fate", "skipped"}});
     }
     out.family("muster_hook_waiting", Type::Gauge, "Events that wait for a hook, or run.");
-    for (const api::ReadHook& hook : input.hooks)
+    for (const api::HookInfo& hook : input.hooks)
         out.sample(static_cast<double>(hook.waiting), {{"hook", hook.name}});
     out.family("muster_hook_oldest_seconds", Type::Gauge,
                "How long the oldest event that waits for a hook has waited.");
-    for (const api::ReadHook& hook : input.hooks)
+    for (const api::HookInfo& hook : input.hooks)
         out.sample(static_cast<double>(hook.oldest_ms) / 1000, {{"hook", hook.name}});
     out.family("muster_hook_stopped", Type::Gauge, "1: the hook keeps failing, and is stopped.");
-    for (const api::ReadHook& hook : input.hooks)
+    for (const api::HookInfo& hook : input.hooks)
         out.sample(hook.breaker == "closed" ? 0 : 1, {{"hook", hook.name}});
 }
 

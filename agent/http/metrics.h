@@ -14,9 +14,9 @@
 namespace muster::http {
 
 struct MetricsInput {
-    api::ReadStats stats;
-    api::ReadLeader leader;
-    std::vector<api::ReadHook> hooks;
+    api::StatsReply stats;
+    api::LeaderReply leader;
+    std::vector<api::HookInfo> hooks;
 };
 
 std::string metrics(const MetricsInput& input);

@@ -5,8 +5,8 @@
 #include <charconv>
 #include <span>
 
-#include "agent/api/messages/moment.h"
 #include "agent/api/messages/watch_messages.h"
+#include "agent/api/protocol/time_spec.h"
 #include "agent/format/duration.h"
 #include "agent/format/suggest.h"
 #include "swim/base/endpoint.h"
@@ -71,10 +71,10 @@ std::optional<Error> read_at_param(const QueryParams& parameters, std::int64_t n
     const std::string* const at = find(parameters, "at");
     if (at == nullptr)
         return std::nullopt;
-    const Result<api::PastMoment> time_spec = api::parse_moment(*at, now_ns);
+    const Result<api::TimeSpec> time_spec = api::parse_time_spec(*at, now_ns);
     if (!time_spec)
         return Error{"parameter 'at': " + time_spec.error().text};
-    api::set_moment(*time_spec, request);
+    api::set_time(*time_spec, request);
     return std::nullopt;
 }
 
@@ -137,7 +137,7 @@ Result<api::HistoryRequest> parse_history_query(const QueryParams& parameters,
     if (const std::string* const member = find(parameters, "member"))
         request.member = *member;
     if (const std::string* const since = find(parameters, "since")) {
-        const Result<api::PastMoment> time_spec = api::parse_moment(*since, now_ns);
+        const Result<api::TimeSpec> time_spec = api::parse_time_spec(*since, now_ns);
         if (!time_spec)
             return Error{"parameter 'since': " + time_spec.error().text};
         if (time_spec->seq)
@@ -189,7 +189,7 @@ Result<WatchQuery> parse_watch_query(const QueryParams& parameters,
         return from.error();
     query.from = *from;
     const std::string* const on = find(parameters, "on");
-    Result<hooks::EventSet> event_set = api::watch_interest(on != nullptr ? *on : std::string());
+    Result<hooks::EventSet> event_set = api::watched_events(on != nullptr ? *on : std::string());
     if (!event_set)
         return Error{"parameter 'on': " + event_set.error().text};
     query.event_set = *std::move(event_set);
@@ -207,11 +207,11 @@ std::optional<Error> check_no_params(const QueryParams& parameters) {
     return check_known(parameters, {});
 }
 
-api::ReadMembers filter_members(const api::ReadMembers& all, const MembersQuery& query) {
-    api::ReadMembers filtered;
+api::MembersReply filter_members(const api::MembersReply& all, const MembersQuery& query) {
+    api::MembersReply filtered;
     filtered.index = all.index;
     std::copy_if(all.members.begin(), all.members.end(), std::back_inserter(filtered.members),
-                 [&](const api::ReadMember& member) {
+                 [&](const api::MemberInfo& member) {
                      return (query.name.empty() || member.name == query.name) &&
                             (query.status.empty() || member.shown_status() == query.status ||
                              member.status == query.status) &&

@@ -50,7 +50,7 @@ Result<WatchQuery> parse_watch_query(const QueryParams& parameters, std::string_
 std::optional<Error> check_no_params(const QueryParams& parameters);
 
 // Returns the members that match the query's filters.
-api::ReadMembers filter_members(const api::ReadMembers& all, const MembersQuery& query);
+api::MembersReply filter_members(const api::MembersReply& all, const MembersQuery& query);
 
 // Returns the ID of a server-sent event, "JOURNAL:SEQ".
 std::string event_id(std::string_view journal, std::uint64_t seq);

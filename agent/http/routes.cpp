@@ -27,7 +27,7 @@ constexpr Duration startup_timeout = std::chrono::minutes(1);
 // Minimum time between attempts to start the watch.
 constexpr Duration watch_retry_interval = std::chrono::seconds(5);
 
-std::string history_json(const api::ReadHistory& page) {
+std::string history_json(const api::HistoryReply& page) {
     return api::object([&](format::JsonEncoder& json) {
         json.uint_field("oldest", page.oldest);
         json.uint_field("newest", page.newest);
@@ -43,7 +43,7 @@ std::string history_json(const api::ReadHistory& page) {
 }
 
 Result<std::string> traces_to_json(const api::Value& body) {
-    const Result<std::vector<api::ReadTrace>> traces = api::read_traces(body);
+    const Result<std::vector<api::TraceReply>> traces = api::read_traces(body);
     return traces ? Result<std::string>(api::traces_json(*traces)) : traces.error();
 }
 
@@ -73,13 +73,14 @@ Routes::Routes(os::Clock& clock, const Connections& connections, std::function<v
       watch_client_(connections.changes),
       on_changes_(std::move(on_changes)),
       members_(make_fetch<MemberList>(current_client_, api::Command::Members, read_member_list)),
-      coordinates_(make_fetch<api::ReadCoordinates>(current_client_, api::Command::Coordinates,
-                                                    api::read_coordinates)),
-      leader_(make_fetch<api::ReadLeader>(current_client_, api::Command::Leader, api::read_leader)),
+      coordinates_(make_fetch<api::CoordinatesReply>(current_client_, api::Command::Coordinates,
+                                                     api::read_coordinates)),
+      leader_(
+          make_fetch<api::LeaderReply>(current_client_, api::Command::Leader, api::read_leader)),
       traces_(make_fetch<std::string>(current_client_, api::Command::Traces, traces_to_json)),
       stats_(
-          make_fetch<api::ReadStats>(current_client_, api::Command::Statistics, api::read_stats)),
-      hooks_(make_fetch<std::vector<api::ReadHook>>(current_client_, api::Command::Hooks,
+          make_fetch<api::StatsReply>(current_client_, api::Command::Statistics, api::read_stats)),
+      hooks_(make_fetch<std::vector<api::HookInfo>>(current_client_, api::Command::Hooks,
                                                     api::read_hooks)) {
     start_watch();
 }
@@ -130,7 +131,7 @@ void Routes::query_past(api::Command command, const Request& request,
 // ---- members ----
 
 Result<Routes::MemberList> Routes::read_member_list(const api::Value& body) {
-    Result<api::ReadMembers> members = api::read_members(body);
+    Result<api::MembersReply> members = api::read_members(body);
     if (!members)
         return members.error();
     auto json = std::make_shared<const std::string>(api::members_json(*members));
@@ -166,9 +167,9 @@ void Routes::members(const QueryParams& parameters, const Done& done) {
 }
 
 void Routes::members_at(const MembersQuery& query, const Done& done) {
-    query_past<api::ReadMembers>(
+    query_past<api::MembersReply>(
         api::Command::MembersAt, *query.at, api::read_members,
-        [query](const api::ReadMembers& members) {
+        [query](const api::MembersReply& members) {
             return api::members_json(query.has_filters() ? filter_members(members, query)
                                                          : members);
         },
@@ -235,7 +236,7 @@ void Routes::coordinates(const QueryParams& parameters, const Done& done) {
     if (const auto error = check_no_params(parameters))
         return done(error_response(bad_request, error->text));
     coordinates_.get(clock_.now(),
-                     [done](const Result<ReplyCache<api::ReadCoordinates>::Shared>& all) {
+                     [done](const Result<ReplyCache<api::CoordinatesReply>::Shared>& all) {
                          done(all ? http::make_response(api::coordinates_json(**all))
                                   : error_response(unavailable, all.error().text));
                      });
@@ -252,7 +253,7 @@ void Routes::traces(const QueryParams& parameters, const Done& done) {
 void Routes::leader(const QueryParams& parameters, const Done& done) {
     if (const auto error = check_no_params(parameters))
         return done(error_response(bad_request, error->text));
-    leader_.get(clock_.now(), [done](const Result<ReplyCache<api::ReadLeader>::Shared>& leader) {
+    leader_.get(clock_.now(), [done](const Result<ReplyCache<api::LeaderReply>::Shared>& leader) {
         done(leader ? http::make_response(api::leader_json(**leader))
                     : error_response(unavailable, leader.error().text));
     });
@@ -279,11 +280,11 @@ void Routes::ring(const QueryParams& parameters, const Done& done) {
     const Result<api::RingRequest> request = parse_ring_query(parameters, wall_now());
     if (!request)
         return done(error_response(bad_request, request.error().text));
-    if (request->is_of_past())
-        return this->query_past<api::ReadRing>(api::Command::Ring, *request, api::read_ring,
-                                               api::ring_json, done);
+    if (request->is_historical())
+        return this->query_past<api::RingReply>(api::Command::Ring, *request, api::read_ring,
+                                                api::ring_json, done);
     ring_cache(rings_, ring_client_, api::Command::Ring, *request, api::read_ring)
-        .get(clock_.now(), [this, done](const Result<ReplyCache<api::ReadRing>::Shared>& ring) {
+        .get(clock_.now(), [this, done](const Result<ReplyCache<api::RingReply>::Shared>& ring) {
             done(ring ? http::make_response(api::ring_json(**ring))
                       : api_error_response(ring_client_, ring.error()));
         });
@@ -298,7 +299,7 @@ void Routes::ring_status(const QueryParams& parameters, const Done& done) {
                api::RingStatusRequest{.ring = *name, .timeout = ring_status_timeout},
                api::read_ring_status, ring_status_ttl)
         .get(clock_.now(),
-             [this, done](const Result<ReplyCache<api::ReadRingStatus>::Shared>& status) {
+             [this, done](const Result<ReplyCache<api::RingStatusReply>::Shared>& status) {
                  done(status ? http::make_response(api::ring_status_json(**status))
                              : api_error_response(broadcast_client_, status.error()));
              });
@@ -307,7 +308,7 @@ void Routes::ring_status(const QueryParams& parameters, const Done& done) {
 void Routes::info(const QueryParams& parameters, const Done& done) {
     if (const auto error = check_no_params(parameters))
         return done(error_response(bad_request, error->text));
-    stats_.get(clock_.now(), [done](const Result<ReplyCache<api::ReadStats>::Shared>& stats) {
+    stats_.get(clock_.now(), [done](const Result<ReplyCache<api::StatsReply>::Shared>& stats) {
         done(stats ? http::make_response(api::stats_json(**stats))
                    : error_response(unavailable, stats.error().text));
     });
@@ -319,8 +320,8 @@ void Routes::history(const QueryParams& parameters, const Done& done) {
     const Result<api::HistoryRequest> request = parse_history_query(parameters, wall_now());
     if (!request)
         return done(error_response(bad_request, request.error().text));
-    query_past<api::ReadHistory>(api::Command::History, *request, api::read_history, history_json,
-                                 done);
+    query_past<api::HistoryReply>(api::Command::History, *request, api::read_history, history_json,
+                                  done);
 }
 
 void Routes::explain(const QueryParams& parameters, const Done& done) {
@@ -332,20 +333,20 @@ void Routes::explain(const QueryParams& parameters, const Done& done) {
     past_client_.call(api::Command::Explain, body, [this, done](const Result<api::Value>& reply) {
         if (!reply)
             return done(api_error_response(past_client_, reply.error()));
-        const Result<api::ReadStory> explanation = api::read_story(*reply);
+        const Result<api::ExplainReply> explanation = api::read_story(*reply);
         done(explanation ? http::make_response(api::story_json(*explanation))
                          : error_response(unavailable, explanation.error().text));
     });
 }
 
 void Routes::changes_from(std::uint64_t seq,
-                          std::function<void(const Result<api::ReadHistory>&)> done) {
+                          std::function<void(const Result<api::HistoryReply>&)> done) {
     constexpr std::uint64_t page = 200;
     std::string body;
     encode_body(api::HistoryRequest{.from = seq, .limit = page}, body);
     past_client_.call(
         api::Command::History, body, [done = std::move(done)](const Result<api::Value>& reply) {
-            done(reply ? api::read_history(*reply) : Result<api::ReadHistory>(reply.error()));
+            done(reply ? api::read_history(*reply) : Result<api::HistoryReply>(reply.error()));
         });
 }
 
@@ -356,8 +357,8 @@ void Routes::start_watch() {
     watch_client_.watch(
         {},
         [this](const Result<api::Value>& reply) {
-            const Result<api::ReadWatch> started =
-                reply ? api::read_watch(*reply) : Result<api::ReadWatch>(reply.error());
+            const Result<api::WatchReply> started =
+                reply ? api::read_watch(*reply) : Result<api::WatchReply>(reply.error());
             watching_ = started.has_value();
             if (!started)
                 return;
@@ -369,8 +370,8 @@ void Routes::start_watch() {
             on_changes_();
         },
         [this](const Result<api::Value>& record) {
-            const Result<api::ReadWatched> watched =
-                record ? api::read_watched(*record) : Result<api::ReadWatched>(record.error());
+            const Result<api::WatchRecord> watched =
+                record ? api::read_watched(*record) : Result<api::WatchRecord>(record.error());
             if (!watched) {
                 watching_ = false;  // tick() restarts the watch
                 return;
@@ -391,16 +392,16 @@ void Routes::metrics_text(const QueryParams& parameters, const Done& done) {
     const auto input = std::make_shared<MetricsInput>();
     const TimePoint now = clock_.now();
     // Fetch sequentially. The three requests share a connection, which replies in order anyway.
-    stats_.get(now, [=, this](const Result<ReplyCache<api::ReadStats>::Shared>& stats) {
+    stats_.get(now, [=, this](const Result<ReplyCache<api::StatsReply>::Shared>& stats) {
         if (!stats)
             return done(error_response(unavailable, stats.error().text));
         input->stats = **stats;
-        leader_.get(now, [=, this](const Result<ReplyCache<api::ReadLeader>::Shared>& leader) {
+        leader_.get(now, [=, this](const Result<ReplyCache<api::LeaderReply>::Shared>& leader) {
             if (!leader)
                 return done(error_response(unavailable, leader.error().text));
             input->leader = **leader;
             hooks_.get(now,
-                       [=](const Result<ReplyCache<std::vector<api::ReadHook>>::Shared>& hooks) {
+                       [=](const Result<ReplyCache<std::vector<api::HookInfo>>::Shared>& hooks) {
                            if (!hooks)
                                return done(error_response(unavailable, hooks.error().text));
                            input->hooks = **hooks;
@@ -414,14 +415,14 @@ void Routes::metrics_text(const QueryParams& parameters, const Done& done) {
 // Succeeds if the agent's event loop responds. Ignores the cluster's state, which a restart would
 // not fix.
 void Routes::live(const QueryParams& /*parameters*/, const Done& done) {
-    stats_.get(clock_.now(), [done](const Result<ReplyCache<api::ReadStats>::Shared>& stats) {
+    stats_.get(clock_.now(), [done](const Result<ReplyCache<api::StatsReply>::Shared>& stats) {
         done(stats ? health(true, "ok") : health(false, stats.error().text));
     });
 }
 
 // Succeeds if the agent has joined and is neither leaving nor drained.
 void Routes::ready(const QueryParams& /*parameters*/, const Done& done) {
-    stats_.get(clock_.now(), [done](const Result<ReplyCache<api::ReadStats>::Shared>& stats) {
+    stats_.get(clock_.now(), [done](const Result<ReplyCache<api::StatsReply>::Shared>& stats) {
         if (!stats)
             return done(health(false, stats.error().text));
         if (api::stat(**stats, "life", "ending") == "true")
@@ -439,16 +440,17 @@ void Routes::ready(const QueryParams& /*parameters*/, const Done& done) {
 void Routes::startup(const QueryParams& /*parameters*/, const Done& done) {
     if (started_)
         return done(health(true, "ok"));
-    stats_.get(clock_.now(), [this, done](const Result<ReplyCache<api::ReadStats>::Shared>& stats) {
-        if (!stats)
-            return done(health(false, stats.error().text));
-        const Result<Duration> uptime =
-            format::parse_duration(api::stat(**stats, "agent", "uptime"));
-        started_ = api::stat(**stats, "life", "joined") == "true" ||
-                   (uptime && *uptime >= startup_timeout);
-        done(started_ ? health(true, "ok")
-                      : health(false, "the agent looks for the members that it is to join"));
-    });
+    stats_.get(
+        clock_.now(), [this, done](const Result<ReplyCache<api::StatsReply>::Shared>& stats) {
+            if (!stats)
+                return done(health(false, stats.error().text));
+            const Result<Duration> uptime =
+                format::parse_duration(api::stat(**stats, "agent", "uptime"));
+            started_ = api::stat(**stats, "life", "joined") == "true" ||
+                       (uptime && *uptime >= startup_timeout);
+            done(started_ ? health(true, "ok")
+                          : health(false, "the agent looks for the members that it is to join"));
+        });
 }
 
 }  // namespace muster::http

@@ -56,11 +56,12 @@ public:
     // Returns the journal's oldest sequence number at the time the watch started.
     std::uint64_t journal_oldest() const { return journal_oldest_; }
     // Reads at most one page of changes from the journal, starting at `seq`.
-    void changes_from(std::uint64_t seq, std::function<void(const Result<api::ReadHistory>&)> done);
+    void changes_from(std::uint64_t seq,
+                      std::function<void(const Result<api::HistoryReply>&)> done);
 
 private:
     struct MemberList {
-        api::ReadMembers members;
+        api::MembersReply members;
         std::shared_ptr<const std::string> json;  // shared between responses
     };
     struct LongPoll {
@@ -121,13 +122,13 @@ private:
     ApiClient& watch_client_;
     std::function<void()> on_changes_;
     ReplyCache<MemberList> members_;
-    ReplyCache<api::ReadCoordinates> coordinates_;
-    ReplyCache<api::ReadLeader> leader_;
+    ReplyCache<api::CoordinatesReply> coordinates_;
+    ReplyCache<api::LeaderReply> leader_;
     ReplyCache<std::string> traces_;
-    ReplyCache<api::ReadStats> stats_;
-    ReplyCache<std::vector<api::ReadHook>> hooks_;
-    ByRing<api::ReadRing> rings_;
-    ByRing<api::ReadRingStatus> ring_statuses_;
+    ReplyCache<api::StatsReply> stats_;
+    ReplyCache<std::vector<api::HookInfo>> hooks_;
+    ByRing<api::RingReply> rings_;
+    ByRing<api::RingStatusReply> ring_statuses_;
     std::list<LongPoll> long_polls_;
     bool polling_ = false;  // a long poll request to the agent is in flight
     TimePoint next_poll_at_{};

@@ -138,7 +138,7 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
 
 void SseStreams::catch_up(const std::shared_ptr<Stream>& stream) {
     stream->catching_up = true;
-    routes_.changes_from(stream->next, [stream](const Result<api::ReadHistory>& page) {
+    routes_.changes_from(stream->next, [stream](const Result<api::HistoryReply>& page) {
         stream->catching_up = false;
         if (stream->request == nullptr || stream->owner == nullptr || !page)
             return;  // a failed read is retried after the next change or keep-alive

@@ -335,7 +335,8 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
                       " vanished, and what it sent last may still arrive: it is free in the next "
                       "term (to begin one: `muster leader resign`, which ends what else runs here)";
     } else {
-        reply.error = name + " is held by another command";
+        reply.error = name + " is held by another command";  // the released CLI compares this text
+        reply.code = ErrorCode::LeadershipHeld;
     }
 }
 

@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "agent/api/messages/address.h"
+#include "agent/api/protocol/socket_path.h"
 #include "agent/cluster/muster_tag.h"
 #include "agent/election/record.h"
 #include "agent/format/duration.h"

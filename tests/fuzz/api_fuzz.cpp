@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <memory>
 
+#include "agent/api/handlers/read_limiter.h"
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/kept_traces.h"
-#include "agent/api/server/page_turns.h"
 #include "swim/base/assert.h"
 #include "tests/unit/api/fake_backend.h"
 
@@ -61,8 +61,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     backend.add("node-b", "10.0.0.2:7946");
     CountingLink link;
     ServerConfig config;
-    MemberSource members(backend.interfaces);
-    PageTurns pages(backend.interfaces);
+    MemberListCache members(backend.interfaces);
+    ReadLimiter pages(backend.interfaces);
     KeptTraces traces;
     ServerStats stats;
     Access access;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/finding.h"
+#include "agent/api/protocol/status.h"
 #include "agent/events/subscriber.h"
 #include "swim/base/time.h"
 

@@ -11,12 +11,12 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
+#include <type_traits>
 
 #include "agent/api/client/connection.h"
-#include "agent/api/messages/messages.h"
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/watch_messages.h"
+#include "agent/api/protocol/command.h"
+#include "agent/api/protocol/members.h"
+#include "agent/api/protocol/watch.h"
 
 namespace muster::api {
 
@@ -28,9 +28,23 @@ struct Target {
     std::vector<std::string> sockets;
     std::string rpc_addr;
     std::string rpc_auth;
-    int cancel_fd = -1;  // see Connection
-    Deadline overall_deadline =
-        {};  // shared by all requests; nullopt for per-request timeouts only
+    int cancel_fd = -1;              // see Connection
+    Deadline overall_deadline = {};  // limits all requests together
+};
+
+struct CallOptions {
+    std::uint64_t min_index = 0;  // see RequestHeader
+    bool for_good = false;
+    // Replaces the default timeout. Discard the client if it passes, because the reply may still
+    // arrive.
+    Deadline deadline = {};
+};
+
+// A reply together with the agent's error, for commands that return both.
+template <class Reply>
+struct Outcome {
+    std::optional<Error> error;
+    Reply reply;
 };
 
 class Client {
@@ -45,54 +59,48 @@ public:
 
     bool extended() const { return extended_; }
 
-    // The agent's reply. `error` comes from the agent. An error in the enclosing Result means that
-    // the connection failed or requires a token.
-    struct Reply {
-        Bytes error;
-        Value body;  // nil if there is none
-    };
-    Result<Reply> call(Command command, const std::string& body = {}, std::uint64_t min_index = 0,
-                       bool for_good = false);
-    // Like call(), but with the caller's deadline. Discard the client after a timeout, because the
-    // reply may still arrive.
-    Result<Reply> call_within(Command command, const std::string& body, Deadline deadline);
-
-    // Sends a request and parses the reply with `read`. An error from the agent is returned as an
-    // error.
-    template <class Answer, class Request>
-    Result<Answer> call_and_parse(Command command, const Request& request,
-                                  Result<Answer> (*read)(const Value& body)) {
-        std::string body;
-        encode_body(request, body);
-        return read_reply(call(command, body), read);
+    // Sends a request and returns its reply, or the agent's or the connection's error.
+    template <class Request, class Reply>
+    Result<Reply> call(const Command<Request, Reply>& command,
+                       const std::type_identity_t<Request>& request = {},
+                       const CallOptions& options = {}) {
+        return decoded(command, round_trip(command, command.encode_request(request), options));
     }
-    template <class Answer>
-    Result<Answer> call_and_parse(Command command, Result<Answer> (*read)(const Value& body)) {
-        return read_reply(call(command), read);
+    // Like call(), but the Result has an error only if no reply arrived.
+    template <class Request, class Reply>
+    Result<Outcome<Reply>> exchange(const Command<Request, Reply>& command,
+                                    const std::type_identity_t<Request>& request = {},
+                                    const CallOptions& options = {}) {
+        const Result<Message> message =
+            round_trip(command, command.encode_request(request), options);
+        if (!message)
+            return message.error();
+        Result<Reply> reply = command.decode_reply(message->body);
+        if (!reply)
+            return message->error.value_or(reply.error());
+        return Outcome<Reply>{message->error, *std::move(reply)};
+    }
+    // Like call(), for `stream`, `monitor` and `query`. next_record() returns their records.
+    template <class Request, class Reply>
+    Result<Reply> subscribe(const Command<Request, Reply>& command,
+                            const std::type_identity_t<Request>& request) {
+        Result<Reply> reply = call(command, request);
+        if (reply)
+            subscriptions_.insert(seq_);
+        return reply;
     }
 
-    Result<ReadMembers> members(const FilterRequest& filter);
-    Result<ReadStats> stats();
-    // The result of listing keys, or of an operation on `key` (base64). The agent can return both
-    // an `error` and the members' responses.
-    struct KeysReply {
-        Bytes error;
-        ReadKeys keys;
-    };
-    Result<KeysReply> keys(Command command, const Bytes& key = {});
-    Result<std::optional<cluster::Coordinate>> coordinate(const Bytes& name);
-    // Starts a query. next_record() returns its responses, and finally a record of type "done".
-    Result<ReadLtime> query(const cluster::QueryRequest& request);
-    // Starts a stream. next_record() returns its records.
-    std::optional<Error> stream(const std::string& type);
-    std::optional<Error> monitor(const std::string& level);
+    // Lists the members whose name, status and tags fully match the filter, also with a Serf agent.
+    Result<MembersReply> members(FilterRequest filter = {});
+
     // Starts a watch. It replaces the previous watch, which must have ended.
-    Result<ReadWatch> watch(const WatchRequest& request);
+    Result<WatchReply> watch(const WatchRequest& request);
     // watch() in two steps, like the handshake. Make no other request in between.
     std::optional<Error> start_watch(const WatchRequest& request);
-    Result<ReadWatch> finish_watch();
+    Result<WatchReply> finish_watch();
     // Returns true if the agent itself rejected the last watch, so that retrying is pointless.
     bool watch_rejected() const { return watch_rejected_; }
+
     // Returns the next record of a stream, query or watch, or nullopt if the deadline passes. An
     // error may come from the agent, in which case that subscription has ended.
     Result<std::optional<Value>> next_record(Deadline deadline);
@@ -105,22 +113,30 @@ public:
     const std::string& peer() const { return connection_.peer(); }
 
 private:
-    template <class Answer>
-    static Result<Answer> read_reply(const Result<Reply>& reply,
-                                     Result<Answer> (*read)(const Value& body)) {
-        if (!reply)
-            return reply.error();
-        if (!reply->error.empty())
-            return Error{reply->error};
-        return read(reply->body);
+    // A reply or a record. The body is nil if there is none.
+    struct Message {
+        std::optional<Error> error;
+        Value body;
+    };
+
+    template <class Request, class Reply>
+    static Result<Reply> decoded(const Command<Request, Reply>& command,
+                                 const Result<Message>& message) {
+        if (!message)
+            return message.error();
+        if (message->error)
+            return *message->error;
+        return command.decode_reply(message->body);
     }
+
     Client(Connection connection, Deadline overall_deadline)
         : connection_(std::move(connection)), overall_deadline_(overall_deadline) {}
     Deadline deadline_after(Clock::duration time) const;
-    std::optional<Error> authenticate(const std::string& token);
-    std::optional<Error> subscribe(Command command, const std::string& body);
-    std::optional<Error> send(Command command, const std::string& body, Deadline deadline);
-    Result<Reply> await_reply(Command command, Deadline deadline);
+    Result<Message> round_trip(const CommandInfo& command, const std::string& body,
+                               CallOptions options);
+    std::optional<Error> send(const CommandInfo& command, const std::string& body,
+                              const CallOptions& options);
+    Result<Message> await_reply(const CommandInfo& command, Deadline deadline);
     Result<Value> receive(Deadline deadline);
 
     Connection connection_;
@@ -130,7 +146,7 @@ private:
     std::set<std::uint64_t> subscriptions_;  // Seqs of streams, queries and watches
     std::uint64_t watch_seq_ = 0;            // Seq of the last watch; 0 if none
     bool watch_rejected_ = false;
-    std::deque<Reply> records_;  // received while waiting for a reply
+    std::deque<Message> records_;  // received while waiting for a reply
 };
 
 }  // namespace muster::api

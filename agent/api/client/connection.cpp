@@ -27,7 +27,7 @@ constexpr std::size_t max_reply_bytes = std::size_t{1} << 30;
 constexpr ValueLimits reply_limits{.values = std::size_t{1} << 26, .depth = 16};
 
 Error no_agent_error(const std::string& peer) {
-    return Error{std::string(no_agent) + peer + " (is musterd running?)"};
+    return Error{"no agent answers at " + peer + " (is musterd running?)", ErrorCode::NoAgent};
 }
 
 // Returns the poll() timeout for `deadline` in milliseconds, rounded up, or -1 if there is none.
@@ -104,7 +104,7 @@ Connection::Connection(int descriptor, std::string peer, int cancel_fd)
     : descriptor_(descriptor),
       cancel_fd_(cancel_fd),
       peer_(std::move(peer)),
-      splitter_(Framing::Msgpack, max_reply_bytes, reply_limits) {}
+      framer_(Framing::Msgpack, max_reply_bytes, reply_limits) {}
 
 Connection::Connection(Connection&& other) noexcept
     : descriptor_(std::exchange(other.descriptor_, -1)),
@@ -112,7 +112,7 @@ Connection::Connection(Connection&& other) noexcept
       peer_(std::move(other.peer_)),
       received_any_(other.received_any_),
       received_(std::move(other.received_)),
-      splitter_(std::move(other.splitter_)) {}
+      framer_(std::move(other.framer_)) {}
 
 Connection::~Connection() {
     if (descriptor_ >= 0)
@@ -135,8 +135,9 @@ Result<Connection> Connection::open_unix(const std::string& path, int cancel_fd)
     if (::connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
         return connection;
     if (errno == EACCES || errno == EPERM)
-        return Error{std::string(no_permission) + path +
-                     " (use sudo, or join the group that owns it)"};
+        return Error{
+            "no permission to connect to " + path + " (use sudo, or join the group that owns it)",
+            ErrorCode::SocketForbidden};
     if (errno == ENOENT || errno == ECONNREFUSED || errno == ENOTDIR)
         return no_agent_error(path);
     if (errno == EAGAIN)
@@ -203,17 +204,17 @@ Result<bool> Connection::fill(Deadline deadline) {
 
 Result<std::optional<Value>> Connection::receive(Deadline deadline) {
     for (;;) {
-        const Splitter::Outcome outcome =
-            received_.empty() ? Splitter::Outcome::More : splitter_.look(received_);
-        if (outcome == Splitter::Outcome::Whole) {
+        const Framer::Outcome outcome =
+            received_.empty() ? Framer::Outcome::Incomplete : framer_.scan(received_);
+        if (outcome == Framer::Outcome::Complete) {
             Result<Value> value =
-                parse_msgpack(BytesView(received_).substr(0, splitter_.size()), reply_limits);
-            received_.erase(0, splitter_.size());
+                parse_msgpack(BytesView(received_).substr(0, framer_.size()), reply_limits);
+            received_.erase(0, framer_.size());
             if (!value)
                 return Error{"what answers at " + peer_ + " is no agent: " + value.error().text};
             return std::optional(*std::move(value));
         }
-        if (outcome != Splitter::Outcome::More)
+        if (outcome != Framer::Outcome::Incomplete)
             return Error{"what answers at " + peer_ + " is no agent: its reply is not msgpack"};
         const Result<bool> filled = fill(deadline);
         if (!filled)

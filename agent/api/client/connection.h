@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/messages/splitter.h"
-#include "agent/api/messages/value.h"
+#include "agent/api/wire/framer.h"
+#include "agent/api/wire/value.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 
@@ -19,12 +19,6 @@ namespace muster::api {
 using Clock = std::chrono::steady_clock;
 // nullopt means no deadline.
 using Deadline = std::optional<Clock::time_point>;
-
-// Prefix of the permission error. Retrying does not help.
-inline constexpr std::string_view no_permission = "no permission to connect to ";
-// Prefixes of errors that go away once an agent is running and responsive.
-inline constexpr std::string_view no_agent = "no agent answers at ";
-inline constexpr std::string_view silent_agent = "the agent does not answer";
 
 class Connection {
 public:
@@ -59,7 +53,7 @@ private:
     std::string peer_;           // for error messages
     bool received_any_ = false;  // at least one byte has arrived
     Bytes received_;
-    Splitter splitter_;
+    Framer framer_;
 };
 
 }  // namespace muster::api

@@ -199,7 +199,7 @@ void Conversation::authenticate(const Request& request) {
         return acknowledge(request, errors::invalid_auth);
     }
     access_.needs_auth = false;
-    splitter_->set_max_bytes(premises_.config.limits.request_bytes);
+    framer_->set_max_bytes(premises_.config.limits.request_bytes);
     acknowledge(request);
 }
 

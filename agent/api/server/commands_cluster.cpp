@@ -2,9 +2,9 @@
 // to 4.12 and 4.14.
 #include <utility>
 
+#include "agent/api/handlers/key_text.h"
+#include "agent/api/handlers/member_filter.h"
 #include "agent/api/server/conversation.h"
-#include "agent/api/server/key_text.h"
-#include "agent/api/server/member_filter.h"
 #include "agent/format/duration.h"
 
 namespace muster::api {

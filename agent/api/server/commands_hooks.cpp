@@ -202,7 +202,7 @@ void Conversation::test_hook(const Request& request) {
 }
 
 void Conversation::reload(const Request& request) {
-    const Result<Reloaded> reloaded = premises_.backend.config.reload();
+    const Result<ReloadReply> reloaded = premises_.backend.config.reload();
     if (!reloaded)
         return refuse(request, reloaded.error().text);
     auto body = std::make_shared<std::string>();

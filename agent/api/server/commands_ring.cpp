@@ -130,7 +130,7 @@ void Conversation::ring(const Request& request) {
     if (view == nullptr)
         return;
     RingFacts facts = facts_of(*view, premises_.backend);
-    if (wanted->is_of_past()) {
+    if (wanted->is_historical()) {
         facts.since_ns = 0;
         return ask_past_ring(
             request, moment_of(*wanted), facts.ring,
@@ -181,7 +181,7 @@ void Conversation::ring_diff(const Request& request) {
     if (view == nullptr)
         return;
     const Bytes name = view->settings().name;
-    if (wanted->is_of_past())
+    if (wanted->is_historical())
         return ask_past_ring(
             request, moment_of(*wanted), name,
             [name](format::Encoder& encoder, const std::vector<SharedRing>& rings) {

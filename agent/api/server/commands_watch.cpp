@@ -24,7 +24,7 @@ void Conversation::watch(const Request& request) {
     const Result<WatchRequest> wanted = decode_watch(request.body);
     if (!wanted)
         return malformed(request, wanted.error());
-    const Result<hooks::EventSet> interest = watch_interest(wanted->on);
+    const Result<hooks::EventSet> interest = watched_events(wanted->on);
     if (!interest)
         return refuse(request, "watch: field On: " + interest.error().text);
     if (!watches_)

@@ -75,18 +75,18 @@ void Conversation::work() {
         if (held_)
             break;
         const BytesView rest = BytesView(received_).substr(taken_);
-        if (!splitter_ && !choose_framing(rest.front()))
+        if (!framer_ && !choose_framing(rest.front()))
             break;
-        const Splitter::Outcome outcome = splitter_->look(rest);
-        if (outcome == Splitter::Outcome::More)
+        const Framer::Outcome outcome = framer_->scan(rest);
+        if (outcome == Framer::Outcome::Incomplete)
             break;
-        if (outcome == Splitter::Outcome::TooLarge)
+        if (outcome == Framer::Outcome::TooLarge)
             refuse_bytes("too-large", "the request is too large");
-        else if (outcome == Splitter::Outcome::Malformed)
+        else if (outcome == Framer::Outcome::Malformed)
             refuse_bytes("undecodable", "the request is not msgpack");
         else {
-            taken_ += splitter_->size();
-            take_object(rest.substr(0, splitter_->size()));
+            taken_ += framer_->size();
+            take_object(rest.substr(0, framer_->size()));
         }
     }
     working_ = false;
@@ -106,9 +106,9 @@ bool Conversation::choose_framing(char first) {
     encoding_ = framing == Framing::JsonLines ? format::Encoding::Json : format::Encoding::Serf;
     // Whoever comes by may hold so much of our memory, and no more.
     const std::size_t most = premises_.config.limits.request_bytes;
-    splitter_.emplace(*framing,
-                      access_.needs_auth ? std::min(most, unauthenticated_request_bytes) : most,
-                      ValueLimits{});
+    framer_.emplace(*framing,
+                    access_.needs_auth ? std::min(most, unauthenticated_request_bytes) : most,
+                    ValueLimits{});
     return true;
 }
 
@@ -168,7 +168,7 @@ void Conversation::take_header(Result<RequestHeader> header, Value record) {
         count("undecodable");
         Request request;
         if (const Value* seq = record.find("Seq"))
-            request.header.seq = seq->natural().value_or(0);
+            request.header.seq = seq->uint().value_or(0);
         return acknowledge(request, header.error().text);
     }
     Request request{.header = *std::move(header), .command = Command::Handshake, .body = {}};

@@ -15,14 +15,14 @@
 #include <vector>
 
 #include "agent/api/backend/backend.h"
+#include "agent/api/handlers/member_list_cache.h"
+#include "agent/api/handlers/member_search.h"
 #include "agent/api/messages/messages.h"
-#include "agent/api/messages/splitter.h"
 #include "agent/api/server/access.h"
-#include "agent/api/server/link.h"
-#include "agent/api/server/member_search.h"
-#include "agent/api/server/member_source.h"
+#include "agent/api/server/reply_sink.h"
 #include "agent/api/server/server.h"
 #include "agent/api/server/subscriptions.h"
+#include "agent/api/wire/framer.h"
 #include "agent/format/encoder.h"
 
 namespace muster::ring {
@@ -34,16 +34,16 @@ namespace muster::api {
 
 struct RingDiffRequest;
 class KeptTraces;
-class PageTurns;
+class ReadLimiter;
 class Watches;
 
 // What the conversations of one server share.
 struct Premises {
     Backend& backend;
-    MemberSource& members;
+    MemberListCache& members;
     ServerStats& stats;
     const ServerConfig& config;
-    PageTurns& pages;
+    ReadLimiter& pages;
     KeptTraces& traces;
 };
 
@@ -205,7 +205,7 @@ private:
 
     Bytes received_;
     std::size_t taken_ = 0;  // of received_
-    std::optional<Splitter> splitter_;
+    std::optional<Framer> framer_;
     format::Encoding encoding_ = format::Encoding::Serf;
     std::optional<Request> awaits_body_;
 

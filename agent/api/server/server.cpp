@@ -13,12 +13,12 @@
 #include <set>
 #include <utility>
 
+#include "agent/api/handlers/member_list_cache.h"
+#include "agent/api/handlers/read_limiter.h"
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/kept_traces.h"
 #include "agent/api/server/listeners.h"
-#include "agent/api/server/member_source.h"
-#include "agent/api/server/page_turns.h"
-#include "agent/api/server/session.h"
+#include "agent/api/server/socket_connection.h"
 #include "agent/api/server/subscriptions.h"
 
 namespace muster::api {
@@ -80,8 +80,8 @@ struct Server::Parts final : SessionOwner, events::Subscriber {
     asio::io_context& loop;
     Backend& backend;
     ServerConfig config;
-    MemberSource members;
-    PageTurns pages;
+    MemberListCache members;
+    ReadLimiter pages;
     KeptTraces traces;
     ServerStats stats;
     // Not filled with zeros: what nobody sends costs no memory.

@@ -16,8 +16,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/api/server/link.h"
-#include "agent/api/server/page_turns.h"
+#include "agent/api/handlers/read_limiter.h"
+#include "agent/api/server/reply_sink.h"
 #include "agent/format/encoder.h"
 #include "agent/hooks/event_set.h"
 
@@ -43,7 +43,7 @@ public:
     };
 
     // REQUIRES: both outlive this.
-    Watches(PageTurns& pages, Link& link, format::Encoding encoding)
+    Watches(ReadLimiter& pages, Link& link, format::Encoding encoding)
         : pages_(&pages), link_(&link), encoding_(encoding) {}
 
     // Why there can be no watch with this Seq; none: there can.
@@ -65,7 +65,7 @@ private:
     void tell_next(Watch& watch, bool done);
     void end(const Watch& watch, std::string_view error);
 
-    PageTurns* pages_;
+    ReadLimiter* pages_;
     Link* link_;
     format::Encoding encoding_;
     std::vector<std::shared_ptr<Watch>> watches_;

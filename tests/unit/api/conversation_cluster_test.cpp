@@ -90,7 +90,7 @@ TEST_CASE("an event is fired, and its time told to who has a field for it") {
     extended.say(handshake(/*extended=*/true));
     const auto answer = objects_in(extended.say(request("event", 2, EventRequest{.name = "e"})));
     REQUIRE(answer.size() == 2);
-    CHECK(answer[1].find("LTime")->natural() == 17U);
+    CHECK(answer[1].find("LTime")->uint() == 17U);
 }
 
 TEST_CASE("an event that is refused has its body, too") {
@@ -210,13 +210,13 @@ TEST_CASE("queries that run at the same time do not mix") {
     talk.say(request("query", 6, named("b")));
     talk.heard();
     backend.answer(1, Kind::Response, "n1", "x");
-    CHECK(objects_in(talk.heard()).at(0).find("Seq")->natural() == 6U);
+    CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 6U);
     backend.answer(0, Kind::Done);
-    CHECK(objects_in(talk.heard()).at(0).find("Seq")->natural() == 5U);
+    CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 5U);
     backend.answer(0, Kind::Response, "n1", "x");  // nothing follows the end
     CHECK(talk.heard().empty());
     backend.answer(1, Kind::Done);
-    CHECK(objects_in(talk.heard()).at(0).find("Seq")->natural() == 6U);
+    CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 6U);
 }
 
 TEST_CASE("who does not read loses answers, but never the end of the query") {
@@ -429,7 +429,7 @@ TEST_CASE("programs are shown how far each member is from the agent that answers
     write_coordinates(encoder, self, {{"n1", here}, {"n2", there}});
     const Result<Value> value = parse_msgpack(bytes, {});
     REQUIRE(value);
-    const Result<ReadCoordinates> read = read_coordinates(*value);
+    const Result<CoordinatesReply> read = read_coordinates(*value);
     REQUIRE(read);
     const bool known = self == "n1";
     CHECK(coordinates_json(*read) ==
@@ -463,7 +463,7 @@ TEST_CASE("coordinates that are none are refused, with the field") {
     for (const double part : vec)
         encoder.float64(part);
     encoder.text_field("Node", "n1");
-    const Result<ReadCoordinates> read = read_coordinates(*parse_msgpack(bytes, {}));
+    const Result<CoordinatesReply> read = read_coordinates(*parse_msgpack(bytes, {}));
     REQUIRE_FALSE(read);
     CHECK(read.error().text == expected);
 }

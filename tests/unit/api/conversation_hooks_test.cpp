@@ -98,7 +98,7 @@ TEST_CASE("hooks come as they are configured and as they fare, in msgpack") {
     const auto hooks = read_hooks(body_of(agent, request("hooks", 2)));
     REQUIRE(hooks);
     REQUIRE(hooks->size() == 2);
-    const ReadHook& page = hooks->front();
+    const HookInfo& page = hooks->front();
     CHECK(page.name == "page");
     CHECK(page.on == "member-failed");
     CHECK(page.run == std::vector<Bytes>{"/bin/page", "--team", "ops"});
@@ -149,7 +149,7 @@ TEST_CASE("a dead letter comes with all that is known of it, in both encodings")
         read_letters(body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.hook = "page"})));
     REQUIRE(reply);
     REQUIRE(reply->letters.size() == 1);
-    const ReadLetter& dead = reply->letters.front();
+    const DeadLetterInfo& dead = reply->letters.front();
     CHECK(dead.hook == "page");
     CHECK(dead.seq == 7);
     CHECK(dead.event == "member-failed");
@@ -183,7 +183,7 @@ TEST_CASE("dead letters come page by page, those of one change on one page") {
         REQUIRE(page);
         REQUIRE(sizes.size() < 4);
         sizes.push_back(page->letters.size());
-        for (const ReadLetter& each : page->letters)
+        for (const DeadLetterInfo& each : page->letters)
             seqs.push_back(each.seq);
         wanted.from = page->next;
         more = page->more;

@@ -60,7 +60,7 @@ TEST_CASE("who leads is asked in both encodings") {
     msgpack.say(handshake());
     const auto answer = objects_in(msgpack.say(request("leader", 2)));
     REQUIRE(answer.size() == 2);
-    const Result<ReadLeader> read = read_leader(answer[1]);
+    const Result<LeaderReply> read = read_leader(answer[1]);
     REQUIRE(read);
     CHECK(read->leader == Bytes("n1"));
     CHECK(read->term == 7U);

@@ -69,7 +69,7 @@ std::vector<Bytes> owners_of(const World& world, BytesView key, std::size_t want
 TEST_CASE("owners are told of every key, in their order, with the fingerprint") {
     World world;
     const Bytes odd("\xff\0k", 3);
-    const auto reply = world.ask<ReadRingOwners>(
+    const auto reply = world.ask<RingOwnersReply>(
         "ring-owners", RingOwnersRequest{.keys = {"a", odd, "b"}, .owners = 3}, read_ring_owners);
     CHECK(reply.ring == "default");
     CHECK(reply.fingerprint == world.fingerprint());
@@ -77,7 +77,7 @@ TEST_CASE("owners are told of every key, in their order, with the fingerprint") 
     CHECK(reply.owners[0] == owners_of(world, "a", 3, false));
     CHECK(reply.owners[1] == owners_of(world, odd, 3, false));
     CHECK(reply.owners[2] == owners_of(world, "b", 3, false));
-    const auto zoned = world.ask<ReadRingOwners>(
+    const auto zoned = world.ask<RingOwnersReply>(
         "ring-owners", RingOwnersRequest{.keys = {"a"}, .owners = 2, .distinct_zones = true},
         read_ring_owners);
     CHECK(zoned.owners.at(0) == owners_of(world, "a", 2, true));
@@ -119,7 +119,7 @@ TEST_CASE("JSON gives keys that are no text in base64") {
 TEST_CASE("a ring is shown with weight, zone and share of each") {
     World world;
     world.backend.add("n1", "10.0.0.1:7946");
-    const auto shown = world.ask<ReadRing>("ring", RingRequest{}, read_ring);
+    const auto shown = world.ask<RingReply>("ring", RingRequest{}, read_ring);
     CHECK(shown.fingerprint == world.fingerprint());
     CHECK(shown.algorithm == "vnodes");
     CHECK(shown.vnodes == 448);
@@ -134,7 +134,7 @@ TEST_CASE("a ring is shown with weight, zone and share of each") {
     CHECK(shown.members[2].bad_weight);
     CHECK(shown.members[2].weight == 1);
     double sum = 0;
-    for (const ReadRing::Member& member : shown.members)
+    for (const RingReply::Member& member : shown.members)
         sum += member.share;
     CHECK(sum == Approx(1));
 }
@@ -143,7 +143,7 @@ TEST_CASE("a change that is pending is told with the ring") {
     World world;
     world.backend.ring_views.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {},
                                            false);
-    const auto shown = world.ask<ReadRing>("ring", RingRequest{}, read_ring);
+    const auto shown = world.ask<RingReply>("ring", RingRequest{}, read_ring);
     REQUIRE(shown.pending);
     CHECK(shown.pending->fingerprint != shown.fingerprint);
     CHECK(shown.pending->in_ns == Duration(2s).count());  // settled 3 s after; it is 100 s now
@@ -156,7 +156,7 @@ TEST_CASE("who is to join and to leave a ring is told, and how much that moves")
     rings.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {}, false);
     rings.update_member(TimePoint(99s), "n2", ring::Eligibility::Unavailable, {}, false);
     rings.update_member(TimePoint(99s), "n5", ring::Eligibility::Eligible, {}, /*drained=*/true);
-    const auto shown = world.ask<ReadRing>("ring", RingRequest{}, read_ring);
+    const auto shown = world.ask<RingReply>("ring", RingRequest{}, read_ring);
     CHECK(shown.joining == std::vector<Bytes>{"n4"});
     CHECK(shown.leaving == std::vector<Bytes>{"n2"});
     REQUIRE(shown.moving);
@@ -168,28 +168,28 @@ TEST_CASE("who is to join and to leave a ring is told, and how much that moves")
 TEST_CASE("a diff says what would move, from whom to whom") {
     World world;
     const auto gone =
-        world.ask<ReadRingDiff>("ring-diff", RingDiffRequest{.without = "n2"}, read_ring_diff);
+        world.ask<RingDiffReply>("ring-diff", RingDiffRequest{.without = "n2"}, read_ring_diff);
     CHECK(gone.fingerprint == world.fingerprint());
     CHECK(gone.fingerprint_after != gone.fingerprint);
     CHECK(gone.exact);
     double sum = 0;
-    for (const ReadRingDiff::Move& move : gone.moves) {
+    for (const RingDiffReply::Move& move : gone.moves) {
         CHECK(move.from == Bytes("n2"));
         sum += move.share;
     }
     CHECK(sum == Approx(gone.moved));
     CHECK(gone.moved == Approx(1.0 / 3).margin(0.08));
-    const auto heavier = world.ask<ReadRingDiff>(
+    const auto heavier = world.ask<RingDiffReply>(
         "ring-diff", RingDiffRequest{.with = RingDiffRequest::Joining{"n1", 0}}, read_ring_diff);
-    for (const ReadRingDiff::Move& move : heavier.moves)
+    for (const RingDiffReply::Move& move : heavier.moves)
         CHECK(move.from == Bytes("n1"));
     const auto last = [&] {
         World alone;
         alone.backend.ring_views = ring::Rings({}, TimePoint{});
         alone.put("x", {});
         alone.use();
-        return alone.ask<ReadRingDiff>("ring-diff", RingDiffRequest{.without = "x"},
-                                       read_ring_diff);
+        return alone.ask<RingDiffReply>("ring-diff", RingDiffRequest{.without = "x"},
+                                        read_ring_diff);
     }();
     REQUIRE(last.moves.size() == 1);
     CHECK_FALSE(last.moves[0].to);
@@ -219,7 +219,7 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
     was("left", history::MemberState::Left, {{"role", "web"}});
     was("db", history::MemberState::Alive, {{"role", "db"}});
     world.backend.past_view = past;
-    const auto moved = world.ask<ReadRingDiff>(
+    const auto moved = world.ask<RingDiffReply>(
         "ring-diff", RingDiffRequest{.ring = "web", .seq = 9}, read_ring_diff);
     CHECK(moved.ring == "web");
     const ring::MemberSet then(
@@ -227,11 +227,12 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
     CHECK(moved.fingerprint == ring::fingerprint_text(then.fingerprint()));
     CHECK(moved.fingerprint_after ==
           ring::fingerprint_text(world.backend.ring_views.find("web")->in_use()->fingerprint()));
-    for (const ReadRingDiff::Move& move : moved.moves)
+    for (const RingDiffReply::Move& move : moved.moves)
         CHECK((move.from == Bytes("old") || move.to == Bytes("w2")));
     CHECK(moved.moved > 0.4);
     CHECK(world.backend.calls == std::vector<std::string>{"members-at 9", "ask-ring web"});
-    const auto shown = world.ask<ReadRing>("ring", RingRequest{.ring = "web", .seq = 9}, read_ring);
+    const auto shown =
+        world.ask<RingReply>("ring", RingRequest{.ring = "web", .seq = 9}, read_ring);
     CHECK(shown.fingerprint == moved.fingerprint);
     CHECK(shown.members.size() == 3);
     CHECK(shown.since_ns == 0);
@@ -247,9 +248,9 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
 
 TEST_CASE("an export in parts is the whole ring") {
     World world;
-    ReadRingExport whole;
+    RingExportReply whole;
     while (whole.positions.empty() || whole.positions.size() < whole.count) {
-        const auto part = world.ask<ReadRingExport>(
+        const auto part = world.ask<RingExportReply>(
             "ring-export", RingExportRequest{.from = whole.positions.size(), .count = 500},
             read_ring_export);
         CHECK(part.from == whole.positions.size());
@@ -266,7 +267,7 @@ TEST_CASE("an export in parts is the whole ring") {
 TEST_CASE(
     "who computes the ring itself is told its members at once, and the agent builds nothing") {
     World world;
-    const auto told = world.ask<ReadRingExport>(
+    const auto told = world.ask<RingExportReply>(
         "ring-export", RingExportRequest{.members_only = true}, read_ring_export);
     CHECK(world.backend.calls.empty());
     CHECK(told.members.size() == 3);

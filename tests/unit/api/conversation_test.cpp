@@ -182,9 +182,9 @@ TEST_CASE("a client that asks for the extended records is told that it gets them
     const std::vector<Value> greeting = objects_in(talk.say(handshake(/*extended=*/true)));
     CHECK(*greeting.at(0).find("Extended")->boolean());
     const std::vector<Value> answer = objects_in(talk.say(request("members", 2)));
-    CHECK(answer.at(1).find("Index")->natural() == 2);
+    CHECK(answer.at(1).find("Index")->uint() == 2);
     const Value& member = answer.at(1).find("Members")->list()->at(0);
-    CHECK(member.find("Incarnation")->natural() == 9);
+    CHECK(member.find("Incarnation")->uint() == 9);
     CHECK(*member.find("Suspect")->boolean());
     CHECK(*member.find("Self")->boolean());
     CHECK(member.find("Since")->integer() == 5'000'000'000);
@@ -281,7 +281,7 @@ TEST_CASE("a refused join still has its body") {
     talk.say(handshake());
     const auto answer = objects_in(talk.say(request("join", 2, JoinRequest{.seeds = {"h"}})));
     REQUIRE(answer.size() == 2);
-    CHECK(answer[1].find("Num")->natural() == 0);
+    CHECK(answer[1].find("Num")->uint() == 0);
 }
 
 // ---- order ----
@@ -303,9 +303,9 @@ TEST_CASE("while one request waits for the backend, the next ones stay unread") 
     backend.complete_one();
     const std::vector<Value> answers = objects_in(talk.heard());
     REQUIRE(answers.size() == 6);
-    CHECK(answers[0].find("Seq")->natural() == 2);
-    CHECK(answers[2].find("Seq")->natural() == 3);
-    CHECK(answers[4].find("Seq")->natural() == 4);
+    CHECK(answers[0].find("Seq")->uint() == 2);
+    CHECK(answers[2].find("Seq")->uint() == 3);
+    CHECK(answers[4].find("Seq")->uint() == 4);
 }
 
 TEST_CASE("a client that went away while the backend worked is not missed") {
@@ -385,10 +385,10 @@ TEST_CASE("a costly filter goes on for several turns, on the view of its first")
     CHECK(turns > 1);
     const std::vector<Value> answers = objects_in(talk.heard());
     REQUIRE(answers.size() == 3);
-    CHECK(answers[1].find("Index")->natural() == index);
+    CHECK(answers[1].find("Index")->uint() == index);
     CHECK(answers[1].find("Members")->list()->size() == 200);
     CHECK(*answers[1].find("Members")->list()->at(199).find("Name")->text() == "node-199");
-    CHECK(answers[2].find("Seq")->natural() == 3);
+    CHECK(answers[2].find("Seq")->uint() == 3);
 }
 
 TEST_CASE("a client that does not read is asked nothing more of") {
@@ -419,7 +419,7 @@ TEST_CASE("a read waits until the view has the index that was asked for") {
     backend.view_index = 5;
     talk.conversation->on_view(5);
     const std::vector<Value> answer = objects_in(talk.heard());
-    CHECK(answer.at(1).find("Index")->natural() == 5);
+    CHECK(answer.at(1).find("Index")->uint() == 5);
     CHECK_FALSE(talk.link.wake);
 }
 
@@ -506,9 +506,9 @@ TEST_CASE("records beyond the queue are dropped and counted, and our clients are
     talk.conversation->resume();
     const std::vector<Value> told = objects_in(talk.heard());
     REQUIRE(told.size() == 2);
-    CHECK(told[0].find("Seq")->natural() == 2);
+    CHECK(told[0].find("Seq")->uint() == 2);
     CHECK(*told[1].find("Event")->text() == "lost");
-    CHECK(told[1].find("Lost")->natural() == 3);
+    CHECK(told[1].find("Lost")->uint() == 3);
 }
 
 TEST_CASE("Serf's clients hear no event that Serf does not have") {
@@ -538,8 +538,8 @@ TEST_CASE("several streams each get their record, once") {
     talk.conversation->on_event(record);
     const std::vector<Value> records = objects_in(talk.heard());
     REQUIRE(records.size() == 4);
-    CHECK(records[0].find("Seq")->natural() == 2);
-    CHECK(records[2].find("Seq")->natural() == 3);
+    CHECK(records[0].find("Seq")->uint() == 2);
+    CHECK(records[2].find("Seq")->uint() == 3);
 }
 
 TEST_CASE("the number of streams on a connection is limited") {

@@ -35,7 +35,7 @@ Bytes text_of(const Value& record, std::string_view field) {
 }
 
 std::uint64_t number_of(const Value& record, std::string_view field) {
-    return record.find(field)->natural().value();
+    return record.find(field)->uint().value();
 }
 
 // What was captured without its beginning comes after a handshake, and where it was so, after auth.
@@ -208,7 +208,7 @@ void keys(Replay& replay) {
         report.messages[message.key] = *message.value.text();
     if (const Value::Map* held = body.find("Keys")->map()) {
         for (const Value::Field& key : *held)
-            report.keys[key.key] = *key.value.natural();
+            report.keys[key.key] = *key.value.uint();
     }
     replay.speak();
     check_but_for_order(replay);

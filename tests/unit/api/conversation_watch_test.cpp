@@ -241,7 +241,7 @@ TEST_CASE("many who watch are answered in turn, and none is refused") {
     kept.newest = 1;
     for (const auto& each : all)
         each->on_written(1);
-    CHECK(backend.pending.size() == PageTurns::at_once);
+    CHECK(backend.pending.size() == ReadLimiter::at_once);
     all[0].reset();  // a client that has gone takes nobody's turn
     std::size_t answered = 0;
     for (; !backend.pending.empty(); ++answered)

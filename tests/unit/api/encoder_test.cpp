@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <limits>
 
-#include "agent/api/messages/value.h"
+#include "agent/api/wire/value.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;

@@ -340,7 +340,7 @@ void FakeHooks::test_hook(const std::string& hook,
     done(tested);
 }
 
-Result<Reloaded> FakeHooks::reload() {
+Result<ReloadReply> FakeHooks::reload() {
     calls.emplace_back("reload");
     return reloaded;
 }

@@ -21,7 +21,7 @@ public:
     Result<std::vector<history::DeadLetter>> letters = std::vector<history::DeadLetter>{};
     Result<hooks::HookTest> tested = hooks::HookTest{};
     std::string trouble;
-    Result<Reloaded> reloaded = Reloaded{};
+    Result<ReloadReply> reloaded = Reloaded{};
     std::vector<ConfigEntry> entries;
 
     // ---- what a test looks at ----
@@ -37,7 +37,7 @@ public:
     void drop_delivery(const std::string& hook, std::uint64_t seq) override;
     void test_hook(const std::string& hook,
                    std::function<void(const Result<hooks::HookTest>&)> done) override;
-    Result<Reloaded> reload() override;
+    Result<ReloadReply> reload() override;
     const std::vector<ConfigEntry>& configuration() const override;
 };
 

@@ -1,4 +1,4 @@
-#include "agent/api/server/member_filter.h"
+#include "agent/api/handlers/member_filter.h"
 
 #include <catch2/catch.hpp>
 

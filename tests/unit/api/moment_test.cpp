@@ -1,4 +1,4 @@
-#include "agent/api/messages/moment.h"
+#include "agent/api/protocol/time_spec.h"
 
 #include <catch2/catch.hpp>
 
@@ -23,7 +23,7 @@ TEST_CASE("a number is that of a change") {
         {"18446744073709551615", 18446744073709551615U},
     }));
     CAPTURE(text);
-    const auto moment = parse_moment(text, now);
+    const auto moment = parse_time_spec(text, now);
     REQUIRE(moment);
     CHECK(moment->seq == seq);
     CHECK(moment->wall_ns == 0);
@@ -40,7 +40,7 @@ TEST_CASE("a duration is so long before now") {
         {"36500d", now - 86'400 * (36'500 * second)},  // before 1970
     }));
     CAPTURE(text);
-    const auto moment = parse_moment(text, now);
+    const auto moment = parse_time_spec(text, now);
     REQUIRE(moment);
     CHECK_FALSE(moment->seq);
     CHECK(moment->wall_ns == wall_ns);
@@ -69,15 +69,15 @@ TEST_CASE("a time of the calendar is taken as people write it, in UTC unless it 
         {"2200-12-31T23:59:59Z", 7'289'654'399 * second},
     }));
     CAPTURE(text);
-    const auto moment = parse_moment(text, std::max(now, wall_ns));
+    const auto moment = parse_time_spec(text, std::max(now, wall_ns));
     REQUIRE(moment);
     CHECK_FALSE(moment->seq);
     CHECK(moment->wall_ns == wall_ns);
 }
 
 TEST_CASE("a time that is yet to come is refused: it was meant in another zone") {
-    CHECK(parse_moment("2026-01-31 03:29:47", now));  // a minute ahead
-    const auto moment = parse_moment("2026-01-31 04:12", now);
+    CHECK(parse_time_spec("2026-01-31 03:29:47", now));  // a minute ahead
+    const auto moment = parse_time_spec("2026-01-31 04:12", now);
     REQUIRE_FALSE(moment);
     CHECK(moment.error().text ==
           "'2026-01-31 04:12' is yet to come: it is now 2026-01-31T03:28:47.000Z (times are UTC "
@@ -131,7 +131,7 @@ TEST_CASE("what is no moment is refused with its text and the forms") {
         "2026/01/31 03:12",
     }));
     CAPTURE(text);
-    const auto moment = parse_moment(text, now);
+    const auto moment = parse_time_spec(text, now);
     REQUIRE_FALSE(moment);
     CHECK(moment.error().text == "'" + std::string(text) +
                                      "' is no moment (a change's number; so long ago, as 10m; or "

@@ -1,4 +1,4 @@
-#include "agent/api/messages/splitter.h"
+#include "agent/api/wire/framer.h"
 
 #include <catch2/catch.hpp>
 
@@ -6,28 +6,28 @@
 
 using namespace muster;
 using namespace muster::api;
-using Outcome = Splitter::Outcome;
+using Outcome = Framer::Outcome;
 
 namespace {
 
 constexpr std::size_t max_bytes = 1000;
 
-Splitter msgpack_splitter(ValueLimits limits = {}) {
+Framer msgpack_splitter(ValueLimits limits = {}) {
     return {Framing::Msgpack, max_bytes, limits};
 }
 
 // Hands in the stream byte by byte, as a slow client would, and gives the objects found.
-std::vector<Bytes> drip(Splitter splitter, BytesView stream) {
+std::vector<Bytes> drip(Framer splitter, BytesView stream) {
     std::vector<Bytes> found;
     Bytes received;
     for (const char c : stream) {
         received += c;
-        const Outcome outcome = splitter.look(received);
-        if (outcome == Outcome::Whole) {
+        const Outcome outcome = splitter.scan(received);
+        if (outcome == Outcome::Complete) {
             CHECK(splitter.size() == received.size());
             found.push_back(std::exchange(received, {}));
         } else {
-            REQUIRE(outcome == Outcome::More);
+            REQUIRE(outcome == Outcome::Incomplete);
         }
     }
     CHECK(received.empty());
@@ -74,11 +74,11 @@ TEST_CASE("every form of msgpack ends where it ends") {
 }
 
 TEST_CASE("several objects at once come out one by one") {
-    Splitter splitter = msgpack_splitter();
+    Framer splitter = msgpack_splitter();
     const Bytes stream = from_hex("81a1610182");
-    REQUIRE(splitter.look(stream) == Outcome::Whole);
+    REQUIRE(splitter.scan(stream) == Outcome::Complete);
     CHECK(splitter.size() == 4);
-    CHECK(splitter.look(BytesView(stream).substr(4)) == Outcome::More);
+    CHECK(splitter.scan(BytesView(stream).substr(4)) == Outcome::Incomplete);
 }
 
 TEST_CASE("a claim beyond the limit is refused at its header") {
@@ -91,11 +91,12 @@ TEST_CASE("a claim beyond the limit is refused at its header") {
 
 TEST_CASE("the largest object that fits is taken") {
     const Bytes fits = from_hex("da03e5") + Bytes(max_bytes - 3, 'x');
-    CHECK(msgpack_splitter().look(fits) == Outcome::Whole);
+    CHECK(msgpack_splitter().look(fits) == Outcome::Complete);
 }
 
 TEST_CASE("too deep and too many are refused") {
-    CHECK(msgpack_splitter({.values = 100, .depth = 2}).look(from_hex("919100")) == Outcome::Whole);
+    CHECK(msgpack_splitter({.values = 100, .depth = 2}).look(from_hex("919100")) ==
+          Outcome::Complete);
     CHECK(msgpack_splitter({.values = 100, .depth = 2}).look(from_hex("919191")) ==
           Outcome::TooLarge);
     CHECK(msgpack_splitter({.values = 10, .depth = 2}).look(from_hex("dc0064")) ==
@@ -108,14 +109,14 @@ TEST_CASE("an impossible byte is malformed") {
 }
 
 TEST_CASE("JSON is split at the ends of lines") {
-    const Splitter splitter(Framing::JsonLines, max_bytes, {});
+    const Framer splitter(Framing::JsonLines, max_bytes, {});
     CHECK(drip(splitter, "{\"a\":1}\n{}\r\n\n") ==
           std::vector<Bytes>{"{\"a\":1}\n", "{}\r\n", "\n"});
 }
 
 TEST_CASE("a line beyond the limit is refused before it ends") {
-    Splitter splitter(Framing::JsonLines, 10, {});
-    CHECK(splitter.look("{123456789") == Outcome::More);
-    CHECK(splitter.look("{1234567890") == Outcome::TooLarge);
-    CHECK(Splitter(Framing::JsonLines, 10, {}).look("{12345678\n") == Outcome::Whole);
+    Framer splitter(Framing::JsonLines, 10, {});
+    CHECK(splitter.scan("{123456789") == Outcome::Incomplete);
+    CHECK(splitter.scan("{1234567890") == Outcome::TooLarge);
+    CHECK(Framer(Framing::JsonLines, 10, {}).look("{12345678\n") == Outcome::Complete);
 }

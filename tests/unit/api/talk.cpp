@@ -65,9 +65,9 @@ std::string Talk::heard() {
 
 std::vector<Value> objects_in(BytesView bytes) {
     std::vector<Value> objects;
-    Splitter splitter(Framing::Msgpack, bytes.size(), {});
+    Framer splitter(Framing::Msgpack, bytes.size(), {});
     while (!bytes.empty()) {
-        REQUIRE(splitter.look(bytes) == Splitter::Outcome::Whole);
+        REQUIRE(splitter.scan(bytes) == Framer::Outcome::Complete);
         Result<Value> value = parse_msgpack(bytes.substr(0, splitter.size()), {});
         REQUIRE(value);
         objects.push_back(*std::move(value));

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/splitter.h"
+#include "agent/api/handlers/read_limiter.h"
 #include "agent/api/server/conversation.h"
 #include "agent/api/server/kept_traces.h"
-#include "agent/api/server/page_turns.h"
+#include "agent/api/wire/framer.h"
 #include "tests/unit/api/fake_backend.h"
 
 namespace muster::api {
@@ -49,8 +49,8 @@ struct Talk {
     std::string heard();
 
     ServerConfig config;
-    MemberSource members;
-    PageTurns pages;
+    MemberListCache members;
+    ReadLimiter pages;
     KeptTraces traces;
     ServerStats stats;
     RecordingLink link;

@@ -1,4 +1,4 @@
-#include "agent/api/messages/value.h"
+#include "agent/api/wire/value.h"
 
 #include <catch2/catch.hpp>
 
@@ -40,11 +40,11 @@ TEST_CASE("integers of any width and sign are one number") {
     const Result<Value> value = msgpack(hex);
     REQUIRE(value);
     CHECK(value->integer() == expected);
-    CHECK(value->natural().has_value() == (expected >= 0));
+    CHECK(value->uint().has_value() == (expected >= 0));
 }
 
 TEST_CASE("a number that does not fit is none") {
-    CHECK(msgpack("cfffffffffffffffff")->natural() == UINT64_MAX);
+    CHECK(msgpack("cfffffffffffffffff")->uint() == UINT64_MAX);
     CHECK_FALSE(msgpack("cfffffffffffffffff")->integer());
     CHECK_FALSE(msgpack("cb3ff0000000000000")->integer());
     CHECK(msgpack("cb3ff0000000000000")->number() == 1.0);
@@ -61,8 +61,8 @@ TEST_CASE("text and byte strings are one kind, as values and as keys") {
 }
 
 TEST_CASE("of equal keys the last one counts") {
-    CHECK(msgpack("82a16101a16102")->find("a")->natural() == 2);
-    CHECK(json(R"({"a":1,"a":2})")->find("a")->natural() == 2);
+    CHECK(msgpack("82a16101a16102")->find("a")->uint() == 2);
+    CHECK(json(R"({"a":1,"a":2})")->find("a")->uint() == 2);
 }
 
 TEST_CASE("both encodings make the same tree") {
@@ -77,7 +77,7 @@ TEST_CASE("both encodings make the same tree") {
         CHECK(*list[1].boolean());
         CHECK_FALSE(*list[2].boolean());
         CHECK(value.find("M")->is_nil());
-        CHECK(value.find("T")->find("a")->natural() == 1);
+        CHECK(value.find("T")->find("a")->uint() == 1);
         CHECK(value.find("nothing") == nullptr);
         CHECK(value.find("X")->find("a") == nullptr);
     }

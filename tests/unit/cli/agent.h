@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "agent/api/server/server.h"
-#include "cli/run.h"
+#include "cli/cli.h"
 #include "tests/unit/api/fake_backend.h"
 
 namespace muster::cli {

@@ -1,13 +1,13 @@
-#include "cli/asked_to_end.h"
+#include "cli/termination_signals.h"
 
 #include <catch2/catch.hpp>
 
-using muster::cli::AskedToEnd;
+using muster::cli::TerminationSignals;
 
 TEST_CASE("a signal that is ignored, as under nohup, asks nobody to end") {
     const auto before = std::signal(SIGHUP, SIG_IGN);
     {
-        const AskedToEnd signals;
+        const TerminationSignals signals;
         std::raise(SIGHUP);
         CHECK(signals.take() == 0);
         std::raise(SIGTERM);

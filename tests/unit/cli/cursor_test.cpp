@@ -1,5 +1,5 @@
 // The file that says how far a watch has come.
-#include "cli/cursor.h"
+#include "cli/commands/watch/cursor.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "cli/keygen.h"
+#include "cli/commands/keys/keygen.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

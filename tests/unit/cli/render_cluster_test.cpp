@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "agent/format/escape.h"
-#include "cli/fingerprint.h"
+#include "cli/commands/keys/fingerprint.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;
@@ -16,8 +16,8 @@ namespace {
 constexpr char key_a[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 constexpr char key_b[] = "T9jncgl9mbLus+baTTa7q7nPSUrXwbDi2dhbtqir37s=";
 
-api::ReadAnswer answer(const char* type, const char* from, Bytes payload = {}) {
-    api::ReadAnswer answer;
+api::QueryResponse answer(const char* type, const char* from, Bytes payload = {}) {
+    api::QueryResponse answer;
     answer.type = type;
     answer.from = from;
     answer.payload = std::move(payload);
@@ -25,7 +25,7 @@ api::ReadAnswer answer(const char* type, const char* from, Bytes payload = {}) {
 }
 
 // As a real serf agent has said it.
-api::ReadKeys serf_keys(const char* conversation) {
+api::KeysReply serf_keys(const char* conversation) {
     return *api::read_keys(*api::parse_msgpack(api::captured(conversation).server.at(1), {}));
 }
 
@@ -54,7 +54,7 @@ TEST_CASE("answers are lines, and no member can forge one") {
     CHECK(answer_text(answer("done", ""), {.acks = 5, .responses = 1}, true) ==
           "5 acks, 1 response\n");
     CHECK(answer_text(answer("done", ""), {.acks = 0, .responses = 2}, false) == "2 responses\n");
-    api::ReadAnswer lossy = answer("done", "");
+    api::QueryResponse lossy = answer("done", "");
     lossy.lost = 3;
     CHECK_THAT(answer_text(lossy, {}, false), Contains("3 answers were lost"));
 }
@@ -68,7 +68,7 @@ TEST_CASE("answers in JSON have the shape that is promised") {
 }
 
 TEST_CASE("a list of keys shows them, with how many have each") {
-    api::ReadKeys keys;
+    api::KeysReply keys;
     keys.members = 3;
     keys.responses = 2;
     keys.keys = {{key_a, 2}, {key_b, 1}};
@@ -92,7 +92,7 @@ TEST_CASE("what a serf agent says of keys is shown, and null where it says nothi
     CHECK(keys_json(serf_keys("install_key")) ==
           "{\"ok\":3,\"total\":3,\"keys\":null,\"primary_keys\":null,\"errors\":{},"
           "\"messages\":{},\"silent\":null}\n");
-    const api::ReadKeys refused = serf_keys("remove_key_primary");
+    const api::KeysReply refused = serf_keys("remove_key_primary");
     CHECK_THAT(keys_json(refused), Contains("{\"ok\":0,\"total\":3,") &&
                                        Contains("\"errors\":{\"node-a\":\"Removing the primary"));
     CHECK(keys_text(refused) ==

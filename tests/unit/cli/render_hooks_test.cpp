@@ -9,8 +9,8 @@ using Catch::Matchers::EndsWith;
 
 namespace {
 
-api::ReadHook page() {
-    api::ReadHook hook;
+api::HookInfo page() {
+    api::HookInfo hook;
     hook.name = "page";
     hook.on = "member-failed,conflict";
     hook.run = {"/bin/page", "--team", "the ops", ""};
@@ -22,8 +22,8 @@ api::ReadHook page() {
     return hook;
 }
 
-api::ReadHook in_trouble() {
-    api::ReadHook hook = page();
+api::HookInfo in_trouble() {
+    api::HookInfo hook = page();
     hook.waiting = 3;
     hook.oldest_ms = 61'000;
     hook.running = 1;
@@ -39,7 +39,7 @@ api::ReadHook in_trouble() {
     return hook;
 }
 
-api::ReadLetter letter(Bytes output) {
+api::DeadLetterInfo letter(Bytes output) {
     return {.hook = "page",
             .seq = 7,
             .event = "member-failed",
@@ -66,7 +66,7 @@ TEST_CASE("a list of hooks says what each is for, with words as a shell would ne
     CHECK(hooks_text({page()}) ==
           "NAME  ON                      TIMEOUT  RETRIES  RUN\n"
           "page  member-failed,conflict  1m30s    5        /bin/page --team 'the ops' ''\n");
-    api::ReadHook shell = page();
+    api::HookInfo shell = page();
     shell.shell = true;
     shell.run = {"/bin/sh", "-c", "logger \"$MUSTER_MEMBER\"\x1b"};
     CHECK_THAT(hooks_text({shell}), EndsWith("  logger \"$MUSTER_MEMBER\"\\x1b\n"));
@@ -80,7 +80,7 @@ TEST_CASE("the status of hooks says which is in trouble, and why") {
           "exit status 3\n"
           "page  ready            0        -       0        0     0       0     0        0     "
           "none\n");
-    api::ReadHook tries = in_trouble();
+    api::HookInfo tries = in_trouble();
     tries.breaker = "half-open";
     CHECK_THAT(hooks_status_text({tries}), Contains("page  trying again  3 "));
 }

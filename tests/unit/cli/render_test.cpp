@@ -19,12 +19,12 @@ api::Value parse(const Bytes& object) {
 }
 
 // As a real serf agent has said it.
-api::ReadMembers serf_members() {
+api::MembersReply serf_members() {
     return *api::read_members(parse(api::captured("members").server.at(1)));
 }
 
-api::ReadMember muster_member() {
-    api::ReadMember member;
+api::MemberInfo muster_member() {
+    api::MemberInfo member;
     member.name = "n1";
     member.endpoint = *Endpoint::parse("10.0.0.1:7946", 0);
     member.status = "alive";
@@ -40,7 +40,7 @@ api::ReadMember muster_member() {
 }  // namespace
 
 TEST_CASE("members are a table, sorted by name") {
-    api::ReadMembers reply{.index = 41, .members = {muster_member(), muster_member()}};
+    api::MembersReply reply{.index = 41, .members = {muster_member(), muster_member()}};
     reply.members[0].name = "zz";
     reply.members[0].suspect = true;
     reply.members[0].tags.clear();
@@ -56,7 +56,7 @@ TEST_CASE("members are a table, sorted by name") {
 }
 
 TEST_CASE("no member can drive the terminal, forge a row or a column") {
-    api::ReadMember member = muster_member();
+    api::MemberInfo member = muster_member();
     member.name = "a\x1b[2J\nn1  10.0.0.9:1  alive";
     member.tags = {{"k\r", "v\xff"}};
     const std::string text = members_text({.index = 1, .members = {member}}, false);
@@ -87,7 +87,7 @@ TEST_CASE("what a serf agent does not know is null") {
 }
 
 TEST_CASE("names that are not UTF-8 have their true bytes beside them") {
-    api::ReadMember member = muster_member();
+    api::MemberInfo member = muster_member();
     member.name = "a\xff";
     member.tags = {{"k", "\xfe"}};
     const std::string json = api::members_json({.index = 1, .members = {member}});
@@ -98,17 +98,17 @@ TEST_CASE("names that are not UTF-8 have their true bytes beside them") {
 }
 
 TEST_CASE("a join tells who was reached and who was not") {
-    const api::ReadJoined some{.joined = 2, .failed = {{{.seed = "h3", .error = "no\nroute"}}}};
+    const api::JoinReply some{.joined = 2, .failed = {{{.seed = "h3", .error = "no\nroute"}}}};
     CHECK(joined_text(some) == "joined through 2 agents\nnot through h3: no\\x0aroute\n");
     CHECK(joined_json(some) ==
           "{\"joined\":2,\"failed\":[{\"seed\":\"h3\",\"error\":\"no\\nroute\"}]}\n");
-    const api::ReadJoined of_serf = *api::read_joined(parse(api::captured("join").server.at(1)));
+    const api::JoinReply of_serf = *api::read_joined(parse(api::captured("join").server.at(1)));
     CHECK(joined_json(of_serf) == "{\"joined\":2,\"failed\":null}\n");
     CHECK(joined_text({.joined = 1, .failed = std::nullopt}) == "joined through 1 agent\n");
 }
 
 TEST_CASE("info of a musterd has its counts as numbers") {
-    const api::ReadStats stats{
+    const api::StatsReply stats{
         .index = 7,
         .warnings = {{"beware"}},
         .sections = {{"agent", {{"name", "5"}}},
@@ -134,7 +134,7 @@ TEST_CASE("info of a musterd has its counts as numbers") {
 }
 
 TEST_CASE("histograms, and counts of messages by kind, are in info for programs alone") {
-    api::ReadStats stats;
+    api::StatsReply stats;
     stats.sections = {{"messages", {{"received_ping", "21"}}},
                       {"ring_fingerprints", {{"default", "1234567890123456"}}},
                       {"round_trips", {{"up_to_100_us", "3"}}}};
@@ -148,7 +148,7 @@ TEST_CASE("histograms, and counts of messages by kind, are in info for programs 
 }
 
 TEST_CASE("info of a serf agent says what it says") {
-    const api::ReadStats stats = *api::read_stats(parse(api::captured("stats").server.at(1)));
+    const api::StatsReply stats = *api::read_stats(parse(api::captured("stats").server.at(1)));
     const std::string json = api::stats_json(stats);
     CHECK_THAT(json, StartsWith("{\"node\":\"node-a\",\"version\":\"go1.19.8\",\"index\":null,"
                                 "\"members\":{\"alive\":3,\"failed\":0,\"left\":0},"
@@ -158,18 +158,18 @@ TEST_CASE("info of a serf agent says what it says") {
 }
 
 TEST_CASE("log records of both kinds of agents are one line each") {
-    const api::ReadLog ours{.text = "a\nb", .level = "warn", .wall_ns = 0, .lost = std::nullopt};
+    const api::LogLine ours{.text = "a\nb", .level = "warn", .wall_ns = 0, .lost = std::nullopt};
     CHECK(log_text(ours) == "1970-01-01T00:00:00.000Z warn a\\x0ab\n");
     CHECK(log_json(ours) ==
           "{\"time\":\"1970-01-01T00:00:00.000Z\",\"level\":\"warn\",\"text\":\"a\\nb\"}\n");
-    const api::ReadLog serf = *api::read_log(parse(api::captured("monitor_twice").server.at(3)));
+    const api::LogLine serf = *api::read_log(parse(api::captured("monitor_twice").server.at(3)));
     CHECK_THAT(log_text(serf), StartsWith("2026/11/22 00:50:55 [ERR] agent.ipc: Failed"));
     CHECK_THAT(log_json(serf),
                StartsWith("{\"time\":null,\"level\":\"err\",\"text\":\"agent.ipc: Failed"));
-    const api::ReadLog bare{
+    const api::LogLine bare{
         .text = "no mark", .level = std::nullopt, .wall_ns = std::nullopt, .lost = std::nullopt};
     CHECK(log_json(bare) == "{\"time\":null,\"level\":null,\"text\":\"no mark\"}\n");
-    const api::ReadLog lost{.text = "", .level = std::nullopt, .wall_ns = std::nullopt, .lost = 3};
+    const api::LogLine lost{.text = "", .level = std::nullopt, .wall_ns = std::nullopt, .lost = 3};
     CHECK(log_text(lost) == "(3 log records were lost: they came faster than they were read)\n");
     CHECK_THAT(log_json(lost), Contains("\"lost\":3"));
 }

@@ -8,8 +8,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-api::ReadTrace trace() {
-    api::ReadTrace trace;
+api::TraceReply trace() {
+    api::TraceReply trace;
     trace.members = {
         {.name = "n1", .after = 0ns},
         {.name = "n2", .from = "n1", .after = 1200us, .depth = 1},

@@ -1,9 +1,9 @@
-#include "cli/rotation.h"
+#include "cli/commands/keys/rotation_plan.h"
 
 #include <catch2/catch.hpp>
 
 #include "agent/format/escape.h"
-#include "cli/fingerprint.h"
+#include "cli/commands/keys/fingerprint.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;
@@ -182,7 +182,7 @@ TEST_CASE("keys that tell nothing need a word of the operator") {
 // ---- what an agent tells ----
 
 TEST_CASE("lists of keys are each member's; who is not in them has said nothing") {
-    api::ReadMembers members;
+    api::MembersReply members;
     members.members.resize(3);
     members.members[0].name = "n1";
     members.members[0].status = "alive";
@@ -190,7 +190,7 @@ TEST_CASE("lists of keys are each member's; who is not in them has said nothing"
     members.members[1].status = "failed";
     members.members[2].name = "n3";
     members.members[2].status = "left";
-    api::ReadKeys keys;
+    api::KeysReply keys;
     keys.key_lists = {{"n1", {key('B'), key('A')}}};
     keys.gone = {"n0"};
     const auto held = holdings(members, keys, "");
@@ -212,13 +212,13 @@ TEST_CASE("an agent of Serf tells counts: all of it that follows is used, and no
             {{{'B', 2}}, 2, 'B', "done"},
             {{{'A', 1}, {'B', 1}}, 1, 'B', "wait n1 n2"},  // one has not answered: which?
         }));
-    api::ReadMembers members;
+    api::MembersReply members;
     for (const char* name : {"n1", "n2"}) {
         members.members.emplace_back();
         members.members.back().name = name;
         members.members.back().status = "alive";
     }
-    api::ReadKeys keys;
+    api::KeysReply keys;
     keys.members = 2;
     keys.responses = responses;
     keys.keys.emplace();
@@ -230,12 +230,12 @@ TEST_CASE("an agent of Serf tells counts: all of it that follows is used, and no
 
 TEST_CASE("an agent of Serf with one key is enough to begin with, one with two is not") {
     const api::Value body = *api::parse_msgpack(api::captured("list_keys").server.at(1), {});
-    const api::ReadKeys keys = *api::read_keys(body);
-    const api::ReadMembers members =
+    const api::KeysReply keys = *api::read_keys(body);
+    const api::MembersReply members =
         *api::read_members(*api::parse_msgpack(api::captured("members").server.at(1), {}));
     CHECK(*begin_rotation(holdings(members, keys, "")) ==
           "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
-    api::ReadKeys two = keys;
+    api::KeysReply two = keys;
     (*two.keys)[key('B')] = 3;
     CHECK_THAT(begin_rotation(holdings(members, two, "")).error().text,
                Contains("an agent of Serf does not tell which of 2 keys is in use"));

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "agent/format/escape.h"
-#include "cli/fingerprint.h"
+#include "cli/commands/keys/fingerprint.h"
 #include "swim/wire/keyring.h"
 #include "tests/unit/cli/agent.h"
 

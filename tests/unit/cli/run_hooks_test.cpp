@@ -212,7 +212,7 @@ TEST_CASE("reload says what is in use now, and what needs a restart") {
     Agent agent;
     api::FakeHooks& hooks = agent.backend.fake_hooks;
     SECTION("it can be read") {
-        hooks.reloaded = api::Reloaded{{"hook page is new"}, {"bind"}};
+        hooks.reloaded = api::ReloadReply{{"hook page is new"}, {"bind"}};
         agent.start();
         const Outcome text = muster_at(agent, {"reload"});
         CHECK(text.status == ExitStatus::Done);

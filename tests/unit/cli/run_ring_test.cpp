@@ -1,5 +1,5 @@
 // `muster ring` and `muster drain`, against a server of ours.
-#include "agent/api/messages/value.h"
+#include "agent/api/wire/value.h"
 #include "agent/format/escape.h"
 #include "agent/ring/status.h"
 #include "tests/unit/cli/agent.h"

@@ -1,5 +1,5 @@
 // `muster` against a server of ours.
-#include "cli/run.h"
+#include "cli/cli.h"
 
 #include <sys/socket.h>
 #include <sys/un.h>

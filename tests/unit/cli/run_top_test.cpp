@@ -5,7 +5,7 @@
 #include <atomic>
 #include <thread>
 
-#include "cli/top/poller.h"
+#include "cli/commands/top/poller.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <mutex>
 
-#include "cli/cursor.h"
+#include "cli/commands/watch/cursor.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;

@@ -1,8 +1,8 @@
 // The lower half of `muster top`: what is written to a terminal, and what is read of its keys.
 #include <catch2/catch.hpp>
 
-#include "cli/top/keyboard.h"
-#include "cli/top/screen.h"
+#include "cli/commands/top/keyboard.h"
+#include "cli/commands/top/screen.h"
 
 using namespace muster::cli;
 

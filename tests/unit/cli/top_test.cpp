@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 #include <chrono>
 
-#include "cli/top/map.h"
-#include "cli/top/render.h"
-#include "cli/top/rows.h"
+#include "cli/commands/top/map.h"
+#include "cli/commands/top/render.h"
+#include "cli/commands/top/rows.h"
 
 using namespace muster;
 using namespace muster::cli;
@@ -16,8 +16,8 @@ namespace {
 constexpr std::int64_t second = 1'000'000'000;
 constexpr std::int64_t now = 1'800'000'000 * second;  // 2027-01-15 08:00:00
 
-api::ReadMember member(const char* name, const char* status, const char* role) {
-    api::ReadMember made;
+api::MemberInfo member(const char* name, const char* status, const char* role) {
+    api::MemberInfo made;
     made.name = name;
     made.endpoint = *Endpoint::parse("10.0.0." + std::string(name).substr(1), 7946);
     made.status = status;
@@ -86,7 +86,7 @@ using Names = std::vector<std::string>;
 
 TEST_CASE("at 80 by 24 there is all that a person looks for") {
     Model known = facts();
-    api::ReadLeader& leader = known.leader.emplace();
+    api::LeaderReply& leader = known.leader.emplace();
     leader.mode = "quorum";
     leader.leader = "n2";
     leader.term = 7;
@@ -94,7 +94,7 @@ TEST_CASE("at 80 by 24 there is all that a person looks for") {
     leader.needed = 2;
     leader.reachable = 3;
     leader.voters.resize(3);
-    api::ReadRing& ring = known.ring.emplace();
+    api::RingReply& ring = known.ring.emplace();
     ring.fingerprint = "9f0c00000000dddd";
     ring.pending = api::ReadPending{"aa", 8 * second};
     ring.moving = 0.3333;
@@ -215,14 +215,14 @@ TEST_CASE("a picture fits any window") {
 
 TEST_CASE("no name and no tag drives the terminal") {
     Model known = facts();
-    api::ReadMember& evil = known.members.members[3];
+    api::MemberInfo& evil = known.members.members[3];
     evil.name = "\x1b]0;x\x07\r\n";
     evil.tags = {{"\x1b[31m",
                   "\x9b"
                   "2J\xe2\x80\xaex\xe2\x80\xac"}};
     known.history.append(change(5, "member-suspect", evil.name.c_str(), 1));
     known.leader.emplace().leader = "\x1b[2m";
-    api::ReadRing& ring = known.ring.emplace();
+    api::RingReply& ring = known.ring.emplace();
     ring.fingerprint = "\x1b[3m";
     ring.pending.emplace();
     ring.joining = {"\x1b[4m"};

@@ -1,4 +1,4 @@
-#include "cli/wait.h"
+#include "cli/commands/wait.h"
 
 #include <catch2/catch.hpp>
 
@@ -8,15 +8,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-api::ReadMember member(const char* name, const char* status, std::optional<bool> suspect = false) {
-    api::ReadMember member;
+api::MemberInfo member(const char* name, const char* status, std::optional<bool> suspect = false) {
+    api::MemberInfo member;
     member.name = name;
     member.status = status;
     member.suspect = suspect;
     return member;
 }
 
-const api::ReadMembers found{
+const api::MembersReply found{
     .index = 1,
     .members = {member("n1", "alive"), member("n2", "alive", true), member("n3", "failed"),
                 member("n4", "alive", std::nullopt)}};
@@ -58,7 +58,7 @@ TEST_CASE("all that is missing is said") {
 }
 
 TEST_CASE("voters are there when there are as many as wanted, and each is reachable") {
-    api::ReadLeader leader;
+    api::LeaderReply leader;
     leader.leader = "n1";
     leader.voters = {{"n1", "", true}, {"n2", "", true}, {"n3", "", false}};
     WaitOptions wanted;

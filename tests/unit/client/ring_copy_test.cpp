@@ -22,8 +22,8 @@ Bytes bytes_of(const json& said) {
     return bytes;
 }
 
-api::ReadRingExport told(const json& vector) {
-    api::ReadRingExport ring;
+api::RingExportReply told(const json& vector) {
+    api::RingExportReply ring;
     ring.fingerprint = vector.at("fingerprint");
     ring.algorithm = vector.at("algorithm") == 0 ? "vnodes" : "rendezvous";
     ring.vnodes = vector.at("vnodes");
@@ -82,7 +82,7 @@ TEST_CASE("without a count there are as many owners as the ring has replicas") {
 }
 
 TEST_CASE("a ring that comes out otherwise than the agent's is refused") {
-    api::ReadRingExport ring = told(ring_vectors().at(0));
+    api::RingExportReply ring = told(ring_vectors().at(0));
     ring.algorithm = "jump";
     const Result<RingCopy> copy = copy_ring(ring, nullptr);
     REQUIRE_FALSE(copy);

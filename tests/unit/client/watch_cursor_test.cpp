@@ -7,13 +7,13 @@ using namespace muster::client;
 
 namespace {
 
-api::ReadWatched change(std::uint64_t seq) {
-    api::ReadWatched record;
+api::WatchRecord change(std::uint64_t seq) {
+    api::WatchRecord record;
     record.change.emplace().seq = seq;
     return record;
 }
 
-api::ReadWatch begin(const std::string& journal, std::uint64_t from, std::uint64_t oldest = 1) {
+api::WatchReply begin(const std::string& journal, std::uint64_t from, std::uint64_t oldest = 1) {
     return {.journal = journal, .from = from, .oldest = oldest, .newest = from};
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("a change that comes again is told once") {
 
 TEST_CASE("what is no longer kept is a gap, and the watch goes on behind it") {
     WatchCursor progress = *WatchCursor::after("j1:17");
-    const auto news = progress.on_record({.change = {}, .gap = api::ReadWatched::Gap{18, 30}});
+    const auto news = progress.on_record({.change = {}, .gap = api::WatchRecord::Gap{18, 30}});
     REQUIRE(news);
     CHECK(std::get<Gap>(*news).from == 18);
     CHECK(std::get<Gap>(*news).to == 30);

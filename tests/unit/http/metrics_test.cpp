@@ -66,7 +66,7 @@ MetricsInput some() {
     measured.leader.needed = 2;
     measured.leader.reachable = 3;
     measured.leader.voters.resize(3);
-    api::ReadHook hook;
+    api::HookInfo hook;
     hook.name = "pa\"ge\n\\";
     hook.done = 4;
     hook.given_up = 3;

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::int64_t wall = 1'769'829'127'000'000'000;  // 2026-01-31T03:12:07Z
 
-api::ReadMember member(const Bytes& name, const Bytes& status, const format::TextMap& tags) {
-    api::ReadMember one;
+api::MemberInfo member(const Bytes& name, const Bytes& status, const format::TextMap& tags) {
+    api::MemberInfo one;
     one.name = name;
     one.status = status;
     one.tags = tags;
@@ -75,7 +75,7 @@ TEST_CASE("the history is asked for by number, time and member") {
     CHECK(parse_ring_name({})->empty());
     CHECK(*parse_ring_name({{"ring", "cache"}}) == "cache");
     CHECK(parse_ring_query({{"ring", "cache"}}, 0)->ring == "cache");
-    CHECK_FALSE(parse_ring_query({}, 0)->is_of_past());
+    CHECK_FALSE(parse_ring_query({}, 0)->is_historical());
     CHECK(parse_ring_query({{"at", "7"}}, 0)->seq == 7);
     CHECK(parse_ring_query({{"at", "1s"}}, 2'000'000'000)->time_ns == 1'000'000'000);
     CHECK_THAT(check_no_params({{"x", "1"}})->text, Contains("nothing can be asked of it"));
@@ -107,17 +107,17 @@ TEST_CASE("a watch goes on after what its client has heard last") {
 }
 
 TEST_CASE("members are chosen by what is shown of them") {
-    api::ReadMembers all;
+    api::MembersReply all;
     all.index = 9;
     all.members = {member("a", "alive", {{"role", "web"}, {"zone", "x"}}),
                    member("b", "alive", {{"role", "db"}}),
                    member("c", "failed", {{"role", "web"}})};
     all.members[1].suspect = true;
     const auto names = [&](const QueryParams& parameters) {
-        const api::ReadMembers some = filter_members(all, *parse_members_query(parameters, wall));
+        const api::MembersReply some = filter_members(all, *parse_members_query(parameters, wall));
         CHECK(some.index == 9);
         std::string text;
-        for (const api::ReadMember& each : some.members)
+        for (const api::MemberInfo& each : some.members)
             text += each.name;
         return text;
     };

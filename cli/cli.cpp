@@ -1,0 +1,50 @@
+#include "cli/cli.h"
+
+#include <utility>
+#include <variant>
+
+#include "cli/command_line.h"
+#include "cli/commands/history.h"
+#include "cli/commands/hooks.h"
+#include "cli/commands/keys/keys.h"
+#include "cli/commands/leader.h"
+#include "cli/commands/members.h"
+#include "cli/commands/messaging.h"
+#include "cli/commands/ring.h"
+#include "cli/commands/run.h"
+#include "cli/commands/status.h"
+#include "cli/commands/top/top.h"
+#include "cli/commands/trace.h"
+#include "cli/commands/wait.h"
+#include "cli/commands/watch/watch.h"
+
+namespace muster::cli {
+
+CommandTable all_commands() {
+    CommandTable table;
+    for (const auto add :
+         {add_member_commands, add_wait_command, add_messaging_commands, add_watch_command,
+          add_ring_commands, add_leader_commands, add_run_command, add_hook_commands,
+          add_status_commands, add_history_commands, add_top_command, add_trace_commands,
+          add_key_commands})
+        add(table);
+    return table;
+}
+
+ExitStatus run(const std::vector<std::string>& arguments, const api::SocketEnvironment& environment,
+               Terminal& terminal) {
+    const std::variant<Invocation, Usage> parsed = parse_command_line(all_commands(), arguments);
+    if (const auto* usage = std::get_if<Usage>(&parsed)) {
+        const bool written = usage->status == ExitStatus::Done ? terminal.out(usage->text)
+                                                               : terminal.err(usage->text);
+        return written ? usage->status : ExitStatus::Error;
+    }
+    const auto& [options, command] = std::get<Invocation>(parsed);
+    Target target{
+        .sockets = {options.api}, .rpc_addr = options.rpc_addr, .rpc_auth = options.rpc_auth};
+    if (options.api.empty())
+        target.sockets = api::sockets_to_try(environment);
+    return command->run(Context(std::move(target), terminal, options.json()));
+}
+
+}  // namespace muster::cli

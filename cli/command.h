@@ -1,0 +1,63 @@
+// A command of `muster`, and the table that lists them all. Each file in cli/commands defines the
+// commands of one feature and adds them to the table.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/context.h"
+#include "cli/flag_set.h"
+
+namespace muster::cli {
+
+class Command {
+public:
+    virtual ~Command() = default;
+
+    // Declares the options and arguments, and binds them to this object's fields.
+    virtual void declare(FlagSet& /*flags*/) {}
+    // Checks the parsed values against each other. Returns a usage error, or an empty string.
+    virtual std::string validate(bool /*json*/) { return {}; }
+    virtual ExitStatus run(const Context& context) = 0;
+};
+
+// The sections of `muster --help`, in their order.
+enum class Topic : std::uint8_t { Members, Messages, Rings, Leader, Hooks, Diagnostics, Agent };
+
+struct CommandSpec {
+    std::string_view name;  // "members", or "ring owners" for a subcommand
+    Topic topic;
+    std::string_view summary;       // one short line
+    std::string_view examples;      // one command line per line, without the leading "muster "
+    std::string_view details = {};  // paragraphs for the command's own help, such as exit codes
+    // Null for a group, such as "ring", that only holds subcommands.
+    std::unique_ptr<Command> (*make)() = nullptr;
+
+    // Returns "ring" for "ring owners", and an empty string for a top-level command.
+    std::string_view parent() const {
+        return name.find(' ') == name.npos ? "" : name.substr(0, name.find(' '));
+    }
+    std::string_view word() const { return name.substr(name.find(' ') + 1); }
+};
+
+class CommandTable {
+public:
+    // Adds a command that is run by a `T` constructed from `Arguments`. Add a parent before its
+    // subcommands.
+    template <class T, auto... Arguments>
+    void add(CommandSpec spec) {
+        spec.make = []() -> std::unique_ptr<Command> { return std::make_unique<T>(Arguments...); };
+        specs_.push_back(spec);
+    }
+    void add_group(const CommandSpec& spec) { specs_.push_back(spec); }
+
+    const std::vector<CommandSpec>& all() const { return specs_; }
+
+private:
+    std::vector<CommandSpec> specs_;
+};
+
+}  // namespace muster::cli

@@ -1,0 +1,292 @@
+#include "cli/command_line.h"
+
+#include <CLI/CLI.hpp>
+
+#include <algorithm>
+#include <cstdlib>
+#include <list>
+#include <set>
+#include <utility>
+
+#include "agent/format/escape.h"
+#include "agent/format/suggest.h"
+#include "cli/help.h"
+
+namespace muster::cli {
+
+namespace {
+
+// CLI11 reads `[a,b]` as a list, even after `--`, and `++` as the end of a subcommand. This suffix,
+// which no argument can contain, turns them into ordinary text.
+constexpr char literal_mark = '\0';
+
+std::string unmarked(std::string text) {
+    if (text.ends_with(literal_mark))
+        text.pop_back();
+    return text;
+}
+
+// One level of the command line: the program itself, a command or a subcommand.
+struct Level {
+    const CommandSpec* spec = nullptr;  // null for the program itself
+    std::unique_ptr<Command> command = {};
+    CLI::App* app = nullptr;
+    FlagSet flags = {};
+    std::vector<CLI::Option*> options = {};  // one for each flag
+
+    std::string_view name() const { return spec != nullptr ? spec->name : ""; }
+};
+
+// CLI11 only sorts the arguments. Conversions and checks follow in apply_flags(), so that all
+// error messages are ours.
+void bind_flags(Level& level) {
+    for (const Flag& flag : level.flags.all()) {
+        const std::string name = flag.name.empty() ? "arg" + std::to_string(level.options.size())
+                                                   : std::string(flag.name);
+        CLI::Option* option = flag.toggle != nullptr ? level.app->add_flag(name, *flag.toggle)
+                                                     : level.app->add_option(name);
+        if (flag.toggle == nullptr && !flag.name.empty())
+            option->take_all();
+        else if (flag.is_repeatable)
+            option->expected(1, -1)->allow_extra_args();
+        level.options.push_back(option);
+    }
+}
+
+// Stores the values of one flag. Returns a usage error, or an empty string.
+std::string apply_values(const Flag& flag, const std::vector<std::string>& values,
+                         const std::vector<std::string>& arguments) {
+    const std::string label(flag.label());
+    if (values.size() > 1 && !flag.is_repeatable)
+        return label + " can be given only once";
+    // CLI11 takes whatever follows an option as its value, even another option.
+    if (std::string error = format::missing_value_error(arguments, label, values); !error.empty())
+        return error;
+    for (const std::string& value : values) {
+        const std::string text = unmarked(value);
+        std::string error;
+        for (const Check& check : flag.checks)
+            error = error.empty() ? check(text) : error;
+        error = error.empty() ? flag.assign(text) : error;
+        if (!error.empty())
+            return error.insert(0, label + ": ");
+    }
+    return {};
+}
+
+std::string apply_flags(const Level& level, const std::vector<std::string>& arguments) {
+    const std::deque<Flag>& flags = level.flags.all();
+    std::set<std::string_view> given;
+    for (std::size_t i = 0; i < flags.size(); ++i) {
+        if (level.options[i]->count() == 0)
+            continue;
+        given.insert(flags[i].label());
+        if (flags[i].toggle != nullptr)
+            continue;
+        if (auto error = apply_values(flags[i], level.options[i]->results(), arguments);
+            !error.empty())
+            return error;
+    }
+    for (const Flag& flag : flags) {
+        std::string label(flag.label());
+        if (!given.contains(label)) {
+            if (flag.is_required)
+                return label + " is required";
+            continue;
+        }
+        for (const std::string_view other : flag.needed) {
+            if (!given.contains(other))
+                return label.append(" requires ").append(other);
+        }
+        for (const std::string_view other : flag.excluded) {
+            if (given.contains(other))
+                return label.append(" cannot be combined with ").append(other);
+        }
+    }
+    return {};
+}
+
+std::string with_suggestion(std::string error, const std::string& word,
+                            const std::vector<std::string>& known) {
+    const std::string closest = format::closest_match(word, known);
+    return closest.empty() ? error : error.append("; did you mean '" + closest + "'?");
+}
+
+std::string unknown_command(const CommandTable& table, std::string_view parent,
+                            const std::string& word) {
+    std::vector<std::string> known;
+    for (const CommandSpec& spec : table.all()) {
+        if (spec.parent() == parent)
+            known.emplace_back(spec.word());
+    }
+    return with_suggestion("unknown command '" + word + "'", word, known);
+}
+
+Usage usage_error(std::string_view command, const std::string& error) {
+    const std::string path = command.empty() ? "" : " " + std::string(command);
+    return {ExitStatus::Usage,
+            "muster: " + format::printable(error) + " (see muster" + path + " --help)\n"};
+}
+
+class Parser {
+public:
+    Parser(const CommandTable& table, const std::vector<std::string>& arguments)
+        : table_(table), arguments_(arguments) {
+        Level& root = levels_.emplace_back();
+        root.app = &app_;
+        options_.declare(root.flags);
+        bind_flags(root);
+        app_.add_flag("-v,--version", version_);
+        app_.fallthrough()->require_subcommand(0, 1);  // subcommands inherit both
+        if (is_mentioned("help"))
+            app_.add_subcommand("help")->add_option("command", help_words_);
+        // Declaring every command would take longer than the request to the agent.
+        for (const CommandSpec& spec : table.all()) {
+            if (is_mentioned(spec.word()))
+                declare(spec);
+        }
+    }
+
+    std::variant<Invocation, Usage> parse();
+
+private:
+    bool is_mentioned(std::string_view word) const {
+        return std::find(arguments_.begin(), arguments_.end(), word) != arguments_.end();
+    }
+    void declare(const CommandSpec& spec);
+    // Returns the innermost level that the arguments have reached.
+    Level& selected();
+    std::string unexpected(const Level& level, const std::string& argument) const;
+    Usage help(ExitStatus status, std::string_view command) const;
+    Usage help_command() const;
+
+    const CommandTable& table_;
+    const std::vector<std::string>& arguments_;
+    CLI::App app_;
+    std::list<Level> levels_;  // parents first
+    GlobalOptions options_;
+    bool version_ = false;
+    std::vector<std::string> help_words_;
+};
+
+void Parser::declare(const CommandSpec& spec) {
+    const auto parent = std::find_if(levels_.begin(), levels_.end(), [&](const Level& level) {
+        return level.name() == spec.parent();
+    });
+    if (parent == levels_.end())
+        return;
+    Level& level = levels_.emplace_back();
+    level.spec = &spec;
+    level.app = parent->app->add_subcommand(std::string(spec.word()));
+    if (spec.make != nullptr) {
+        level.command = spec.make();
+        level.command->declare(level.flags);
+        bind_flags(level);
+    }
+}
+
+Level& Parser::selected() {
+    Level* innermost = &levels_.front();
+    for (Level& level : levels_) {
+        if (level.app->parsed())
+            innermost = &level;
+    }
+    return *innermost;
+}
+
+std::string Parser::unexpected(const Level& level, const std::string& argument) const {
+    if (argument.size() > 1 && argument.starts_with('-')) {
+        std::vector<std::string> known;
+        for (const Level* each : {&level, &levels_.front()}) {
+            for (const Flag& flag : each->flags.all())
+                known.emplace_back(flag.name);
+        }
+        const std::string name = argument.substr(0, argument.find('='));
+        return with_suggestion("unknown option '" + name + "'", name, known);
+    }
+    const auto is_child = [&](const CommandSpec& spec) { return spec.parent() == level.name(); };
+    if (std::any_of(table_.all().begin(), table_.all().end(), is_child))
+        return unknown_command(table_, level.name(), argument);
+    return "unexpected argument '" + argument + "'";
+}
+
+Usage Parser::help(ExitStatus status, std::string_view command) const {
+    return {status, help_text(table_, levels_.front().flags, command)};
+}
+
+Usage Parser::help_command() const {
+    std::string name;
+    for (const std::string& word : help_words_) {
+        const auto is_named = [&](const CommandSpec& spec) {
+            return spec.parent() == name && spec.word() == word;
+        };
+        const auto spec = std::find_if(table_.all().begin(), table_.all().end(), is_named);
+        if (spec == table_.all().end())
+            return usage_error(name, unknown_command(table_, name, unmarked(word)));
+        name = spec->name;
+    }
+    return help(ExitStatus::Done, name);
+}
+
+std::variant<Invocation, Usage> Parser::parse() {
+    std::vector<std::string> reversed(arguments_.rbegin(), arguments_.rend());
+    for (std::string& argument : reversed) {
+        if (argument == "++" || (argument.starts_with('[') && argument.ends_with(']')))
+            argument += literal_mark;
+    }
+    try {
+        app_.parse(std::move(reversed));
+    } catch (const CLI::CallForHelp&) {
+        return help(ExitStatus::Done, selected().name());
+    } catch (const CLI::ExtrasError&) {
+        std::vector<std::string> rest = app_.remaining(/*recurse=*/true);
+        std::erase(rest, "--");
+        return usage_error(selected().name(),
+                           unexpected(selected(), rest.empty() ? "--" : unmarked(rest.front())));
+    } catch (const CLI::ArgumentMismatch&) {
+        return usage_error(selected().name(), arguments_.back() + " needs a value");
+    } catch (const CLI::ParseError& error) {
+        return usage_error(selected().name(), error.what());
+    }
+    if (is_mentioned("help") && app_.got_subcommand("help"))
+        return help_command();
+    Level& level = selected();
+    for (const Level& each : levels_) {
+        const std::string error = each.app->parsed() ? apply_flags(each, arguments_) : "";
+        if (!error.empty())
+            return usage_error(level.name(), error);
+    }
+    if (version_)
+        return parse_command_line(table_, {"version", "--format", options_.format});
+    if (level.command == nullptr)
+        return help(ExitStatus::Usage, level.name());
+    if (const std::string error = level.command->validate(options_.json()); !error.empty())
+        return usage_error(level.name(), error);
+    // Everyone on the host can see a token on a command line.
+    const char* const token = std::getenv("MUSTER_RPC_AUTH");  // NOLINT(concurrency-mt-unsafe)
+    if (options_.rpc_auth.empty() && token != nullptr && !is_mentioned("--rpc-auth"))
+        options_.rpc_auth = token;
+    return Invocation{options_, std::move(level.command)};
+}
+
+}  // namespace
+
+void GlobalOptions::declare(FlagSet& flags) {
+    flags.option("--api", "PATH", api,
+                 "the agent's socket (default: $MUSTER_API, or musterd's default)");
+    flags
+        .option("--rpc-addr", "HOST:PORT", rpc_addr,
+                "connect over TCP instead, to musterd's rpc_addr or to a Serf agent")
+        .excludes("--api");
+    flags.option("--rpc-auth", "TOKEN", rpc_auth,
+                 "the token for --rpc-addr (default: $MUSTER_RPC_AUTH)");
+    flags.option("--format", "text|json", format, "output format (default: text)")
+        .one_of({"text", "json"});
+}
+
+std::variant<Invocation, Usage> parse_command_line(const CommandTable& table,
+                                                   const std::vector<std::string>& arguments) {
+    return Parser(table, arguments).parse();
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,37 @@
+#include "cli/commands/top/model.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::cli {
+
+void RecentChanges::append(history::ChangeRecord change) {
+    changes_.push_back(std::move(change));
+    if (changes_.size() > max_changes)
+        changes_.pop_front();
+}
+
+std::map<Bytes, unsigned> RecentChanges::failures(std::int64_t since_ns) const {
+    std::map<Bytes, unsigned> counts;
+    for (const history::ChangeRecord& change : changes_) {
+        if (change.event == "member-failed" && change.wall_ns >= since_ns)
+            ++counts[change.subject];
+    }
+    return counts;
+}
+
+const history::ChangeRecord* RecentChanges::suspicion(BytesView member) const {
+    const auto last =
+        std::find_if(changes_.rbegin(), changes_.rend(), [&](const history::ChangeRecord& change) {
+            return history::is_member_event(change) && change.subject == member;
+        });
+    return last != changes_.rend() && last->event == "member-suspect" ? &*last : nullptr;
+}
+
+Bytes Model::node() const {
+    const auto self = std::find_if(members.members.begin(), members.members.end(),
+                                   [](const api::MemberInfo& each) { return each.self == true; });
+    return self != members.members.end() ? self->name : coordinates.self;
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,52 @@
+// The data that `muster top` displays: the agent's latest replies. No I/O and no rendering.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "agent/api/messages/history_reader.h"
+#include "agent/api/messages/reply_reader.h"
+#include "agent/api/messages/reply_reader_leader.h"
+#include "agent/api/messages/ring_reader.h"
+
+namespace muster::cli {
+
+// The most recent history changes, oldest first and without gaps.
+class RecentChanges {
+public:
+    static constexpr std::size_t max_changes = 3000;
+
+    void append(history::ChangeRecord change);
+    // Call when the agent's journal may have been replaced or changes may have been missed.
+    void clear() { changes_.clear(); }
+
+    const std::deque<history::ChangeRecord>& changes() const { return changes_; }
+    // Returns each member's number of failures since `since_ns`, counting only the retained
+    // changes.
+    std::map<Bytes, unsigned> failures(std::int64_t since_ns) const;
+    // Returns the change that made `member` a suspect. Returns null if the member's latest change
+    // is not a suspicion or has been evicted.
+    const history::ChangeRecord* suspicion(BytesView member) const;
+
+private:
+    std::deque<history::ChangeRecord> changes_;
+};
+
+struct Model {
+    std::int64_t last_reply_ns = 0;  // Unix time of the last successful poll; 0 if none
+    std::string last_error;          // why the last poll failed; empty if it succeeded
+    api::MembersReply members;
+    // The remaining fields are only available from musterd, not from a Serf agent.
+    api::CoordinatesReply coordinates;
+    std::optional<api::LeaderReply> leader;
+    std::optional<api::RingReply> ring;
+    RecentChanges history;
+
+    // Returns the name of the polled agent, or an empty string if it is unknown.
+    Bytes node() const;
+};
+
+}  // namespace muster::cli

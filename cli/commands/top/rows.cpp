@@ -1,0 +1,129 @@
+#include "cli/commands/top/rows.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <tuple>
+#include <utility>
+
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/escape.h"
+
+namespace muster::cli {
+
+namespace {
+
+constexpr std::int64_t day_ns = std::chrono::nanoseconds(std::chrono::hours(24)).count();
+
+std::string lower(std::string text) {
+    std::transform(text.begin(), text.end(), text.begin(),
+                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    return text;
+}
+
+std::vector<std::string> split_filter(std::string_view text) {
+    std::vector<std::string> words(1);
+    for (const char c : text) {
+        if (c != ' ')
+            words.back() += c;
+        else if (!words.back().empty())
+            words.emplace_back();
+    }
+    if (words.back().empty())
+        words.pop_back();
+    return words;
+}
+
+// Returns true if every word occurs in the member's name, address, status or tags.
+bool matches_filter(const api::MemberInfo& member, const std::vector<std::string>& words) {
+    if (words.empty())
+        return true;
+    std::string text = format::printable(member.name) + "\n" + member.endpoint.to_string() + "\n" +
+                       std::string(member.shown_status());
+    for (const std::string& tag : tag_texts(member))
+        text += "\n" + tag;
+    text = lower(std::move(text));
+    return std::all_of(words.begin(), words.end(), [&](const std::string& word) {
+        return text.find(word) != std::string::npos;
+    });
+}
+
+// Returns a sort key that puts IPv4 first and compares addresses numerically.
+std::tuple<std::size_t, BytesView, std::uint16_t> address(const api::MemberInfo& member) {
+    const BytesView ip = member.endpoint.ip();
+    return {ip.size(), ip, member.endpoint.port()};
+}
+
+bool comes_before(const MemberRow& a, const MemberRow& b, SortOrder order) {
+    const auto by = [&](const auto& first, const auto& second) {
+        return std::tie(first, a.member->name) < std::tie(second, b.member->name);
+    };
+    switch (order) {
+        case SortOrder::Name:
+            break;
+        case SortOrder::Status:
+            return by(severity_rank(a.member->shown_status()),
+                      severity_rank(b.member->shown_status()));
+        case SortOrder::RoundTrip:
+            return by(a.rtt.value_or(Duration::max()), b.rtt.value_or(Duration::max()));
+        case SortOrder::Failures:
+            return by(-std::int64_t{a.failures}, -std::int64_t{b.failures});
+        case SortOrder::Since:
+            return by(-a.since_ns, -b.since_ns);
+        case SortOrder::Address:
+            return by(address(*a.member), address(*b.member));
+    }
+    return a.member->name < b.member->name;
+}
+
+}  // namespace
+
+int severity_rank(BytesView status) {
+    constexpr std::array<std::string_view, 5> by_severity{"failed", "suspect", "leaving", "alive",
+                                                          "left"};
+    return static_cast<int>(std::find(by_severity.begin(), by_severity.end(), status) -
+                            by_severity.begin());
+}
+
+std::vector<std::string> tag_texts(const api::MemberInfo& member) {
+    std::vector<std::string> texts;
+    for (const auto& [key, value] : member.tags) {
+        if (key != cluster::muster_tag_name)
+            texts.push_back(format::printable(key) + "=" + format::printable(value));
+    }
+    return texts;
+}
+
+std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::int64_t now_ns) {
+    std::map<BytesView, const cluster::Coordinate*> coordinates;
+    for (const auto& [name, coordinate] : model.coordinates.all)
+        coordinates.emplace(name, &coordinate);
+    const auto own = coordinates.find(model.coordinates.self);
+    const std::map<Bytes, unsigned> failures = model.history.failures(now_ns - day_ns);
+    const std::vector<std::string> words = split_filter(lower(ui.filter));
+    std::vector<MemberRow> rows;
+    for (const api::MemberInfo& member : model.members.members) {
+        if (!matches_filter(member, words))
+            continue;
+        MemberRow row;
+        row.member = &member;
+        row.since_ns = member.since_ns.value_or(0);
+        const auto found = coordinates.find(member.name);
+        if (own != coordinates.end() && found != coordinates.end() && found != own)
+            row.rtt = cluster::distance(*own->second, *found->second);
+        if (const auto count = failures.find(member.name); count != failures.end())
+            row.failures = count->second;
+        // A suspect still counts as alive, so member.since_ns predates the suspicion.
+        const history::ChangeRecord* suspicion =
+            member.shown_status() == "suspect" ? model.history.suspicion(member.name) : nullptr;
+        if (suspicion != nullptr)
+            row.since_ns = suspicion->wall_ns;
+        rows.push_back(row);
+    }
+    std::sort(rows.begin(), rows.end(), [&](const MemberRow& a, const MemberRow& b) {
+        return ui.reversed ? comes_before(b, a, ui.order) : comes_before(a, b, ui.order);
+    });
+    return rows;
+}
+
+}  // namespace muster::cli

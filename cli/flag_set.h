@@ -1,0 +1,99 @@
+// FlagSet describes the options and arguments of one command, and converts their values. The parser
+// (command_line.h) and the help (help.h) both read it.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+#include "agent/api/protocol/time_spec.h"
+#include "agent/format/escape.h"
+#include "swim/base/result.h"
+#include "swim/base/time.h"
+
+namespace muster::cli {
+
+// Returns what is wrong with a value, or an empty string.
+using Check = std::function<std::string(const std::string& text)>;
+
+// These convert one value. They return what is wrong with it, or an empty string.
+std::string parse_value(const std::string& text, std::string& target);
+std::string parse_value(const std::string& text, std::uint64_t& target);
+std::string parse_value(const std::string& text, Duration& target);
+std::string parse_value(const std::string& text, api::TimeSpec& target);
+std::string parse_value(const std::string& text, format::TextMap& target);  // adds KEY=VALUE
+// An empty value leaves the duration unset.
+std::string parse_value(const std::string& text, std::optional<Duration>& target);
+template <class T>
+std::string parse_value(const std::string& text, std::optional<T>& target) {
+    return parse_value(text, target.emplace());
+}
+template <class T>
+std::string parse_value(const std::string& text, std::vector<T>& target) {
+    return parse_value(text, target.emplace_back());
+}
+
+struct Flag {
+    // "--name" or "-n" for an option. Empty for a positional argument.
+    std::string_view name;
+    std::string_view placeholder;  // empty for an option that takes no value
+    std::string_view help;
+    bool* toggle = nullptr;  // the target of an option that takes no value
+    Check assign = {};       // converts and stores one value
+    bool is_repeatable = false;
+    bool is_required = false;
+    std::vector<Check> checks = {};
+    std::vector<std::string_view> needed = {};
+    std::vector<std::string_view> excluded = {};
+
+    // Returns the name of an option or the placeholder of an argument. needs() and excludes() refer
+    // to other flags by this label.
+    std::string_view label() const { return name.empty() ? placeholder : name; }
+
+    Flag& required();
+    Flag& needs(std::string_view other);
+    Flag& excludes(std::string_view other);
+    Flag& check(Check rule);
+    // Rejects an empty value, so that an unset shell variable cannot turn a safeguard off.
+    Flag& not_empty();
+    Flag& range(std::uint64_t min, std::uint64_t max);
+    Flag& one_of(std::vector<std::string> words);
+};
+
+class FlagSet {
+public:
+    // All text must outlive the set, and so must each target. A vector or a map as the target makes
+    // the flag repeatable.
+    Flag& toggle(std::string_view name, bool& target, std::string_view help) {
+        return flags_.emplace_back(Flag{name, {}, help, &target});
+    }
+    template <class T>
+    Flag& option(std::string_view name, std::string_view placeholder, T& target,
+                 std::string_view help) {
+        Flag& flag = flags_.emplace_back(Flag{name, placeholder, help});
+        flag.assign = [&target](const std::string& text) { return parse_value(text, target); };
+        flag.is_repeatable = !std::is_same_v<T, std::string> && requires {
+            target.begin();
+        };
+        return flag;
+    }
+    template <class T>
+    Flag& argument(std::string_view placeholder, T& target, std::string_view help) {
+        return option({}, placeholder, target, help);
+    }
+
+    const std::deque<Flag>& all() const { return flags_; }
+
+private:
+    std::deque<Flag> flags_;
+};
+
+// Returns the wall-clock time in nanoseconds since 1970.
+std::int64_t wall_now();
+
+}  // namespace muster::cli
