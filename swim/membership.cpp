@@ -469,8 +469,8 @@ struct VersionRange {
     std::optional<std::string> check(BytesView name, const Versions& versions) const {
         const auto outside = [&](const char* what, unsigned current, unsigned min, unsigned max) {
             return std::string(what) + " version " + std::to_string(current) + " of member " +
-                   std::string(name) + " is outside what all understand: [" + std::to_string(min) +
-                   ", " + std::to_string(max) + "]";
+                   std::string(name) + " is outside the range that all members support: [" +
+                   std::to_string(min) + ", " + std::to_string(max) + "]";
         };
         if (versions.protocol_current < protocol_min || versions.protocol_current > protocol_max) {
             return outside("protocol", versions.protocol_current, protocol_min, protocol_max);

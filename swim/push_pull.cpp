@@ -148,13 +148,12 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
             (own_name && (node.ip != own_endpoint.ip() || node.port != own_endpoint.port()));
     }
     if (session.join && result.others == 0) {
-        result.error =
-            name_taken ? "another host there has this agent's name, " + config_.name +
-                             ": one of the two needs another (--node)"
-            : remote.nodes.empty()
-                ? "an agent answers there that was just started at another address, and does not "
-                  "tell of itself yet: try again in a few seconds"
-                : "only this agent itself answers there";
+        result.error = name_taken ? "the agent at that address has this agent's name, " +
+                                        config_.name + ": rename one of them (--node)"
+                       : remote.nodes.empty()
+                           ? "the agent there just restarted at a new address and has not "
+                             "announced itself yet: try again in a few seconds"
+                           : "that address leads back to this agent";
     } else {
         const std::size_t before = pending_.size();
         result.error = merge(now, id, remote, session.peer, /*our_join=*/session.join, out);

@@ -149,12 +149,12 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
         }
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
         if (!prober_.stream_ack(now, id, ack->sequence, out)) {
-            push_pull_.failed(now, id, "the peer answered with a ping's ack", out);
+            push_pull_.failed(now, id, "the peer responded with an unexpected ack", out);
         }
     } else if (const auto* error = std::get_if<RemoteError>(&message)) {
         stream_failed(now, id, "remote error: " + std::string(error->text), out);
     } else {
-        stream_failed(now, id, "the peer answered with a message that is no answer", out);
+        stream_failed(now, id, "the peer responded with an unexpected message type", out);
     }
     after_input(now, out);
 }

@@ -147,7 +147,7 @@ void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView messag
             break;
     }
     reject(swim::RejectReason::UnknownType,
-           "user message: expected a type that is gossiped, found " +
+           "user message: expected a gossip message type, found " +
                std::to_string(octet(message.front())),
            out);
 }
@@ -155,11 +155,12 @@ void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView messag
 void Cluster::receive_intent(TimePoint now, BytesView name, const Intent& intent, BytesView message,
                              Output& out) {
     if (name.empty() || !is_credible(clock_.time(), intent.ltime)) {
-        return reject(swim::RejectReason::Body,
-                      name.empty() ? "intent message, field Node: expected a name, found none"
-                                   : "intent message, field LTime: expected a time that another "
-                                     "can follow, found one at or near the end",
-                      out);
+        return reject(
+            swim::RejectReason::Body,
+            name.empty()
+                ? "intent message, field Node: expected a name, found none"
+                : "intent message, field LTime: the Lamport time is at or near its maximum",
+            out);
     }
     if (apply_intent(now, name, intent, out)) {
         out.broadcasts.push_back({Tier::Intent, no_broadcast, Bytes(message)});
@@ -325,7 +326,7 @@ void Cluster::tick(TimePoint now, Output& out) {
     if (leave_.phase() != before && leave_.phase() != Phase::Left) {
         out.notices.push_back(
             {Notice::Level::Warning,
-             "leaving: the others may not all have heard of it in time; going on"});
+             "leave broadcast timed out; continuing, but some members may not have received it"});
     }
     report_phase(before, out);
     if (running()) {
@@ -418,7 +419,8 @@ std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, Bytes
         event.payload = payload;
     }
     if (event.ltime == max_lamport_time) {
-        return Error{"no user event can be sent: the cluster's event clock is at its end"};
+        return Error{
+            "cannot send the user event: the cluster's event clock has reached its maximum"};
     }
     Result<Bytes> message = encode_user_event(event, config_.user_event_size_limit);
     if (!message) {
@@ -833,12 +835,11 @@ void Cluster::report_phase(Phase before, Output& out) {
 void Cluster::force_leave(TimePoint now, RequestId request, BytesView name, bool prune,
                           Output& out) {
     if (name.empty()) {
-        return finish(request, "cannot force a member without a name to leave: name one", out.done);
+        return finish(request, "force-leave requires a member name", out.done);
     }
     if (name == name_) {
         return finish(request,
-                      "cannot force " + name_ +
-                          " to leave: it is this agent itself (to leave, use `muster leave`)",
+                      "cannot force " + name_ + " to leave: it is this agent (use `muster leave`)",
                       out.done);
     }
     // In Serf, every push/pull may advance a left member's status time beyond what this agent has

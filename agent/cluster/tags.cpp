@@ -21,7 +21,7 @@ Result<Bytes> encode_tags(const Tags& tags) {
     if (meta.size() > max_tags_size) {
         return Error{"Encoded length of tags exceeds limit of " + std::to_string(max_tags_size) +
                      " bytes by " + std::to_string(meta.size() - max_tags_size) +
-                     ": shorten or delete some"};
+                     ": shorten or delete some tags"};
     }
     return meta;
 }

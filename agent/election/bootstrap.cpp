@@ -91,12 +91,12 @@ const Voter* current_identity(const HardState& state, const Lock& lock, const Vo
 std::string lock_error(const Config& config, const HardState& state, const LockRequest& request,
                        bool isolated) {
     if (state.lock && state.lock->attempt != request.attempt) {
-        return "it takes part in another attempt, of " + state.lock->founder_name +
-               " (if that one has lost its state: `muster leader reset` on " + config.name + ")";
+        return "it is locked to an attempt by " + state.lock->founder_name +
+               " (if that host lost its state, run `muster leader reset` on " + config.name + ")";
     }
     const Voter* self = request.plan.voter_named(config.name);
     if (self == nullptr) {
-        return "it is not named";
+        return "it is not among the proposed voters";
     }
     if (request.recover) {
         if (!state.record || state.record->cluster != request.plan.cluster) {
@@ -104,17 +104,20 @@ std::string lock_error(const Config& config, const HardState& state, const LockR
         }
         // With the same id, this node could vote twice in one term.
         if (self->id == state.id) {
-            return "the recovery gives it no new id";
+            return "the recovery does not assign it a new id";
         }
-        return isolated ? "" : "it hears a leader, is bound by a promise, or reaches a majority";
+        return isolated ? ""
+                        : "it is in contact with a leader or a majority, or its lease promise has "
+                          "not expired";
     }
     if (state.record) {
-        return "it belongs to a cluster";
+        return "it already belongs to a cluster of voters";
     }
     if (!config.candidate || config.cluster || self->id != state.id) {
-        return "it is not the candidate that is meant";
+        return "it is not the expected candidate";
     }
-    return matches_config(config, request.plan) ? "" : "it expects another number of voters";
+    return matches_config(config, request.plan) ? ""
+                                                : "it expects a different number or list of voters";
 }
 
 }  // namespace
@@ -150,7 +153,7 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
         return {};
     }
     if (state.lock) {
-        return "its voters are agreeing on it, asked by " + state.lock->founder_name;
+        return "waiting for the voters to confirm the attempt by " + state.lock->founder_name;
     }
     // All candidates are compared with this node or, if it is not a candidate, with the first one.
     Bytes reference = config.candidate ? "this host" : "";
@@ -174,9 +177,9 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
         if (tag.expect != expect) {
             std::string text = name;
             text += member.alive ? " expects " : " (which is down) expects ";
-            text += tag.expect == 0 ? "no number of" : std::to_string(tag.expect);
-            text += " voters, " + reference + " ";
-            text += expect == 0 ? "no number" : std::to_string(expect);
+            text += tag.expect == 0 ? "an unspecified number of" : std::to_string(tag.expect);
+            text += " voters, but " + reference + " expects ";
+            text += expect == 0 ? "an unspecified number" : std::to_string(expect);
             return text;
         }
         present += member.alive && !member.leaving ? 1 : 0;
@@ -186,12 +189,11 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
         return {};
     }
     if (needed == 0) {
-        return "nobody says how many voters it is to have (see musterd --expect)";
+        return "the number of voters is not configured (see musterd --expect)";
     }
     return present < needed
-               ? std::to_string(present) + " of " + std::to_string(needed) + " voters are there"
-               : "all " + std::to_string(needed) +
-                     " voters are there, and are about to agree on it";
+               ? std::to_string(present) + " of " + std::to_string(needed) + " voters are present"
+               : "all " + std::to_string(needed) + " voters are present and about to bootstrap";
 }
 
 // ---- Timers ----
@@ -283,8 +285,8 @@ Result<Lock> Bootstrap::plan_recovery(const Config& config, const HardState& sta
         const Voter* voter = state.record->voter_named(name);
         if (voter == nullptr) {
             return Error{name +
-                         " is not a voter of this cluster (if none of its voters is left: `muster "
-                         "leader reset` on each spare, and they found a new one)"};
+                         " is not a voter of this cluster (if all voters are lost, run `muster "
+                         "leader reset` on each spare to bootstrap a new cluster)"};
         }
         // Prefer the priority from gossip: the operator may have raised it for this recovery.
         const MemberHint* member = hints.find(name);
@@ -295,14 +297,15 @@ Result<Lock> Bootstrap::plan_recovery(const Config& config, const HardState& sta
     if (std::all_of(lock.plan.voters.begin(), lock.plan.voters.end(),
                     [](const Voter& voter) { return voter.priority == 0; })) {
         return Error{
-            "none of these may lead: raise election.priority on one, and restart musterd there"};
+            "all listed voters have priority 0: raise election.priority on one and restart its "
+            "musterd"};
     }
     lock.plan.target = static_cast<std::uint8_t>(std::min(names.size(), max_voters));
     lock.plan.added.reset();
     lock.plan.removed.reset();
     lock.plan.lease_before = 0;
     if (lock.plan.voter_named(config.name) == nullptr) {
-        return Error{"this node is not among the named: ask one of them"};
+        return Error{"this agent is not one of the listed voters: run the command on one of them"};
     }
     if (std::string error = validate(lock.plan); !error.empty()) {
         return Error{std::move(error)};

@@ -31,10 +31,10 @@ bool bypasses_write_queue(const Body& body) {
 }
 
 void log_cluster_conflict(BytesView name, Output& out) {
-    out.notices.push_back({Notice::Level::Error,
-                           "two clusters of voters have met: " + Bytes(name) +
-                               " belongs to another one (`muster leader reset` on the voters of "
-                               "one of them)"});
+    out.notices.push_back(
+        {Notice::Level::Error, "voter cluster conflict: " + Bytes(name) +
+                                   " belongs to a different cluster of voters (run `muster leader "
+                                   "reset` on the voters of one cluster)"});
 }
 
 // Returns true if the message carries an implausibly high term. Adopting a term near the maximum
@@ -211,11 +211,11 @@ void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
     }
     mailbox_.drop_deferred();
     out.notices.push_back({Notice::Level::Error,
-                           "the election state could not be written: this node does not vote or "
-                           "lead until musterd is restarted (is its disk failing?)"});
+                           "the election state could not be written: this agent will not vote or "
+                           "lead until musterd is restarted (check the disk)"});
     campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
     if (lease_) {
-        step_down(now, "its election state could not be written", out);
+        step_down(now, "the election state could not be written", out);
     }
 }
 
@@ -245,7 +245,7 @@ void Election::persist(TimePoint now, Output& out) {
 void Election::catch_up(TimePoint now, Output& out) {
     mailbox_.expire_addresses(now);
     if (lease_ && lease_->acquired && now >= lease_end()) {
-        step_down(now, "its lease ran out: no majority answered in time", out);
+        step_down(now, "the lease expired before a majority responded", out);
     }
     // A holder that waits for a --once key cannot renew its hold. The commit may take longer than a
     // lease if disks are slow or many keys are queued.
@@ -257,14 +257,14 @@ void Election::catch_up(TimePoint now, Output& out) {
 void Election::tick(TimePoint now, Output& out) {
     catch_up(now, out);
     if (lease_ && !lease_->acquired && now >= acquisition_due()) {
-        step_down(now, "no majority accepted it", out);
+        step_down(now, "no majority acknowledged the new leader", out);
     }
     // A leader whose disk hangs cannot commit anything, so its local clients would wait in vain.
     if (lease_ && write_gate_.stalled(now)) {
         out.notices.push_back({Notice::Level::Error,
-                               "the election state has not been written for 10 s: this node does "
-                               "not vote or lead until it is (does its disk hang?)"});
-        step_down(now, "its disk does not answer", out);
+                               "an election state write has been stalled for 10 s: this agent will "
+                               "not vote or lead until it completes (check the disk)"});
+        step_down(now, "the disk is not responding", out);
     }
     if (is_leader(now) && handover_.all_vanished(now)) {
         resign(now, {}, out);
@@ -718,8 +718,8 @@ void Election::step_down(TimePoint now, const char* reason, Output& out) {
     reconfigurator_.end_term(out);
     if (was_leader) {
         emit_event(Event::Kind::LeaderLost, term, config_.name, out);
-        out.notices.push_back({Notice::Level::Info, "no longer the leader of term " +
-                                                        std::to_string(term) + ": " + reason});
+        out.notices.push_back({Notice::Level::Info, "this agent is no longer leader (term " +
+                                                        std::to_string(term) + "): " + reason});
     }
 }
 
@@ -746,10 +746,10 @@ void Election::released(TimePoint now, HolderId holder, Output& out) {
 std::string Election::resign(TimePoint now, const Resignation& resignation, Output& out) {
     catch_up(now, out);
     if (!lease_) {
-        return "this node does not lead";
+        return "this agent is not the leader";
     }
     if (handover_.resigning()) {
-        return "leadership is already being given up";
+        return "the leader is already resigning";
     }
     handover_.resign(resignation);
     out.release = handover_.holders();
@@ -782,7 +782,7 @@ void Election::finish_resigning(TimePoint now, Output& out) {
     const Duration promise = milliseconds(record.requested_promise_ms());
     ballot_.release(now, state().id, lease_->term());
     campaign_.hold_off(now + std::max(resignation.hold_off, 2 * (promise + spread())));
-    step_down(now, "it was given up", out);
+    step_down(now, "it resigned", out);
 }
 
 // ---- Reconfiguration ----
@@ -799,7 +799,7 @@ std::optional<VoterId> Election::transfer_target(TimePoint now) const {
 std::string Election::change(TimePoint now, RequestId request, const Change& change, Output& out) {
     catch_up(now, out);
     if (!is_leader(now)) {
-        return "this node does not lead";
+        return "this agent is not the leader";
     }
     std::string error = reconfigurator_.request_change(now, leader_context(), request, change);
     if (error.empty()) {
@@ -812,7 +812,7 @@ std::string Election::change(TimePoint now, RequestId request, const Change& cha
 std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out) {
     catch_up(now, out);
     if (!is_leader(now)) {
-        return "this node does not lead";
+        return "this agent is not the leader";
     }
     std::string error = reconfigurator_.request_once(request, key);
     if (error.empty()) {
@@ -914,9 +914,9 @@ void Election::handle(TimePoint now, const Message& message, const LockAnswer& b
         return;
     }
     if (!body.locked) {
-        out.notices.push_back(
-            {Notice::Level::Warning,
-             message.header.from_name + " does not take part in the founding: " + body.reason});
+        out.notices.push_back({Notice::Level::Warning,
+                               message.header.from_name +
+                                   " rejected the voter bootstrap or recovery: " + body.reason});
         return cancel_attempt(now, out);
     }
     bootstrap_.count_lock(message.header.from_name, body.term_floor, body.record);
@@ -999,13 +999,14 @@ void Election::handle(TimePoint /*now*/, const Message& message, const LockAsk& 
 std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out) {
     catch_up(now, out);
     if (write_gate_.failed()) {
-        return "the election state could not be written: see to the disk, and restart musterd";
+        return "the election state could not be written: fix the disk and restart musterd";
     }
     if (!state().record || state().lock || write_gate_.busy()) {
-        return "this node cannot recover voters: it has no record, or is busy with one";
+        return "cannot recover voters: this agent has no stored voter set, or a recovery or write "
+               "is in progress";
     }
     if (!is_isolated(now)) {
-        return "a leader is heard, or a majority is reached: use `muster voters replace`";
+        return "a leader or a majority of voters is still reachable: use `muster voters replace`";
     }
     Result<Lock> lock = Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
     if (!lock) {
@@ -1019,13 +1020,13 @@ std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Ou
 std::string Election::reset(TimePoint now, bool force, Output& out) {
     catch_up(now, out);
     if (write_gate_.failed()) {
-        return "the election state cannot be written: restart musterd, on a disk that works";
+        return "the election state could not be written: fix the disk and restart musterd";
     }
     if (!force && lease_) {
-        return "this node leads its cluster; --force gives that up first";
+        return "this agent is the leader; use --force to resign and reset";
     }
     if (!force && now < ballot_.promise().until) {
-        return "it hears its own cluster's leader; --force drops it from that cluster all the same";
+        return "this agent is in contact with its cluster's leader; use --force to reset it anyway";
     }
     resetting_ = true;
     if (lease_ && !handover_.resigning()) {
@@ -1137,11 +1138,11 @@ void Election::fill_voter_status(TimePoint now, LeaderStatus& status) const {
         status.age_ms = age_in_ms(now, observed.seen_at);
         status.lease_ms = std::min(ballot_.promise_left_ms(now), record.counted_lease_ms());
     } else if (status.reachable >= status.needed && some_may_lead) {
-        status.reason = "an election is under way";
+        status.reason = "an election is in progress";
     } else {
         status.reason = std::to_string(status.reachable) + " of " +
                         std::to_string(record.voters.size()) + " voters reachable" +
-                        (some_may_lead ? "" : ", and none of them may lead (priority 0)");
+                        (some_may_lead ? "" : ", and none of them can lead (priority 0)");
         // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
         for (const LeaderStatus::VoterStatus& each : status.voters) {
             if (!each.reachable && can_vote()) {

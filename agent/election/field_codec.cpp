@@ -50,29 +50,29 @@ void FieldReader::read(BytesView map) {
     MsgpackReader reader(map, scratch);
     std::size_t fields = 0;
     if (!reader.read_map(fields) || fields > max_fields) {
-        return fail("", "not a map of few fields");
+        return fail("", "not a map, or too many fields");
     }
     for (std::size_t i = 0; i < fields; ++i) {
         Entry entry;
         const std::size_t begin = reader.consumed();
         if (!reader.read_string(entry.key)) {
-            return fail("", "a key is no string");
+            return fail("", "a key is not a string");
         }
         const std::size_t middle = reader.consumed();
         if (!reader.skip()) {
-            return fail("", "cut off");
+            return fail("", "truncated");
         }
         entry.value = map.substr(middle, reader.consumed() - middle);
         entry.key_and_value = map.substr(begin, reader.consumed() - begin);
         for (std::size_t other = 0; other < size_; ++other) {
             if (entries_[other].key == entry.key) {
-                return fail("", "a key stands twice");
+                return fail("", "duplicate key");
             }
         }
         entries_[size_++] = entry;
     }
     if (reader.consumed() != map.size()) {
-        fail("", "bytes after the end");
+        fail("", "trailing bytes");
     }
 }
 

@@ -121,7 +121,7 @@ public:
         swim::Scratch scratch;
         swim::MsgpackReader reader(bytes, scratch);
         if (!decode_value(reader, value) || reader.consumed() != bytes.size()) {
-            fail(key, "not of its type, or out of range");
+            fail(key, "wrong type or out of range");
         }
     }
     template <class T>

@@ -44,7 +44,7 @@ void read_record(FieldReader& reader, const char* key, Record& record) {
     if (decoded) {
         record = std::move(*decoded);
     } else {
-        reader.fail(key, "no record");
+        reader.fail(key, "invalid record");
     }
 }
 
@@ -146,17 +146,17 @@ std::optional<unsigned> version_of(BytesView bytes) {
 
 Result<Slot> decode_slot(BytesView bytes) {
     if (bytes.size() != slot_size) {
-        return Error{"cut short, or unreadable"};
+        return Error{"truncated or unreadable"};
     }
     if (get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at))) {
-        return Error{"its checksum is wrong"};
+        return Error{"checksum mismatch"};
     }
     if (bytes.substr(0, magic.size()) != magic) {
-        return Error{"of another format or version"};
+        return Error{"unknown format or version"};
     }
     const auto length = get<std::uint32_t>(bytes, length_at);
     if (length > checksum_at - payload_at) {
-        return Error{"its length is wrong"};
+        return Error{"invalid length"};
     }
     Result<HardState> state = decode_state(bytes.substr(payload_at, length));
     if (!state) {
@@ -188,15 +188,16 @@ LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name) 
     }
     loaded.in_both_slots = first == second;
     if (loaded.slot && loaded.slot->state.name != node_name) {
-        loaded.problem = "the election state is that of the node \"" + loaded.slot->state.name +
-                         "\": this one is another voter, with a new id";
+        loaded.problem = "the election state belongs to node \"" + loaded.slot->state.name +
+                         "\": this agent starts with a new voter id";
         loaded.slot.reset();
     } else if (!loaded.slot && !damage.empty()) {
         loaded.problem = "the election state is lost (" + damage +
-                         "): this is another voter, with a new id, until it is added to the set";
+                         "): this agent has a new voter id and does not count as a voter until it "
+                         "is added again";
     } else if (!damage.empty()) {
         loaded.problem =
-            "one copy of the election state was damaged (" + damage + "); the other one is whole";
+            "one copy of the election state was damaged (" + damage + "); the other copy is intact";
     }
     return loaded;
 }

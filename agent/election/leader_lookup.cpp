@@ -69,9 +69,9 @@ void fill_status_from_gossip(const Config& config, const HardState& state, const
                              LeaderStatus& status) {
     const std::string blocked = Bootstrap::blocked_reason(config, state, hints);
     status.awaiting_bootstrap = !blocked.empty() && status.conflict.empty();
-    status.reason = status.conflict.size() > 1  ? "two clusters of voters are seen"
-                    : status.awaiting_bootstrap ? "not founded yet: " + blocked
-                                                : "no voter answers";
+    status.reason = status.conflict.size() > 1  ? "conflicting clusters of voters were found"
+                    : status.awaiting_bootstrap ? "not bootstrapped yet: " + blocked
+                                                : "no voter responds";
     // The voters are among the candidates that belong to a cluster. If all of those are down,
     // report them all as missing.
     const std::vector<NamedVoter> voters = tagged_voters(hints, state.id, no_cluster);
@@ -111,9 +111,9 @@ void fill_status_from_responses(TimePoint now, const KnownLeader& known, const G
         return;
     }
     if (known.leader.empty() || responded) {
-        status.reason = responded ? "the voters know of no leader" : "no voter answers";
+        status.reason = responded ? "the voters know of no leader" : "no voter responds";
     } else {
-        status.reason = "no voter answers; last known " + known.leader + ", term " +
+        status.reason = "no voter responds; last known leader " + known.leader + ", term " +
                         std::to_string(known.term) + ", " +
                         std::to_string(age_in_ms(now, known.leader_seen_at) / 1000) + " s ago";
     }

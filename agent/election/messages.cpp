@@ -31,7 +31,7 @@ public:
         if (decoded) {
             record = std::move(*decoded);
         } else {
-            fail(key, "no record");
+            fail(key, "invalid record");
         }
     }
     void operator()(const char* key, std::optional<Record>& record) {
@@ -154,7 +154,7 @@ std::string validate_ranges(const Message& message) {
             return "promise out of range";
         }
         if (append->record && append->record->key != append->key) {
-            return "the record has another key";
+            return "the record's key does not match";
         }
     }
     return "";
@@ -207,19 +207,19 @@ Bytes encode(const Message& message) {
 
 Result<Message> decode_message(BytesView bytes) {
     if (bytes.size() < 4 || bytes.front() != message_type) {
-        return Error{"election message: no type, version and kind"};
+        return Error{"election message: missing or invalid header"};
     }
     if (bytes.size() > max_message_size) {
-        return Error{"election message: " + std::to_string(bytes.size()) + " bytes are too many"};
+        return Error{"election message: too large (" + std::to_string(bytes.size()) + " bytes)"};
     }
     if (octet(bytes[1]) != message_version) {
         return Error{"election message: version " + std::to_string(octet(bytes[1])) +
-                     " is not known (1 is)"};
+                     " is not supported (expected 1)"};
     }
     Message message;
     if (!make_body(octet(bytes[2]), message.body,
                    std::make_index_sequence<std::variant_size_v<Body>>{})) {
-        return Error{"election message: kind " + std::to_string(octet(bytes[2])) + " is not known"};
+        return Error{"election message: kind " + std::to_string(octet(bytes[2])) + " is unknown"};
     }
     MessageReader reader(bytes.substr(3));
     if (reader.error().empty()) {

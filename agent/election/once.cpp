@@ -23,10 +23,10 @@ std::string add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<Onc
     std::erase_if(table, [wall](const OnceKey& each) { return each.expiry < wall; });
     if (std::any_of(table.begin(), table.end(),
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {
-        return "this key has run";
+        return "this key was already used";
     }
     if (table.size() >= max_once) {
-        return "16 keys are kept, and none has expired: choose a shorter --once period";
+        return "all 16 --once slots are in use: wait for a key to expire, and lower --lasts";
     }
     table.push_back(key);
     return "";

@@ -42,7 +42,7 @@ void Reconfigurator::end_term(Output& out) {
         finish_change("leadership was lost: the change may or may not have been made", out);
     }
     for (const PendingOnce& each : pending_once_) {
-        finish_request(each.request, "leadership was lost: not run", out);
+        finish_request(each.request, "leadership was lost while recording the key", out);
     }
     pending_once_.clear();
     pending_voter_.reset();
@@ -55,7 +55,7 @@ void Reconfigurator::end_term(Output& out) {
 std::string Reconfigurator::request_change(TimePoint now, const LeaderContext& context,
                                            RequestId request, const Change& change) {
     if (pending_change_) {
-        return "another change is waiting or in flight";
+        return "another voter change is in progress";
     }
     if (std::string error = validate_change(context.record, change, context.self); !error.empty()) {
         return error;
@@ -66,7 +66,7 @@ std::string Reconfigurator::request_change(TimePoint now, const LeaderContext& c
 
 std::string Reconfigurator::request_once(RequestId request, const OnceKey& key) {
     if (pending_once_.size() >= max_once) {
-        return "too many keys are waiting";
+        return "too many --once requests are pending";
     }
     pending_once_.push_back({request, key, {}});
     return "";
@@ -82,7 +82,8 @@ void Reconfigurator::finish_committed(Key committed, bool is_leader, Output& out
     std::erase_if(pending_once_, [&](const PendingOnce& each) {
         const bool done = is_committed(each.proposed);
         if (done) {
-            finish_request(each.request, is_leader ? "" : "leadership was lost: not run", out);
+            finish_request(each.request,
+                           is_leader ? "" : "leadership was lost while recording the key", out);
         }
         return done;
     });
@@ -124,7 +125,9 @@ std::optional<Record> Reconfigurator::next_once_record(const LeaderContext& cont
         key.expiry = median + std::min(lifetime, UINT64_MAX - median);
         std::string error = add_once_key(key, wall, next.once);
         if (error.empty() && !fits(next)) {
-            error = "the record would be too large: fewer keys, or shorter names of voters";
+            error =
+                "the election record would be too large: use fewer --once keys or shorter voter "
+                "names";
         }
         if (error.empty()) {
             pending_once_.front().proposed = next.key;
@@ -160,7 +163,9 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
     if (too_soon || !safe_to_begin(now, context, *next)) {
         if (requested && now >= pending_change_->deadline) {
             finish_change(
-                "not safe to change: too few voters answer, or the one to be added does not", out);
+                "cannot change the voters safely: too few voters respond, or the new voter does "
+                "not",
+                out);
         }
         return std::nullopt;
     }

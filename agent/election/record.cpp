@@ -47,15 +47,15 @@ std::string validate_voters(const Record& record) {
             record.voters.begin(), record.voters.end(),
             [&](const Voter& other) { return other.id == voter.id || other.name == voter.name; });
         if (same != 1) {
-            return "a voter stands twice";
+            return "a voter is listed twice";
         }
         if (voter.id == no_voter || voter.name.empty() || voter.name.size() > max_name) {
-            return "a voter without a name or id";
+            return "a voter has an invalid name or id";
         }
     }
     if (std::all_of(record.voters.begin(), record.voters.end(),
                     [](const Voter& each) { return each.priority == 0; })) {
-        return "no voter may lead: all have priority 0";
+        return "no voter can lead: all have priority 0";
     }
     return "";
 }
@@ -111,7 +111,7 @@ std::vector<Voter> Record::electorate() const {
 
 std::string validate(const Record& record) {
     if (record.key.term == 0 || record.key.index == 0 || record.cluster == no_cluster) {
-        return "no key or cluster";
+        return "missing key or cluster id";
     }
     const auto lease_ok = [](std::uint32_t lease) {
         return lease >= min_lease_ms && lease <= max_lease_ms;
@@ -133,7 +133,7 @@ std::string validate(const Record& record) {
         return "the removed voter is in the set";
     }
     if (record.added && record.voters.size() == 1 && !record.removed) {
-        return "nobody was a voter before";
+        return "the previous voter set is empty";
     }
     return "";
 }
@@ -187,7 +187,7 @@ bool fits(const Record& record) {
 
 Result<Record> decode_record(BytesView bytes) {
     if (bytes.size() > max_record_size) {
-        return Error{"record: " + std::to_string(bytes.size()) + " bytes are too many"};
+        return Error{"record: too large (" + std::to_string(bytes.size()) + " bytes)"};
     }
     FieldReader reader(bytes);
     Record record;

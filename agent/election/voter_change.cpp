@@ -163,16 +163,17 @@ Record with_change_completed(const Record& record) {
 
 std::string validate_change(const Record& record, const Change& change, VoterId self) {
     if (change.remove != no_voter && record.voter(change.remove) == nullptr) {
-        return "it is not a voter";
+        return "the member is not a voter";
     }
     if (change.remove == self) {
-        return "it leads: transfer the leadership first";
+        return "cannot remove the leader: transfer leadership first";
     }
     const Record next = with_change(record, change, record.key.term);
     if (std::string error = validate(next); !error.empty()) {
         return error;
     }
-    return fits(next) ? "" : "the record would be too large: shorter names or fewer voters";
+    return fits(next) ? ""
+                      : "the election record would be too large: use shorter names or fewer voters";
 }
 
 bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change) {

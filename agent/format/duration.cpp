@@ -78,7 +78,7 @@ bool parse_component(std::string_view& text, std::int64_t& nanoseconds) {
 
 Result<Duration> parse_duration(std::string_view text) {
     const Error malformed{"'" + std::string(text) +
-                          "' is not a duration (write it like 500ms, 3s, 2m, 1h or 1h30m)"};
+                          "' is not a duration (examples: 500ms, 3s, 2m, 1h or 1h30m)"};
     if (text == "0")
         return Duration::zero();
     if (text.empty())

@@ -39,7 +39,7 @@ Result<Regex> Regex::compile(BytesView text, Matching matching) {
                                ? compiled->ProgramSize() > max_regex_program_size
                                : compiled->error_code() == re2::RE2::ErrorPatternTooLarge;
     if (too_large) {
-        return Error{"is too complex (are there large repetitions in it?)"};
+        return Error{"is too complex (avoid large repetition counts)"};
     }
     if (!compiled->ok()) {
         return Error{"is not valid: " + compiled->error()};

@@ -48,7 +48,7 @@ std::string missing_value_error(const std::vector<std::string>& arguments,
     // value.
     const auto options_end = std::find(arguments.begin(), arguments.end(), "--");
     if (!values.empty() && std::find(arguments.begin(), options_end, option + "=") != options_end)
-        return option + "= has no value (is a variable empty?)";
+        return option + "= has no value (check for an empty shell variable)";
     for (const std::string& value : values) {
         const std::array<std::string, 2> pair{option, value};
         if (!value.starts_with("--") || std::search(arguments.begin(), arguments.end(),
@@ -56,7 +56,7 @@ std::string missing_value_error(const std::vector<std::string>& arguments,
             continue;
         std::string error = option;
         error.append(" has no value before ").append(value);
-        error.append(" (if that is its value: ").append(option).append("=").append(value);
+        error.append(" (to use that as the value, write ").append(option).append("=").append(value);
         return error.append(")");
     }
     return {};
@@ -66,7 +66,7 @@ std::string whole_number_error(const std::string& text) {
     const bool all_digits =
         !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
     return all_digits ? std::string()
-                      : std::string("'").append(text).append("' is not a whole number from 0 on");
+                      : std::string("'").append(text).append("' is not a non-negative integer");
 }
 
 }  // namespace muster::format

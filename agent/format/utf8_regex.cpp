@@ -12,7 +12,7 @@ Result<Utf8Regex> Utf8Regex::compile(const std::string& what, BytesView text, Ma
     Result<Regex> compiled = Regex::compile(text, matching);
     if (compiled)
         return Utf8Regex(*std::move(compiled));
-    std::string message = "the expression for " + what;
+    std::string message = "the regex for " + what;
     // Do not quote an overlong pattern, which would bury the error.
     message += text.size() > max_regex_size ? " " : ", '" + printable(text) + "', ";
     return Error{message + printable(compiled.error().text)};

@@ -21,7 +21,7 @@ class Utf8Regex {
 public:
     using Matching = Regex::Matching;
 
-    // Compiles a pattern. `what` names its purpose in the error message: "the expression for WHAT,
+    // Compiles a pattern. `what` names its purpose in the error message: "the regex for WHAT,
     // 'TEXT', is not valid: ...".
     static Result<Utf8Regex> compile(const std::string& what, BytesView text, Matching matching);
 

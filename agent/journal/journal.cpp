@@ -16,7 +16,7 @@ constexpr Duration min_backoff = std::chrono::seconds(1);
 constexpr Duration max_backoff = std::chrono::seconds(60);
 
 Error too_many_reads() {
-    return Error{"too many questions about the history are being answered: ask again in a moment"};
+    return Error{"too many history requests are in progress: try again shortly"};
 }
 
 }  // namespace
@@ -64,9 +64,8 @@ std::optional<Error> Journal::open(const std::string& directory,
         });
     if (opened->failure) {
         last_error_ = opened->failure->text;
-        log_(
-            Notice::Level::Error,
-            last_error_ + "; membership goes on, and the history is written once that is possible");
+        log_(Notice::Level::Error,
+             last_error_ + "; membership is unaffected, and the write will be retried");
     }
     return std::nullopt;
 }
@@ -74,8 +73,8 @@ std::optional<Error> Journal::open(const std::string& directory,
 void Journal::assign_new_id() {
     if (const std::optional<Error> error = db_->assign_new_id())
         log_(Notice::Level::Error,
-             "the journal keeps the id that it had under this agent's former name, so hooks of two "
-             "hosts may be given one MUSTER_KEY: " +
+             "the journal id could not be changed after this agent was renamed, so hooks on two "
+             "hosts may get the same MUSTER_KEY: " +
                  error->text + " (delete " + path_ + " while musterd is stopped)");
     id_ = db_->id();
 }
@@ -113,8 +112,8 @@ void Journal::record(history::Change change) {
     if (lost_ > 0 || pending_changes_.size() >= max_pending_changes) {
         if (lost_++ == 0)
             log_(Notice::Level::Error,
-                 "the history is written too slowly (is the disk slow, or full?): changes are left "
-                 "out of it, and counted");
+                 "journal writes are falling behind: changes are being dropped from the history "
+                 "(check for a slow or full disk)");
         ++total_lost_;
         return;
     }
@@ -209,11 +208,10 @@ void Journal::tick(TimePoint now) {
 void Journal::on_write_timeout() {
     write_deadline_ = never;
     stalled_ = true;
-    last_error_ = "a write to " + path_ + " has not ended for " +
-                  std::to_string(write_timeout / std::chrono::seconds(1)) +
-                  " s (does the disk answer?)";
+    last_error_ = "a write to " + path_ + " has been stalled for " +
+                  std::to_string(write_timeout / std::chrono::seconds(1)) + " s (check the disk)";
     log_(Notice::Level::Error,
-         last_error_ + "; membership goes on, and the history waits in memory");
+         last_error_ + "; membership is unaffected, and changes are buffered in memory");
     std::vector<std::function<void(const Error&)>> cancelled;
     for (auto each = pending_reads_.begin(); each != pending_reads_.end();) {
         if (each->second.reader != Reader::Hooks) {
@@ -251,7 +249,7 @@ void Journal::on_write_finished() {
         if (last_error_ != outcome.error().text) {
             last_error_ = outcome.error().text;
             log_(Notice::Level::Error,
-                 last_error_ + "; membership goes on, and the write is tried again");
+                 last_error_ + "; membership is unaffected, and the write will be retried");
         }
     } else {
         const std::shared_ptr<Write> write = std::exchange(write_, nullptr);
@@ -265,7 +263,7 @@ void Journal::on_write_finished() {
         backoff_ = {};
         if (!last_error_.empty()) {
             last_error_.clear();
-            log_(Notice::Level::Info, path_ + " can be written again");
+            log_(Notice::Level::Info, path_ + " is writable again");
         }
         if (put_)
             put_(**write->outcome);
@@ -297,10 +295,11 @@ void Journal::finish() {
             failure = write->outcome->error();
     }
     if (failure)
-        log_(Notice::Level::Error, "the last changes are lost: " + failure->text);
+        log_(Notice::Level::Error,
+             "the last changes were not saved to the history: " + failure->text);
     else if (!done)
         log_(Notice::Level::Error,
-             "the last changes were not written to " + path_ + ": the disk does not answer");
+             "the last changes were not written to " + path_ + ": the disk is not responding");
     worker_.reset();
 }
 
@@ -357,7 +356,7 @@ void Journal::submit_read(Reader reader, Callback<T> done,
         std::count_if(pending_reads_.begin(), pending_reads_.end(),
                       [reader](const auto& each) { return each.second.reader == reader; });
     if (!worker_)
-        return done(Error{"this agent ends: its history is closed"});
+        return done(Error{"the history is closed: this agent is shutting down"});
     if (static_cast<std::size_t>(pending_count) >= max_pending_reads)
         return done(too_many_reads());
     if (stalled_ && reader != Reader::Hooks)

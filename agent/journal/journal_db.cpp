@@ -58,7 +58,7 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, bool
 
 Error io_error(const char* what, const std::string& path, const DbFault& fault) {
     return Error{std::string("cannot ") + what + " " +
-                 (path.empty() ? "the journal in memory" : path) + ": " + fault.text};
+                 (path.empty() ? "the in-memory journal" : path) + ": " + fault.text};
 }
 
 history::PastSnapshot absent(std::string why) {
@@ -68,7 +68,7 @@ history::PastSnapshot absent(std::string why) {
 }
 
 Error not_open() {
-    return Error{"the journal cannot be opened now (see the warnings of `muster info`)"};
+    return Error{"the journal is unavailable (see the warnings in `muster info`)"};
 }
 
 // Returns true if `batch` may assign sequence numbers. Its commit is then synced, so that a power
@@ -86,7 +86,7 @@ std::int64_t last_timestamp(const Batch& batch) {
 }
 
 constexpr char before_retention_text[] =
-    " is before what is kept: the oldest view is that after change ";
+    " is older than the retained history: the oldest available view is at change ";
 
 }  // namespace
 
@@ -105,12 +105,12 @@ Result<JournalDb::Opened> JournalDb::open(const std::string& path,
             return out;
         if (fault->kind == DbFault::Kind::Newer) {
             return Error{"cannot use " + path + ": " + fault->text +
-                         " (run the musterd that wrote it, or give this one another --data-dir)"};
+                         " (run the musterd version that wrote it, or use a different --data-dir)"};
         }
         if (fault->kind == DbFault::Kind::Disk)
             break;
-        out.warnings.push_back(path + " is damaged (" + fault->text + "): set aside as " +
-                               store::set_aside(path) + "; the history begins anew");
+        out.warnings.push_back(path + " is damaged (" + fault->text + "): moved to " +
+                               store::set_aside(path) + "; starting with an empty history");
     }
     out.failure = io_error("write", path, *fault);
     return out;
@@ -191,8 +191,8 @@ Result<history::AppendResult> JournalDb::append(const Batch& batch) {
         return io_error("write", path_, *fault);
     if (fault->kind == DbFault::Kind::Damaged) {
         connection_.reset();
-        return Error{path_ + " is damaged (" + fault->text + "): set aside as " +
-                     store::set_aside(path_) + "; a new one follows"};
+        return Error{path_ + " is damaged (" + fault->text + "): moved to " +
+                     store::set_aside(path_) + "; a new file will be created"};
     }
     has_failed_ = true;  // keep the connection until the next append: reads work on a full disk
     return io_error("write", path_, *fault);
@@ -238,10 +238,10 @@ Result<history::PastSnapshot> JournalDb::view_at(const history::PointInTime& whe
     history::PastSnapshot past;
     past.seq = when.seq ? *when.seq : last_seq_at(connection_->db, *retained, when.wall_ns);
     if (past.seq > retained->newest)
-        return absent("there is no change " + std::to_string(past.seq) +
-                      " yet: the newest one is " + std::to_string(retained->newest));
+        return absent("there is no change " + std::to_string(past.seq) + " yet: the latest is " +
+                      std::to_string(retained->newest));
     if (past.seq + 1 < retained->oldest) {
-        return absent((when.seq ? "change " + std::to_string(*when.seq) : "that moment") +
+        return absent((when.seq ? "change " + std::to_string(*when.seq) : "that time") +
                       before_retention_text + std::to_string(retained->oldest - 1));
     }
     if (!read_view(connection_->db, past.seq, retained->newest, past.members))

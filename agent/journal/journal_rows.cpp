@@ -241,7 +241,7 @@ std::optional<DbFault> read_counters(Database& db, Counters& counters) {
     if (!row.step())
         return row.failed() ? db.fault() : DbFault{DbFault::Kind::Damaged, "a row is missing"};
     if (row.number(0) <= std::max<std::int64_t>(row.number(3), 0))
-        return DbFault{DbFault::Kind::Damaged, "the number that comes next is not a new one"};
+        return DbFault{DbFault::Kind::Damaged, "the next sequence number is already in use"};
     counters.next = from_column(row.number(0));
     counters.since_checkpoint = counters.next - 1 - from_column(row.number(1));
     counters.id = row.bytes(2);

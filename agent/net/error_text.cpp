@@ -35,12 +35,13 @@ std::string dial_error_text(const std::error_code& error) {
     if (error == std::errc::connection_refused)
         return "connection refused (is musterd or serf running there?)";
     if (error == std::errc::host_unreachable || error == std::errc::network_unreachable)
-        return lowercase_message(error) + " (is the address right, and is there a route to it?)";
+        return lowercase_message(error) + " (check the address and the route to it)";
     if (error == std::errc::connection_reset || error == std::errc::broken_pipe)
-        return "the connection was closed without an answer (is its label or its key another?)";
+        return "the connection was closed without a response (check that both agents use the same "
+               "label and key)";
     if (error == std::errc::address_not_available)
         return lowercase_message(error) +
-               " (the address that this agent is bound to has gone; see --bind)";
+               " (this agent's bind address no longer exists; see --bind)";
     return lowercase_message(error);
 }
 

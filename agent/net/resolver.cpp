@@ -41,9 +41,9 @@ std::string lookup_error_text(int code, int system_error) {
     if (code == EAI_SYSTEM)
         return std::generic_category().message(system_error);
     if (code == EAI_NONAME || code == EAI_NODATA)
-        return "no such host (is the name right, and does the name server know it?)";
+        return "no such host (check the name and its DNS record)";
     if (code == EAI_AGAIN)
-        return "the name server does not answer (see /etc/resolv.conf)";
+        return "the name server is not responding (see /etc/resolv.conf)";
     return gai_strerror(code);
 }
 
@@ -139,8 +139,8 @@ void Resolver::resolve(const std::vector<std::string>& seeds, Done done) {
         }).detach();
     } catch (const std::system_error& error) {
         for (const auto& [position, seed] : names) {
-            results[position].error = std::string("cannot start a thread to look it up: ") +
-                                      error.what() + " (is a limit on threads reached?)";
+            results[position].error = std::string("cannot start a DNS lookup thread: ") +
+                                      error.what() + " (check the thread limit)";
         }
         deliver(shared_, std::move(results), std::move(done));
     }

@@ -60,8 +60,8 @@ Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts) {
     if (facts.configured) {
         if (facts.configured->is_wildcard()) {
             return Error{"cannot advertise " + facts.configured->ip_text() +
-                         ": it is no address that others could send to (give one of this host, or "
-                         "leave --advertise out)"};
+                         ": other members cannot reach a wildcard address (use an address of this "
+                         "host, or omit --advertise)"};
         }
         const std::uint16_t port = facts.configured->port();
         choice.endpoint = facts.configured->plain().with_port(port != 0 ? port : facts.bind.port());
@@ -73,10 +73,10 @@ Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts) {
         choice = for_wildcard(facts);
     }
     if (choice.reason == AdvertiseReason::OnlyLoopback) {
-        choice.warning = "no address but loopback was found: advertising " +
+        choice.warning = "only a loopback address was found: advertising " +
                          choice.endpoint.to_string() +
-                         ", which other hosts cannot reach (give --advertise; on a host with IPv6 "
-                         "alone --bind [::])";
+                         ", which other hosts cannot reach (set --advertise, or --bind [::] on an "
+                         "IPv6-only host)";
     } else if (choice.endpoint.is_loopback() && facts.has_remote_seeds) {
         choice.warning = "advertising the loopback address " + choice.endpoint.to_string() +
                          " to other hosts, which cannot reach it (see --bind and --advertise)";

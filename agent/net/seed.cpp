@@ -19,7 +19,7 @@ bool is_host_name(std::string_view host) {
 
 Error invalid_seed_error(std::string_view text) {
     return {"'" + std::string(text) +
-            "' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"};
+            "' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"};
 }
 
 }  // namespace

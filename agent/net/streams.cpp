@@ -32,8 +32,8 @@ constexpr Duration accept_pause = std::chrono::milliseconds(200);
 
 const char* timeout_error_text(Phase phase) {
     if (phase == Phase::Connecting)
-        return "no answer to the connection attempt in time (is a firewall in the way?)";
-    return "connected, but no answer in time";
+        return "the connection attempt timed out (check for a firewall)";
+    return "connected, but timed out waiting for a response";
 }
 
 }  // namespace
@@ -127,7 +127,7 @@ bool Streams::Impl::is_own_dial(const tcp::endpoint& remote) {
     const Endpoint peer = from_socket(remote);
     for (const auto& [id, connection] : connections) {
         if (!id.inbound && from_socket(connection->local()) == peer) {
-            fail(*connection, "that is this agent itself");
+            fail(*connection, "that is this agent's own address");
             return true;
         }
     }
@@ -191,7 +191,7 @@ void Streams::Impl::on_read(Connection& connection, swim::StreamReader::Progress
     }
     const swim::StreamError& error = keep_alive->reader().error();
     if (!id.inbound) {
-        fail(connection, "its answer cannot be read: " + error.detail);
+        fail(connection, "invalid response: " + error.detail);
     } else if (error.reason == swim::RejectReason::Label) {
         drop(connection);
         handler.stream_mislabelled(peer, error.reason);

@@ -387,7 +387,7 @@ LeaderStatus ElectionDriver::leader(TimePoint now) const {
     }
     LeaderStatus off;
     off.mode = Mode::Off;
-    off.reason = "election is switched off here: mode = \"off\"";
+    off.reason = "leader election is disabled on this agent (mode = \"off\")";
     return off;
 }
 
@@ -412,7 +412,7 @@ LeaderStatus ElectionDriver::find_view_mode_leader() const {
         result.leader = best->name;
         result.self = best->name == name_;
     } else {
-        result.reason = "no member that this agent sees may lead";
+        result.reason = "no known member is eligible to lead";
     }
     return result;
 }

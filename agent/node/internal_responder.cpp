@@ -71,8 +71,8 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
                                   : ring_response(now, rings, due.query.payload);
         if (const auto error = cluster_.respond(now, due.query.handle, payload, cluster_out)) {
             cluster_out.notices.push_back(
-                {Notice::Level::Debug, "the question " + due.query.name + " of " +
-                                           due.query.source + " was not answered: " + error->text});
+                {Notice::Level::Debug, "response to query " + due.query.name + " from " +
+                                           due.query.source + " was not sent: " + error->text});
         }
     }
 }

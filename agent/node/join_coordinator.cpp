@@ -40,8 +40,8 @@ void JoinCoordinator::skip_rejoin(std::vector<cluster::SavedMember> members, Eff
     if (rejoin_skipped_) {
         effects.notices.push_back(
             {Notice::Level::Warning,
-             "this agent left its cluster gracefully before, and has no seeds: it looks for "
-             "nobody (muster join ADDRESS; or set `join` or `rejoin_after_leave`)"});
+             "this agent will not rejoin: it left its cluster gracefully and has no seeds (run "
+             "`muster join ADDRESS`, or set `join` or `rejoin_after_leave`)"});
     }
 }
 
@@ -103,7 +103,7 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
         ++push_pulls_failed_;
         effects.notices.push_back(
             {Notice::Level::Info,
-             "exchange of state with " + result.peer.to_string() + " failed: " + result.error});
+             "push/pull with " + result.peer.to_string() + " failed: " + result.error});
     }
 }
 

@@ -30,15 +30,15 @@ constexpr Duration recover_timeout = std::chrono::seconds(10);
 constexpr char write_failed_error[] =
     "the election state could not be written (see `muster doctor` on this host)";
 constexpr char not_fenced_error[] =
-    "nothing is fenced here: no voters are configured (start musterd with --voter and --expect on "
-    "some hosts, or accept two at once with --unfenced)";
+    "leadership is not fenced: no voters are configured (start musterd with --voter and --expect "
+    "on some hosts, or use --unfenced to accept that two leaders are possible)";
 constexpr char no_voters_error[] =
-    "no voters are configured: who leads follows from priority and name alone, and is not changed "
-    "by this (start musterd with --voter and --expect on some hosts)";
+    "no voters are configured, so the leader is chosen by priority and name only (start musterd "
+    "with --voter and --expect on some hosts)";
 
 std::string describe_leader(const LeaderStatus& view) {
-    return view.leader ? *view.leader + " leads"
-                       : "nobody leads: " + (view.reason.empty() ? "unknown" : view.reason);
+    return view.leader ? *view.leader + " is the leader"
+                       : "there is no leader: " + (view.reason.empty() ? "unknown" : view.reason);
 }
 
 bool in_quorum_mode(const LeaderRequests::Context& context) {
@@ -55,7 +55,7 @@ bool require_leader(const LeaderRequests::Context& context, const char* error,
     const LeaderStatus& view = context.leader;
     reply.not_leader = view.mode != Mode::View;
     reply.error = reply.not_leader ? std::string(error) + "; " + describe_leader(view) +
-                                         (view.leader ? ": ask there" : "")
+                                         (view.leader ? ": run the command there" : "")
                                    : no_voters_error;
     return false;
 }
@@ -85,27 +85,26 @@ std::string transfer_error(const LeaderRequests::Context& context, const Bytes& 
     const Election& election = *context.election;
     const election::Voter* target = election.state().record->voter_named(name);
     if (target == nullptr) {
-        return name + " is not a voter (see muster voters list)";
+        return name + " is not a voter (see `muster voters list`)";
     }
     if (target->priority == 0) {
-        return name + " has priority 0: it votes, and does not lead";
+        return name + " has priority 0: it votes but cannot lead";
     }
     const cluster::Member* member = context.members.find(name);
     if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta))) {
-        return name + " is drained, and does not lead (see muster drain)";
+        return name + " is drained and cannot lead (see `muster drain`)";
     }
     if (target->id == election.state().id) {
-        return name + " leads already";
+        return name + " is already the leader";
     }
     // A transfer stops the commands that run under this leader, so it must be likely to succeed.
     const Duration lease = std::chrono::milliseconds(election.state().record->counted_lease_ms());
     if (!election.lease() || !election.lease()->responded_within(target->id, context.now, lease)) {
         return name +
-               " does not answer, and would not lead: ask again when `muster voters "
-               "list` has it as reachable";
+               " is not responding: try again when `muster voters list` shows it as reachable";
     }
     if (!election.lease()->peer(target->id)->ready) {
-        return name + " has just been started, and does not lead yet: ask again in some seconds";
+        return name + " has just started and cannot lead yet: try again in a few seconds";
     }
     return "";
 }
@@ -138,18 +137,17 @@ std::string make_voter_change(const LeaderRequests::Context& context, const Chan
         change.add = find_candidate(context.members, request.name);
         if (!change.add) {
             return request.name +
-                   " is no candidate: it must run musterd with --voter, and be seen "
-                   "here";
+                   " is not a candidate: it must be a known member that runs musterd with --voter";
         }
         if (record.voter_named(request.name) != nullptr) {
-            return request.name + " is a voter already (see muster voters list)";
+            return request.name + " is already a voter (see `muster voters list`)";
         }
     }
     if (removes) {
         const Bytes& removed = request.action == Action::Replace ? request.old : request.name;
         const election::Voter* voter = record.voter_named(removed);
         if (voter == nullptr) {
-            return removed + " is not a voter (see muster voters list)";
+            return removed + " is not a voter (see `muster voters list`)";
         }
         change.remove = voter->id;
         // Lower the target size too. Otherwise the leader would add the voter back.
@@ -241,8 +239,8 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
             }
             if (expired || !election.state().lock) {
                 pending.reply.error =
-                    "not all that were named have agreed: nothing was changed (the log of this "
-                    "agent says who; all of them must be up, and hear no leader)";
+                    "not all listed voters agreed, so nothing was changed (all must be running and "
+                    "have no leader; this agent logs any rejection)";
                 return true;
             }
             return false;
@@ -279,7 +277,7 @@ void LeaderRequests::handle(const Context& context, const election::QueryLeader&
 void LeaderRequests::handle(const Context& context, const election::CheckToken& request,
                             Reply& reply) {
     if (!in_quorum_mode(context)) {
-        reply.error = "there are no tokens: leadership is not fenced here";
+        reply.error = "there are no fencing tokens: leadership is not fenced on this agent";
         return;
     }
     Election& election = *context.election;
@@ -305,7 +303,7 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     Election& election = *context.election;
     const TimePoint now = context.now;
     if (!context.is_candidate && !election.is_voter()) {
-        reply.error = "this agent is no voter, and never leads (start musterd with --voter)";
+        reply.error = "this agent is not a voter and cannot lead (start musterd with --voter)";
         return;
     }
     if (request.waits) {
@@ -327,13 +325,14 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     reply.gives_up = election.handover().resigning();
     const std::string name = "\"" + request.name + "\"";
     if (reply.gives_up) {
-        reply.error = "leadership is being given up (by `muster leader`, a drain, or a leave)";
+        reply.error = "the leader is resigning (because of `muster leader`, a drain, or a leave)";
     } else if (!leads) {
         reply.error = describe_leader(election.leader(now));
     } else if (election.handover().vanished(request.name, now)) {
         reply.error = "the last holder of " + name +
-                      " vanished, and what it sent last may still arrive: it is free in the next "
-                      "term (to begin one: `muster leader resign`, which ends what else runs here)";
+                      " disappeared and its requests may still be in flight, so the name is "
+                      "blocked until the next term (`muster leader resign` starts one, but stops "
+                      "this leader's other commands)";
     } else {
         reply.error = name + " is held by another command";
     }
@@ -356,7 +355,7 @@ void LeaderRequests::handle(const Context& context, const election::Released& re
 }
 
 void LeaderRequests::handle(const Context& context, const election::Resign& request, Reply& reply) {
-    if (!require_leader(context, "this agent does not lead", reply)) {
+    if (!require_leader(context, "this agent is not the leader", reply)) {
         return;
     }
     Election& election = *context.election;
@@ -378,7 +377,7 @@ void LeaderRequests::handle(const Context& context, const election::Resign& requ
 
 void LeaderRequests::handle(const Context& context, const election::UseOnce& request,
                             Reply& reply) {
-    if (!require_leader(context, "this agent does not lead", reply)) {
+    if (!require_leader(context, "this agent is not the leader", reply)) {
         return;
     }
     Election& election = *context.election;
@@ -393,7 +392,7 @@ void LeaderRequests::handle(const Context& context, const election::UseOnce& req
 // ---- voters ----
 
 void LeaderRequests::handle(const Context& context, const ChangeVoters& request, Reply& reply) {
-    if (!require_leader(context, "only the leader changes the voters, and this is not it", reply)) {
+    if (!require_leader(context, "only the leader can change the voters", reply)) {
         return;
     }
     Election& election = *context.election;
@@ -412,7 +411,7 @@ void LeaderRequests::handle(const Context& context, const ChangeVoters& request,
 void LeaderRequests::handle(const Context& context, const election::Recover& request,
                             Reply& reply) {
     if (context.election == nullptr) {
-        reply.error = "this agent is no voter: ask one of the named";
+        reply.error = "this agent is not a voter: run the command on one of the listed voters";
         return;
     }
     reply.error = context.election->recover(context.now, request.names, context.out);
@@ -426,7 +425,7 @@ void LeaderRequests::handle(const Context& context, const election::Recover& req
 
 void LeaderRequests::handle(const Context& context, const election::Reset& request, Reply& reply) {
     if (context.election == nullptr || !context.election->candidate_tag().candidate) {
-        reply.error = "this agent is no voter: there is nothing to forget";
+        reply.error = "this agent is not a voter: there is nothing to reset";
         return;
     }
     reply.error = context.election->reset(context.now, request.force, context.out);

@@ -30,14 +30,14 @@ void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effe
     if (tags_.size() < all.size()) {
         effects.notices.push_back(
             {Notice::Level::Warning,
-             "the tags that were set while it ran do not fit beside those of the configuration: "
-             "left out (set them again, or take some out of the configuration)"});
+             "tags set at runtime were dropped: together with the configured tags they exceed the "
+             "size limit (set them again, or configure fewer tags)"});
     }
 }
 
 std::optional<Error> LocalMetadata::validate(const cluster::Tags& tags) const {
     if (tags.find(cluster::muster_tag_name) != tags.end()) {
-        return Error{"the tag 'muster' is reserved for musterd itself: leave it out"};
+        return Error{"the tag 'muster' is reserved for musterd: use a different name"};
     }
     const auto longest = cluster::encode_local_meta(tags, longest_muster_tag_, /*drained=*/false);
     if (!longest) {

@@ -261,8 +261,8 @@ void Node::Impl::update_coordinates(Effects& effects) {
         if (cluster.members().find(name) != nullptr &&
             !coordinates.observe(name, wire.payload(trip), trip.time)) {
             effects.notices.push_back(
-                {Notice::Level::Info, "the coordinate that " + Bytes(name) +
-                                          " sent with an ack cannot be read: it is passed over"});
+                {Notice::Level::Info,
+                 "the coordinate from " + Bytes(name) + " was ignored: it cannot be decoded"});
         }
     }
     wire.round_trips.clear();
@@ -272,17 +272,17 @@ void Node::Impl::log_swim_problems(Effects& effects) const {
     swim::Output& wire = effects.wire;
     for (const swim::RejectedState& rejected : wire.rejected_states) {
         effects.notices.push_back(
-            {Notice::Level::Warning, "the state that " + rejected.peer.to_string() +
-                                         " sent was not merged: " + rejected.error});
+            {Notice::Level::Warning, "push/pull state from " + rejected.peer.to_string() +
+                                         " was not merged: " + rejected.error});
     }
     wire.rejected_states.clear();
     if (wire.name_in_use_at) {
         effects.notices.push_back(
             {Notice::Level::Error,
-             "another agent answers to the name " + config.swim.name + " at " +
+             "another agent is using the name " + config.swim.name + " at " +
                  wire.name_in_use_at->to_string() +
-                 ", where this one believed itself to have been: its data directory is a copy of "
-                 "that one's (give it another --node and an empty --data-dir)"});
+                 ", this agent's saved address: the data directory is a copy of that agent's (use "
+                 "a different --node and an empty --data-dir)"});
         wire.name_in_use_at.reset();
     }
 }
@@ -520,10 +520,9 @@ std::optional<Error> Node::Impl::check_event_backlog() const {
     }
     const auto pause =
         std::chrono::ceil<std::chrono::milliseconds>(config.swim.gossip_interval).count();
-    return Error{
-        "too many user events: " + std::to_string(queued) +
-        " are still on their way to the others, and would be lost if more followed; wait " +
-        std::to_string(pause) + " ms"};
+    return Error{"too many user events: " + std::to_string(queued) +
+                 " are still queued for broadcast and could be lost if more are sent; wait " +
+                 std::to_string(pause) + " ms"};
 }
 
 // Returns NodeStats::absent, given the number of members that are reported as failed.
@@ -582,8 +581,7 @@ Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::Stre
         impl_->swim.stream_rejected(id, error, effects.wire);
     } else {
         impl_->swim.count_rejected(error.reason);
-        impl_->swim.stream_failed(now, id, "its answer cannot be read: " + error.detail,
-                                  effects.wire);
+        impl_->swim.stream_failed(now, id, "invalid response: " + error.detail, effects.wire);
     }
     impl_->run_to_quiescence(now, effects);
     return effects;
@@ -615,7 +613,7 @@ Effects Node::tick(TimePoint now) {
     if (impl_->metadata.expire_drain(now, effects)) {
         impl_->election.set_draining(now, /*draining=*/false, effects);
         effects.notices.push_back(
-            {Notice::Level::Info, "the time for which this agent was drained is over"});
+            {Notice::Level::Info, "this agent is no longer drained: the drain expired"});
     }
     impl_->election.tick(now, effects);
     impl_->metadata.expire_updates(now, effects);
@@ -676,11 +674,11 @@ std::string Node::force_leave_error(BytesView name) const {
     if (known && known->self)
         return "";  // force_leave() returns its own error for this
     if (!known && !cluster.reconnect_list().contains(name))
-        return "no member is called " + Bytes(name) + " (see `muster members`)";
+        return "no member is named " + Bytes(name) + " (see `muster members`)";
     if (!known || (known->status != cluster::Status::Alive && !known->held_until))
         return "";
-    return Bytes(name) + (known->held_until ? " is held out, but answers" : " is alive") +
-           ": run `muster leave` there (if its host has just died, wait until it is failed)";
+    return Bytes(name) + (known->held_until ? " is held out but responding" : " is alive") +
+           ": run `muster leave` there (if its host just crashed, wait until it is marked failed)";
 }
 
 Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool prune) {

@@ -26,9 +26,9 @@ bool NodeRename::on_ping_result(TimePoint now, const swim::PingResult& ping, Eff
     if (ping.answered) {
         effects.notices.push_back(
             {Notice::Level::Error,
-             "the agent " + name_ + " of this data directory answers at " + ping.peer.to_string() +
-                 ": the directory is a copy of that one's, and nothing is said in its name (give "
-                 "this agent an empty --data-dir)"});
+             "this data directory is a copy: its owner " + name_ + " is still running at " +
+                 ping.peer.to_string() +
+                 ", so no leave is sent for that name (give this agent an empty --data-dir)"});
         name_.clear();
     } else if (++unanswered_ < max_rename_pings) {
         swim_.ping_by_name(now, name_, endpoint_, effects.wire);

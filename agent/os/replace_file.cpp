@@ -56,7 +56,8 @@ std::optional<Error> replace_file(const std::string& path, BytesView content, mo
     const Descriptor directory(
         ::open(directory_of(target).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!directory || ::fsync(directory.get()) != 0)
-        return Error{target + " is replaced, but may not outlast a crash: " + errno_text(errno)};
+        return Error{target +
+                     " was replaced, but the change may not survive a crash: " + errno_text(errno)};
     return std::nullopt;
 }
 

@@ -39,9 +39,9 @@ int open_pidfd(pid_t pid) {
 Error error_of(const std::string& what, const Command& command, int error) {
     std::string text = what + " for " + command.arguments.front() + ": " + errno_text(error);
     if (error == EMFILE)
-        text += " (raise this process's limit of open files: ulimit -n, LimitNOFILE=)";
+        text += " (raise the open file limit: ulimit -n, LimitNOFILE=)";
     if (error == EAGAIN)
-        text += " (raise the limit of processes: ulimit -u, TasksMax=)";
+        text += " (raise the process limit: ulimit -u, TasksMax=)";
     if (error == ENOSYS)
         text += " (Linux 5.3 or later is needed)";
     return Error{text};
@@ -197,8 +197,8 @@ struct Child::Impl {
 std::string describe_failure(const ExitResult& result) {
     constexpr int last_signal = 64;  // higher values are plain exit codes, such as ssh's 255
     if (result.status > signalled_status && result.status <= signalled_status + last_signal)
-        return "ended by signal " + std::to_string(result.status - signalled_status);
-    return result.status == 0 ? "" : "exit status " + std::to_string(result.status);
+        return "killed by signal " + std::to_string(result.status - signalled_status);
+    return result.status == 0 ? "" : "exit code " + std::to_string(result.status);
 }
 
 Child::Impl::~Impl() {
@@ -257,14 +257,14 @@ Result<Child> Child::start(const Command& command) {
         return error_of("cannot watch a process", command, errno);
     const os::Descriptor input = make_input(command.input);
     if (!input)
-        return error_of("cannot make an input", command, errno);
+        return error_of("cannot create the input file", command, errno);
     const os::Descriptor second =
         command.second_input ? make_input(*command.second_input) : os::Descriptor();
     if (command.second_input && !second)
-        return error_of("cannot make an input", command, errno);
+        return error_of("cannot create the input file", command, errno);
     Pipe output;
     if (command.capture_output && !output.open())
-        return error_of("cannot make a pipe", command, errno);
+        return error_of("cannot create a pipe", command, errno);
     set_nonblocking(output.reading);
     auto impl = std::make_unique<Impl>(command.output_limit);
     {

@@ -45,7 +45,7 @@ struct ExitResult {
     std::uint64_t written = 0;  // total bytes of output
 };
 
-// Returns a description such as "ended by signal 9" or "exit status 3". Empty on success.
+// Returns a description such as "killed by signal 9" or "exit code 3". Empty on success.
 std::string describe_failure(const ExitResult& result);
 
 class Child {

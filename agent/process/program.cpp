@@ -84,21 +84,21 @@ void write_stderr(std::initializer_list<std::string_view> parts) {
 Result<Program> Program::prepare(std::vector<std::string> arguments,
                                  std::vector<std::string> environment, std::string directory) {
     if (arguments.empty() || arguments.front().empty())
-        return Error{"cannot run a command without a program: name one as its first word"};
+        return Error{"cannot run the command: the program name is empty"};
     const std::string name = arguments.front();
     for (std::size_t i = 0; i < arguments.size(); ++i) {
         if (contains_nul(arguments[i]))
-            return Error{"cannot run " + name.substr(0, name.find('\0')) + ": its word " +
-                         std::to_string(i + 1) + " holds a NUL byte, which ends a word: encode it"};
+            return Error{"cannot run " + name.substr(0, name.find('\0')) + ": word " +
+                         std::to_string(i + 1) + " of the command contains a NUL byte (encode it)"};
     }
     for (const std::string& variable : environment) {
         if (contains_nul(variable))
             return Error{"cannot run " + name + ": the variable " +
                          variable.substr(0, variable.find_first_of(std::string_view("=\0", 2))) +
-                         " holds a NUL byte, which ends a value: encode it"};
+                         " contains a NUL byte (encode it)"};
     }
     if (contains_nul(directory))
-        return Error{"cannot run " + name + ": the path of its directory holds a NUL byte"};
+        return Error{"cannot run " + name + ": the working directory path contains a NUL byte"};
 
     Program program;
     if (name.find('/') == std::string::npos) {
@@ -155,7 +155,7 @@ void Program::execute() {
     }
     if (error == ENOENT && !search_path_.empty())
         write_stderr({"muster: cannot run ", arguments_.front(), ": ", text_of(error),
-                      " (it was looked for in PATH: ", search_path_, ")\n"});
+                      " (searched PATH: ", search_path_, ")\n"});
     else
         write_stderr(
             {"muster: cannot run ", arguments_.front(), ": ", text_of(error), hint(error), "\n"});
@@ -164,9 +164,9 @@ void Program::execute() {
 
 std::string_view Program::hint(int error) const {
     if (error == EACCES)
-        return " (is it a file that this user may execute?)";
+        return " (check that it is a file that this user can execute)";
     if (error == ENOENT && access(paths_.front().c_str(), F_OK) == 0)
-        return " (the file is there; the interpreter that its first line names is not)";
+        return " (the file exists, but its interpreter does not)";
     return "";
 }
 

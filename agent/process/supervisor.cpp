@@ -207,12 +207,12 @@ std::optional<Error> SupervisedProcess::start(const SupervisedCommand& command,
     int report[2];
     // Use a socket, because writing to a pipe after the supervisor has exited would raise SIGPIPE.
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, control) != 0)
-        return Error{"cannot make a socket: " + errno_text(errno)};
+        return Error{"cannot create a socket: " + errno_text(errno)};
     if (pipe2(report, O_CLOEXEC) != 0) {
         const int error = errno;
         close(control[0]);
         close(control[1]);
-        return Error{"cannot make a pipe: " + errno_text(error)};
+        return Error{"cannot create a pipe: " + errno_text(error)};
     }
     // If the supervisor is killed, this process adopts its children.
     prctl(PR_SET_CHILD_SUBREAPER, 1);

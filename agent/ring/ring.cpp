@@ -19,14 +19,13 @@ std::optional<Error> check_limits(const MemberSet& set) {
     const std::size_t members = set.members().size();
     if (members > max_members) {
         return Error{"the ring would have " + std::to_string(members) + " members, more than " +
-                     std::to_string(max_members) + ": give it a filter"};
+                     std::to_string(max_members) + ": add a filter"};
     }
     const std::uint64_t points = count_points(set);
     if (points > max_points) {
         return Error{"the ring would have " + std::to_string(points) + " points, more than " +
                      std::to_string(max_points) +
-                     ": give its members lower weights, or it fewer "
-                     "vnodes on every host"};
+                     ": lower the member weights, or lower vnodes on every host"};
     }
     return std::nullopt;
 }

@@ -13,8 +13,7 @@ ParseError parse_number(const std::string& text, std::uint32_t max, std::uint32_
     std::uint32_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max) {
-        return "'" + text + "' is not possible (a whole number from 1 to " + std::to_string(max) +
-               ")";
+        return "'" + text + "' is not valid (use an integer from 1 to " + std::to_string(max) + ")";
     }
     out = number;
     return std::nullopt;
@@ -27,8 +26,8 @@ ParseError parse_name(const std::string& text, Bytes& out) {
     };
     if (text.empty() || text.size() > max_ring_name_size ||
         !std::all_of(text.begin(), text.end(), allowed)) {
-        return "'" + text + "' is not possible (1 to " + std::to_string(max_ring_name_size) +
-               " of the letters a to z and A to Z, digits, '-', '_' and '.')";
+        return "'" + text + "' is not valid (use 1 to " + std::to_string(max_ring_name_size) +
+               " ASCII letters, digits, '-', '_' or '.')";
     }
     out = text;
     return std::nullopt;
@@ -49,7 +48,7 @@ ParseError parse_filter(const std::vector<std::pair<std::string, std::string>>& 
             return "a tag needs a name";
         }
         if (!out.emplace(tag, value).second) {
-            return "the tag '" + tag + "' stands in it twice";
+            return "the tag '" + tag + "' appears twice";
         }
     }
     return std::nullopt;
@@ -67,14 +66,14 @@ ParseError parse_algorithm(const std::string& text, Placement& out) {
 
 ParseError parse_vnodes(const std::string& text, Placement& out) {
     if (out.algorithm == Algorithm::Rendezvous) {
-        return "rendezvous has no virtual nodes: leave it out, or use algorithm = \"vnodes\"";
+        return "rendezvous has no virtual nodes: remove this key, or use algorithm = \"vnodes\"";
     }
     return parse_number(text, max_vnodes, out.vnodes);
 }
 
 ParseError parse_settle(Duration settle, Duration& out) {
     if (settle < Duration::zero() || settle > max_settle) {
-        return "must be from 0s to 1m: a ring that never follows its members helps nobody";
+        return "must be from 0s to 1m";
     }
     out = settle;
     return std::nullopt;
@@ -127,7 +126,7 @@ Result<RingSettings> settings_of(const RawRingSettings& text) {
     parse("settle", text.settle,
           [&](Duration value) { return parse_settle(value, settings.settle); });
     if (!parse.error && settings.tags.weight == settings.tags.zone) {
-        parse.error = "weight_tag: '" + settings.tags.weight + "' is its zone_tag as well";
+        parse.error = "weight_tag: '" + settings.tags.weight + "' must differ from zone_tag";
     }
     if (parse.error) {
         return Error{"ring '" + *text.name + "': " + *parse.error};
@@ -149,7 +148,7 @@ Result<std::vector<RingSettings>> rings_of(const std::vector<RawRingSettings>& t
             return other.name == ring->name;
         });
         if (duplicate) {
-            return Error{"ring '" + ring->name + "': there are two of this name"};
+            return Error{"ring '" + ring->name + "': duplicate ring name"};
         }
         rings.push_back(*std::move(ring));
     }

@@ -76,7 +76,7 @@ std::string ScenarioRunner::seconds_text(Duration duration) {
 }
 
 void ScenarioRunner::assemble() {
-    report_progress(std::to_string(size()) + " members start and join");
+    report_progress("starting " + std::to_string(size()) + " members");
     Hosts seeds;
     for (HostId host = 0; host < std::min(seeds_max, size()); ++host) {
         seeds.push_back(host);
@@ -90,11 +90,11 @@ void ScenarioRunner::assemble() {
     report_.agreed =
         agree_within(convergence_bound(rehearsal_.node.swim, rehearsal_.node.cluster, size(), {}));
     report_.assembled = world_.now() - all_started;
-    report_progress(report_.agreed ? "all agree" : "not all agree: " + world_.divergence());
+    report_progress(report_.agreed ? "converged" : "not converged: " + world_.divergence());
     if (rehearsal_.voters > 0) {
         const bool elected =
             world_.run_until([this] { return leader_monitor_.has_leader(); }, leader_wait_timeout);
-        report_progress(elected ? "a leader is elected" : "no leader is elected");
+        report_progress(elected ? "leader elected" : "no leader elected");
     }
     // Let the gossip about the joins finish.
     world_.run_for(seconds(15));
@@ -116,7 +116,7 @@ void ScenarioRunner::wait_for_agreement() {
     report_.converged = agree_within(report_.bound);
     report_.convergence = world_.now() - ended_;
     report_.divergence = report_.converged ? "" : world_.divergence();
-    report_progress(report_.converged ? "all agree" : "not all agree: " + report_.divergence);
+    report_progress(report_.converged ? "converged" : "not converged: " + report_.divergence);
 }
 
 Report ScenarioRunner::report(std::string_view scenario) const {

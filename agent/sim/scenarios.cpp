@@ -120,11 +120,11 @@ void mass_crash(ScenarioRunner& runner) {
 }
 
 constexpr std::array<Scenario, 5> all_scenarios{{
-    {"rolling-restart", "every member leaves and starts again, some at a time", rolling_restart},
-    {"partition", "a third of the members is parted from the rest, then not", partition},
-    {"lossy", "every fifth datagram is lost, and some members die", lossy},
-    {"overload", "a tenth of the members hardly gets to run, and some others die", overload},
-    {"mass-crash", "a fifth of the members dies at once", mass_crash},
+    {"rolling-restart", "all members leave and restart in batches", rolling_restart},
+    {"partition", "a third of the members are cut off, then the partition heals", partition},
+    {"lossy", "20% of datagrams are lost, and some members crash", lossy},
+    {"overload", "a tenth of the members are starved of CPU, and some others crash", overload},
+    {"mass-crash", "a fifth of the members crash at once", mass_crash},
 }};
 
 }  // namespace

@@ -62,17 +62,16 @@ Result<DataDir> DataDir::lock(const std::string& path) {
         fd = open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno == EACCES)
         return Error{"cannot open " + file + ": " + errno_text(errno) +
-                     " (was musterd started here by another user, as by root? give the directory "
-                     "and all in it to this one: chown -R)"};
+                     " (if musterd ran here as another user, such as root, chown -R the directory "
+                     "to this user)"};
     if (fd < 0)
         return Error{"cannot open " + file + ": " + errno_text(errno) + hint};
     DataDir directory(path, fd);
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK)
             return Error{"cannot lock " + file + ": " + errno_text(errno) + hint};
-        return Error{"the data directory " + path +
-                     " is in use (is another musterd using it? pid " + lock_holder(fd) +
-                     "; give this one its own with --data-dir, or --ephemeral)"};
+        return Error{"the data directory " + path + " is in use by another process (pid " +
+                     lock_holder(fd) + "; use a different --data-dir, or --ephemeral)"};
     }
     // Writing the pid fails on a full disk. The lock holds regardless.
     const std::string pid = std::to_string(getpid()) + "\n";

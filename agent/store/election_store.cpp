@@ -33,10 +33,10 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
         return MaybeFound();
     ElectionFile::Opened opened = ElectionFile::open(path, node_name);
     if (opened.found.newer_version) {
-        return Error{"cannot use " + path + ": it is of version " +
+        return Error{"cannot use " + path + ": its format is version " +
                      std::to_string(*opened.found.newer_version) +
-                     ", and this musterd knows 1 (run the musterd that wrote it, or give this one "
-                     "another --data-dir)"};
+                     ", but this musterd supports only version 1 (run the musterd version that "
+                     "wrote it, or use a different --data-dir)"};
     }
     if (!candidate && !opened.found.slot)
         return MaybeFound();

@@ -42,9 +42,10 @@ std::string open_error_text(int error, const std::string& path) {
     const std::string our_user = user_name(::geteuid());
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0 || info.st_uid == ::geteuid())
-        return errno_text(error) + " for " + our_user + ", as whom musterd runs (see --keyring)";
+        return errno_text(error) + " for " + our_user +
+               ", the user that runs musterd (see --keyring)";
     return errno_text(error) + ": it belongs to " + user_name(info.st_uid) +
-           ", and musterd runs as " + our_user + " (to do: chown " + our_user + " " + path + ")";
+           ", and musterd runs as " + our_user + " (run: chown " + our_user + " " + path + ")";
 }
 
 Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidden) {
@@ -62,7 +63,7 @@ Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidde
         return fail("it is not a file");
     if ((info.st_mode & forbidden) != 0) {
         return fail("its mode " + octal(info.st_mode) +
-                    " lets others at the keys (to do: chmod 600 " + path + ")");
+                    " gives other users access to the keys (run: chmod 600 " + path + ")");
     }
     // The extra byte detects an oversized file. The buffer never reallocates, so wipe() erases the
     // only copy.

@@ -52,8 +52,9 @@ Result<Snapshot> Snapshotter::open(const std::string& directory) {
     if (opened->failure) {
         last_error_ = opened->failure->text;
         throttle_.on_failure(clock_.now());
-        log_(Notice::Level::Error,
-             last_error_ + "; the agent works without, and tries again (is the disk full?)");
+        log_(Notice::Level::Error, last_error_ +
+                                       "; membership is unaffected, and the write will be retried "
+                                       "(check for a full disk)");
     }
     return std::move(opened->snapshot);
 }
@@ -82,10 +83,9 @@ void Snapshotter::tick(TimePoint now, Node& node) {
 
 void Snapshotter::on_write_timeout() {
     write_deadline_ = never;
-    last_error_ = "a write to " + directory_ + " has not ended for " +
-                  std::to_string(write_timeout / std::chrono::seconds(1)) +
-                  " s (does the disk answer?)";
-    log_(Notice::Level::Error, last_error_ + "; membership goes on");
+    last_error_ = "a write to " + directory_ + " has been stalled for " +
+                  std::to_string(write_timeout / std::chrono::seconds(1)) + " s (check the disk)";
+    log_(Notice::Level::Error, last_error_ + "; membership is unaffected");
     for (Callbacks* all : {&current_callbacks_, &next_callbacks_})
         for (const auto& callback : std::exchange(*all, {}))
             callback(last_error_);
@@ -108,7 +108,7 @@ void Snapshotter::write(TimePoint now, Node& node) {
     cluster::LamportTime& event_clock = delta.state.clocks.event;
     event_clock = std::min(event_clock, cluster::before(earliest_unwritten_()));
     if (!store_->save(++last_ticket_, std::move(delta)))
-        on_done(last_ticket_, Error{"cannot write " + directory_ + ": the writes before hang"});
+        on_done(last_ticket_, Error{"cannot write " + directory_ + ": earlier writes are stalled"});
 }
 
 void Snapshotter::on_done(std::uint64_t /*ticket*/, const std::optional<Error>& error) {
@@ -120,14 +120,14 @@ void Snapshotter::on_done(std::uint64_t /*ticket*/, const std::optional<Error>& 
         if (last_error_ != error->text) {
             last_error_ = error->text;
             log_(Notice::Level::Error,
-                 last_error_ + "; membership goes on, and the write is tried again");
+                 last_error_ + "; membership is unaffected, and the write will be retried");
         }
     } else {
         ++writes_;
         throttle_.on_success(now);
         if (!last_error_.empty()) {
             last_error_.clear();
-            log_(Notice::Level::Info, directory_ + " can be written again");
+            log_(Notice::Level::Info, directory_ + " is writable again");
         }
     }
     for (const auto& callback : std::exchange(current_callbacks_, {}))
@@ -143,11 +143,11 @@ void Snapshotter::finish(Node& node) {
     write(clock_.now(), node);
     // The event loop has stopped running posted completions, so check the result here.
     if (!store_->flush(snapshot_flush_timeout))
-        log_(Notice::Level::Error,
-             "the last state was not written to " + directory_ + ": the disk does not answer");
+        log_(Notice::Level::Error, "the final snapshot was not written to " + directory_ +
+                                       ": the disk is not responding");
     else if (worker_error_)
         log_(Notice::Level::Error,
-             "the last state is lost, and the next start begins with the one before: " +
+             "the final snapshot was not saved, so the next start uses the previous one: " +
                  worker_error_->text);
     store_.reset();
 }

@@ -179,11 +179,11 @@ bool Database::run(const char* sql) {
 
 DbFault Database::fault() const {
     if (db_ == nullptr)
-        return {DbFault::Kind::Disk, "no memory for it"};
+        return {DbFault::Kind::Disk, "out of memory"};
     const int code = sqlite3_extended_errcode(db_.get());
     // SQLite succeeded, so the data that it returned must have been invalid.
     if (is_success(code))
-        return {DbFault::Kind::Damaged, "what it holds cannot be read"};
+        return {DbFault::Kind::Damaged, "it contains invalid data"};
     DbFault fault{kind_of(code), sqlite3_errmsg(db_.get())};
     if (const int error = sqlite3_system_errno(db_.get());
         error != 0 && fault.kind == DbFault::Kind::Disk)
@@ -199,7 +199,7 @@ std::optional<DbFault> read_version(const Database& db, std::int64_t max_version
     version = statement.number(0);
     if (version > max_version) {
         return DbFault{DbFault::Kind::Newer, "its schema is version " + std::to_string(version) +
-                                                 ", and this musterd knows " +
+                                                 ", but this musterd supports up to version " +
                                                  std::to_string(max_version)};
     }
     return std::nullopt;

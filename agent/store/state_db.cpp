@@ -63,14 +63,14 @@ Result<StateDb::Opened> StateDb::open(const std::string& path, std::int64_t wall
         }
         if (fault->kind == DbFault::Kind::Newer) {
             return Error{"cannot use " + path + ": " + fault->text +
-                         " (run the musterd that wrote it, or give this one another --data-dir)"};
+                         " (run the musterd version that wrote it, or use a different --data-dir)"};
         }
         out.snapshot = {};
         if (fault->kind == DbFault::Kind::Disk)
             break;
         connection.reset();
-        out.warnings.push_back(path + " is damaged (" + fault->text + "): set aside as " +
-                               set_aside(path) + "; starting without what it held");
+        out.warnings.push_back(path + " is damaged (" + fault->text + "): moved to " +
+                               set_aside(path) + "; starting without the saved state");
     }
     out.failure = cannot_write(path, *fault);
     Database read_only;
@@ -93,8 +93,8 @@ std::optional<Error> StateDb::save(const SnapshotDelta& delta) {
     // The connection's state is unknown, so the next save opens a new one.
     connection_.reset();
     if (fault->kind == DbFault::Kind::Damaged) {
-        return Error{path_ + " is damaged (" + fault->text + "): set aside as " + set_aside(path_) +
-                     "; a new one follows"};
+        return Error{path_ + " is damaged (" + fault->text + "): moved to " + set_aside(path_) +
+                     "; a new file will be created"};
     }
     return cannot_write(path_, *fault);
 }

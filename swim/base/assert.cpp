@@ -7,8 +7,8 @@ namespace muster {
 
 void assertion_failed(const char* condition, const char* file, int line) {
     std::fprintf(stderr,
-                 "muster: internal error: %s does not hold (%s:%d); stopping before other members "
-                 "are told anything wrong. Please report this line.\n",
+                 "muster: internal error: assertion %s failed (%s:%d); aborting to avoid spreading "
+                 "bad state. Please report this line.\n",
                  condition, file, line);
     std::abort();
 }

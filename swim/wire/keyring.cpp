@@ -15,7 +15,7 @@ constexpr std::size_t max_base64_size =
     (max_key_size + bytes_per_group - 1) / bytes_per_group * chars_per_group;
 
 Error not_base64() {
-    return Error{"expected a key of 16, 24 or 32 bytes in base64, with its padding"};
+    return Error{"expected a key of 16, 24 or 32 bytes in padded base64"};
 }
 
 // A minimal parser for the JSON array of a keyring file.
@@ -154,7 +154,7 @@ std::optional<Error> Keyring::install(const Key& key) {
     }
     if (keys_.size() == max_keys) {
         return Error{"the keyring is full: it holds " + std::to_string(max_keys) +
-                     " keys (remove those that are no longer used)"};
+                     " keys (remove unused keys)"};
     }
     keys_.push_back(key);
     return std::nullopt;
@@ -200,7 +200,7 @@ Result<Keyring> read_keyring(std::string_view text) {
     for (std::size_t number = 1; !in.consume(']'); ++number) {
         const std::string prefix = "key " + std::to_string(number) + ": ";
         if (number > 1 && !in.consume(',')) {
-            return fail(prefix + "expected a comma before it, or the array's end");
+            return fail(prefix + "expected a comma or the end of the array");
         }
         if (!in.consume_string(item)) {
             return fail(prefix + "expected a base64 string between quotes");

@@ -191,8 +191,8 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
             continue;
         }
         if (code > next) {
-            return "LZW: code " + std::to_string(code) + " stands where " + std::to_string(next) +
-                   " is the highest";
+            return "LZW: code " + std::to_string(code) + " exceeds the highest valid code " +
+                   std::to_string(next);
         }
         // An encoder may continue with a full table instead of clearing it. No entries are added
         // then.

@@ -184,7 +184,7 @@ std::string MsgpackReader::reason() const {
     MsgpackHead head;
     const bool has_head = !truncated_ && read_head(bytes_.substr(position_), head);
     return std::string("expected ") + expected_ + ", found " +
-           (has_head ? describe(head) : "the end of the bytes");
+           (has_head ? describe(head) : "the end of the input");
 }
 
 bool MsgpackReader::fail(const char* expected) {
@@ -263,7 +263,7 @@ bool MsgpackReader::read_array(std::size_t& elements) {
         return read_payload(head, "bytes", value);
     }
     if (scratch_->size() >= max_scratch) {
-        return fail("bytes, and no more of them as arrays");
+        return fail("bytes (too many fields are encoded as arrays)");
     }
     // The element count is untrusted, so no memory is reserved for it.
     position_ += head.size;

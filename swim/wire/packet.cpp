@@ -195,7 +195,7 @@ void PacketReader::decode_compound(BytesView body, std::size_t depth) {
         return;
     }
     if (body.empty() || body.size() - 1 < 2 * std::size_t{octet(body[0])}) {
-        add_error(RejectReason::Compound, "compound: the count or the lengths are cut off");
+        add_error(RejectReason::Compound, "compound: the count or the lengths are truncated");
         return;
     }
     const std::size_t count = octet(body[0]);
@@ -205,7 +205,7 @@ void PacketReader::decode_compound(BytesView body, std::size_t depth) {
         const std::size_t size = read_big_endian(sizes.substr(2 * i, 2));
         if (size > parts.size()) {
             add_error(RejectReason::Compound, "compound: " + std::to_string(count - i) + " of " +
-                                                  std::to_string(count) + " parts are cut off");
+                                                  std::to_string(count) + " parts are truncated");
             return;
         }
         dispatch(parts.substr(0, size), depth);

@@ -145,7 +145,7 @@ bool StreamDecoder::State::scan_body(const char* what) {
         case MsgpackScanner::Progress::TooLong:
             fail(RejectReason::Body, std::string(what) + ": expected a stream of at most " +
                                          std::to_string(max_stream_size) +
-                                         " bytes, found a claim of more");
+                                         " bytes, found a larger declared size");
             return false;
     }
     return false;
@@ -261,9 +261,8 @@ void StreamDecoder::State::parse_raw() {
     for (std::size_t i = 0; i < nodes_complete; ++i) {
         auto node = read_body<NodeState>(in);
         if (!node) {
-            fail(RejectReason::Body, "pushPull: of " + std::to_string(nodes_complete) +
-                                         " nodes number " + std::to_string(i + 1) + ": " +
-                                         node.error().text);
+            fail(RejectReason::Body, "pushPull: node " + std::to_string(i + 1) + " of " +
+                                         std::to_string(nodes_complete) + ": " + node.error().text);
             return;
         }
         push_pull.nodes.push_back(*node);
@@ -303,7 +302,7 @@ void StreamDecoder::State::parse_compressed(BytesView body) {
     phase = Phase::Type;
     advance();
     if (phase != Phase::Done && phase != Phase::Failed) {
-        fail(RejectReason::Body, "stream: the compressed message is cut off");
+        fail(RejectReason::Body, "stream: the compressed message is truncated");
     }
 }
 

@@ -46,7 +46,7 @@ StreamReader::Progress StreamReader::parse_label(Seal& seal) {
         return Progress::More;
     }
     if (label.reject_reason) {
-        return fail(*label.reject_reason, "the stream carries another label", /*outer=*/false);
+        return fail(*label.reject_reason, "the stream's label does not match", /*outer=*/false);
     }
     buffer_.erase(0, label.size);
     layer_ = Layer::Type;
@@ -63,8 +63,8 @@ StreamReader::Progress StreamReader::parse_type(Seal& seal) {
     }
     if (seal.requires_encryption()) {
         return fail(RejectReason::Decrypt,
-                    "the stream is not encrypted, and this agent takes only what is (give the "
-                    "other the cluster's keyring)",
+                    "the stream is not encrypted, but this agent requires encryption (give the "
+                    "peer the cluster's keyring)",
                     /*outer=*/true);
     }
     layer_ = Layer::Content;
@@ -92,8 +92,8 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
     if (!seal.open_stream(header, BytesView(buffer_).substr(sealed_stream_header, length),
                           message)) {
         return fail(RejectReason::Decrypt,
-                    "the stream is encrypted, with a key that this agent does not have (is the "
-                    "keyring of both current?)",
+                    "the stream is encrypted with a key that this agent does not have (check both "
+                    "keyrings)",
                     /*outer=*/true);
     }
     if (message.empty()) {
@@ -111,7 +111,7 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
     if (progress != Progress::More) {
         return progress;
     }
-    return fail(RejectReason::Body, "the encrypted stream: its message is cut off",
+    return fail(RejectReason::Body, "the encrypted stream: its message is truncated",
                 /*outer=*/false);
 }
 

@@ -65,7 +65,7 @@ std::optional<Error> validate_key(KeyAction action, BytesView key) {
     if (good) {
         return std::nullopt;
     }
-    return Error{action == KeyAction::List ? "keys are listed without naming one"
+    return Error{action == KeyAction::List ? "listing keys does not take a key"
                                            : "key size must be 16, 24 or 32 bytes"};
 }
 

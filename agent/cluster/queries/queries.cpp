@@ -70,8 +70,7 @@ void Queries::start_conflict_vote(TimePoint now, const Endpoint& other, const Me
     if (const auto error = publish(now, Purpose::Conflict, 0, spec, members, buffers, out)) {
         vote_.reset();
         out.notices.push_back(
-            {Notice::Level::Warning,
-             "the other members were not asked whose our name is: " + error->text});
+            {Notice::Level::Warning, "name conflict query failed: " + error->text});
     }
 }
 
@@ -88,14 +87,14 @@ void Queries::send_beacon(TimePoint now, Duration interval, const Members& membe
 std::optional<Error> Queries::validate(const QueryRequest& spec,
                                        const EventBuffers& buffers) const {
     if (outgoing_.full()) {
-        return Error{"no query can be asked: " + std::to_string(config_.max_queries) +
-                     " of this agent's are open, its limit (see max_queries)"};
+        return Error{"cannot send the query: this agent has reached its limit of " +
+                     std::to_string(config_.max_queries) + " open queries (see max_queries)"};
     }
     if (buffers.query_time() == max_lamport_time) {
-        return Error{"no query can be asked: the cluster's query clock is at its end"};
+        return Error{"cannot send the query: the cluster's query clock has reached its maximum"};
     }
     if (spec.timeout < Duration::zero() || spec.timeout > max_query_timeout) {
-        return Error{"a query's timeout is between 0 and 24 hours"};
+        return Error{"query timeout must be between 0 and 24 hours"};
     }
     return std::nullopt;
 }
@@ -109,7 +108,7 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
     const Member* self = members.find(name_);
     const Result<std::vector<Bytes>> filters = encode_filters(spec);
     if (self == nullptr || !filters) {
-        return self == nullptr ? Error{"no query can be asked before this agent has started"}
+        return self == nullptr ? Error{"cannot send the query: this agent has not started yet"}
                                : filters.error();
     }
     const std::size_t on_wire = members.count(Status::Alive) + members.count(Status::Leaving);
@@ -160,12 +159,11 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
         return;
     }
     if (verdict != Why::Accepted) {
-        const char* why = verdict == Why::Unknown    ? "that is not open (any more)"
-                          : verdict == Why::Mismatch ? "with another id"
-                                                     : "that has too many answers";
-        out.notices.push_back(
-            {Notice::Level::Debug,
-             "dropped an answer of " + Bytes(response.from) + " to a query " + why});
+        const char* why = verdict == Why::Unknown    ? "the query is unknown or closed"
+                          : verdict == Why::Mismatch ? "the query id does not match"
+                                                     : "the query has too many responses";
+        out.notices.push_back({Notice::Level::Debug, "query response from " + Bytes(response.from) +
+                                                         " was dropped: " + why});
         return;
     }
     const BytesView payload = response.payload.value_or(BytesView());
@@ -219,23 +217,23 @@ void Queries::finish_query(const OutgoingQuery& query, Output& out) {
 
 void Queries::finish_conflict_vote(Output& out) {
     const ConflictVote vote = *std::exchange(vote_, std::nullopt);
-    const std::string claim = vote.other.to_string() + " claims our name " + name_ +
-                              ", which we have at " + vote.ours.to_string();
+    const std::string claim = "name conflict: " + vote.other.to_string() + " claims the name " +
+                              name_ + ", which this agent uses at " + vote.ours.to_string();
     const std::string count = std::to_string(vote.matching) + " of " +
                               std::to_string(vote.responses) +
-                              " members that answered hold it to be ours";
+                              " responding members voted for this agent";
     if (vote.lost()) {
         out.name_lost = true;
-        out.notices.push_back({Notice::Level::Error,
-                               claim + ": only " + count +
-                                   ", so this agent ends, without leaving; start it again with a "
-                                   "name of its own (--node)"});
+        out.notices.push_back(
+            {Notice::Level::Error,
+             claim + ": only " + count +
+                 ", so it exits without leaving; restart it with a unique name (--node)"});
         return;
     }
     out.notices.push_back(
         {Notice::Level::Warning,
-         claim + ": " + (vote.responses > 0 ? count : "nobody said whose it is") +
-             ", so this agent stays; give the other host a name of its own (--node)"});
+         claim + ": " + (vote.responses > 0 ? count : "no member voted") +
+             ", so the name is kept; give the other host a unique name (--node)"});
 }
 
 // ---- incoming queries ----
@@ -291,9 +289,8 @@ bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta,
     }
     if (!filter_budget_.has_remaining(now)) {
         out.notices.push_back({Notice::Level::Warning,
-                               "the query " + Bytes(query.name) + " of " + Bytes(query.source) +
-                                   " was not looked at: too many queries with long expressions "
-                                   "for tags came before it"});
+                               "query " + Bytes(query.name) + " from " + Bytes(query.source) +
+                                   " was ignored: too many recent queries had long tag filters"});
         return false;
     }
     std::uint64_t cost = 0;
@@ -314,10 +311,9 @@ void Queries::receive_internal(TimePoint now, const Query& query, const Querier&
     if (const auto action = key_action(query.name)) {
         return receive_key_query(now, query, querier, *action, members, out);
     }
-    out.notices.push_back(
-        {Notice::Level::Debug, "query " + Bytes(query.name) + " of " + querier.name +
-                                   " has a name that is reserved, and no meaning here: it was not "
-                                   "answered"});
+    out.notices.push_back({Notice::Level::Debug, "query " + Bytes(query.name) + " from " +
+                                                     querier.name +
+                                                     " was ignored: unknown internal query"});
 }
 
 // A node does not vote on its own name.
@@ -335,8 +331,8 @@ void Queries::respond_to_conflict_query(TimePoint now, const Query& query, const
     Bytes payload;
     encode_conflict_response(record, payload);
     if (const auto error = send(now, querier, response_to(querier, 0, payload), members, out)) {
-        out.notices.push_back(
-            {Notice::Level::Debug, "did not say who " + Bytes(name) + " is: " + *error});
+        out.notices.push_back({Notice::Level::Debug, "response to the name conflict query for " +
+                                                         Bytes(name) + " was not sent: " + *error});
     }
 }
 
@@ -376,8 +372,8 @@ void Queries::send_key_response(TimePoint now, const Querier& querier, KeyAction
     };
     const Bytes payload = fit_key_response(result, action == KeyAction::List, limit, fits);
     if (const auto error = send(now, querier, response_to(querier, 0, payload), members, out)) {
-        out.notices.push_back({Notice::Level::Warning, "the answer to " + querier.name +
-                                                           " about keys was not sent: " + *error});
+        out.notices.push_back({Notice::Level::Warning, "key query response to " + querier.name +
+                                                           " was not sent: " + *error});
     }
 }
 
@@ -428,8 +424,8 @@ std::optional<std::string> Queries::send(TimePoint now, const Querier& querier,
     }
     out.directs.push_back({querier.endpoint, std::move(message)});
     if (relayed.size() > limit) {
-        out.notices.push_back({Notice::Level::Warning, "an answer to " + querier.name +
-                                                           " was sent without copies: " +
+        out.notices.push_back({Notice::Level::Warning, "query response to " + querier.name +
+                                                           " was sent but not relayed: " +
                                                            limit_text("relayed response", limit)});
         return std::nullopt;
     }

@@ -10,8 +10,8 @@ namespace muster::cluster {
 
 Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
     if (spec.filter_tags.size() > max_tag_filters) {
-        return Error{"a query's filters are for at most " + std::to_string(max_tag_filters) +
-                     " tags, and these are for " + std::to_string(spec.filter_tags.size())};
+        return Error{"a query can filter on at most " + std::to_string(max_tag_filters) +
+                     " tags, got " + std::to_string(spec.filter_tags.size())};
     }
     std::vector<Bytes> filters;
     if (!spec.filter_nodes.empty()) {
@@ -21,7 +21,7 @@ Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
     }
     for (const auto& [tag, text] : spec.filter_tags) {
         if (const auto expression = format::Regex::compile(text); !expression) {
-            std::string prefix = "the expression for tag '";
+            std::string prefix = "the regex for tag '";
             prefix.append(tag).append("', '").append(text).append("', ");
             return Error{prefix + expression.error().text};
         }

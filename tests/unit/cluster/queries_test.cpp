@@ -219,12 +219,13 @@ TEST_CASE("what cannot be asked is refused, and nothing has happened") {
     CHECK(refusal(large) == "query exceeds limit of 1024 bytes");
     QueryRequest patient = request("load");
     patient.timeout = 25h;
-    CHECK(refusal(patient) == "a query's timeout is between 0 and 24 hours");
+    CHECK(refusal(patient) == "query timeout must be between 0 and 24 hours");
     CHECK(agent.cluster.query_time() == 1);
     ask(agent, request("load"));
     ask(agent, request("load"));
     CHECK(refusal(request("load")) ==
-          "no query can be asked: 2 of this agent's are open, its limit (see max_queries)");
+          "cannot send the query: this agent has reached its limit of 2 open queries (see "
+          "max_queries)");
     agent.pass(4s);
     ask(agent, request("load"));
     PushPull state;
@@ -233,7 +234,7 @@ TEST_CASE("what cannot be asked is refused, and nothing has happened") {
     agent.hear(asked_by_another(max_lamport_time - 1, 1));
     agent.pass(4s);
     CHECK(refusal(request("load")) ==
-          "no query can be asked: the cluster's query clock is at its end");
+          "cannot send the query: the cluster's query clock has reached its maximum");
 }
 
 TEST_CASE("a query whose encoding just fits is sent") {
@@ -333,9 +334,10 @@ TEST_CASE("copies that are too large are not sent; the answer is") {
     CHECK_FALSE(agent.cluster.respond(agent.now, handle, Bytes(960, 'x'), agent.out));
     CHECK(agent.out.directs.size() == 1);
     REQUIRE(agent.out.notices.size() == 1);
-    CHECK(agent.out.notices[0].text ==
-          "an answer to asker was sent without copies: relayed response exceeds limit of 1024 "
-          "bytes");
+    CHECK(
+        agent.out.notices[0].text ==
+        "query response to asker was sent but not relayed: relayed response exceeds limit of 1024 "
+        "bytes");
 }
 
 TEST_CASE("a copy for another is carried on, untouched; one for nobody is refused") {
@@ -560,8 +562,10 @@ TEST_CASE("a disputed name is kept or lost as the others say") {
     CHECK(agent.out.name_lost == lost);
     REQUIRE(agent.out.notices.size() == 1);
     const std::string& said = agent.out.notices[0].text;
-    CHECK(said.find("10.0.0.9:7946 claims our name self, which we have at 10.0.0.1:7946: ") == 0);
-    CHECK(said.find(lost ? "so this agent ends" : "so this agent stays") != std::string::npos);
+    CHECK(said.find("name conflict: 10.0.0.9:7946 claims the name self, which this agent uses at "
+                    "10.0.0.1:7946: ") == 0);
+    CHECK(said.find(lost ? "so it exits without leaving" : "so the name is kept") !=
+          std::string::npos);
     CHECK(said.find("--node") != std::string::npos);
     CHECK(agent.out.replies.empty());
     // The next claim is looked into again.
@@ -575,7 +579,7 @@ TEST_CASE("with nobody to ask, a disputed name is kept") {
     agent.pass(3200ms);
     CHECK_FALSE(agent.out.name_lost);
     REQUIRE(agent.out.notices.size() == 1);
-    CHECK(agent.out.notices[0].text.find("nobody said whose it is, so this agent stays") !=
+    CHECK(agent.out.notices[0].text.find("no member voted, so the name is kept") !=
           std::string::npos);
 }
 

@@ -79,7 +79,7 @@ TEST_CASE("filters are written as by the reference: nodes first, then tags") {
 TEST_CASE("an expression that nobody could match is refused before it is asked") {
     using Row = std::tuple<Bytes, const char*>;
     const auto [expression, why] = GENERATE(table<Bytes, const char*>({
-        Row{"(", "the expression for tag 'role', '(', is not valid: missing ): ("},
+        Row{"(", "the regex for tag 'role', '(', is not valid: missing ): ("},
         Row{"(\\w)\\1", "invalid escape sequence"},
         Row{Bytes(1025, 'x'), "has 1025 bytes, the limit is 1024"},
         Row{"((x{100}){100}){100}", "is"},
@@ -94,8 +94,7 @@ TEST_CASE("an expression that nobody could match is refused before it is asked")
 TEST_CASE("more expressions than a query may cost are for nobody") {
     QueryRequest request;
     request.filter_tags.assign(17, {"role", "web"});
-    CHECK(encode_filters(request).error().text ==
-          "a query's filters are for at most 16 tags, and these are for 17");
+    CHECK(encode_filters(request).error().text == "a query can filter on at most 16 tags, got 17");
     std::vector<Bytes> filters(16);
     for (Bytes& filter : filters) {
         encode(TagFilter{"role", "web"}, filter);

@@ -237,10 +237,10 @@ TEST_CASE("nobody forces themselves to leave, or a member without a name") {
     agent.force_leave(7, "self");
     REQUIRE(agent.out.done.size() == 1);
     CHECK(agent.out.done[0].error ==
-          "cannot force self to leave: it is this agent itself (to leave, use `muster leave`)");
+          "cannot force self to leave: it is this agent (use `muster leave`)");
     agent.force_leave(8, "");
     REQUIRE(agent.out.done.size() == 1);
-    CHECK(agent.out.done[0].error == "cannot force a member without a name to leave: name one");
+    CHECK(agent.out.done[0].error == "force-leave requires a member name");
     CHECK(agent.out.broadcasts.empty());
     CHECK(agent.cluster.member_time() == 1);
 }

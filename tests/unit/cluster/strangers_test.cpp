@@ -54,7 +54,7 @@ TEST_CASE("expressions for tags take a bounded part of each second, whoever send
     CHECK(at_first < 500);
     CHECK(told() == 0);
     REQUIRE(agent.out.notices.size() == 1);
-    CHECK_THAT(agent.out.notices[0].text, Catch::Contains("was not looked at"));
+    CHECK_THAT(agent.out.notices[0].text, Catch::Contains("was ignored: too many recent queries"));
     agent.hear(asked(50, 1));  // without one
     CHECK(agent.out.queries.size() == 1);
     agent.pass(1s);

@@ -75,7 +75,7 @@ TEST_CASE("tags fit up to the limit, and an error says by how much they do not")
     const auto over = encode_tags(value_of(513));
     REQUIRE_FALSE(over);
     CHECK(over.error().text ==
-          "Encoded length of tags exceeds limit of 512 bytes by 1: shorten or delete some");
+          "Encoded length of tags exceeds limit of 512 bytes by 1: shorten or delete some tags");
 }
 
 TEST_CASE("keys and values are bytes, not text") {

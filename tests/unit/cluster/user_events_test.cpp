@@ -145,7 +145,8 @@ TEST_CASE("a clock that somebody has driven to its end sends no more events") {
     agent.hear(UserEvent{false, max_lamport_time - 1, "far", {}});
     const auto refused = agent.cluster.user_event(agent.now, 9, "deploy", "", false, agent.out);
     REQUIRE(refused);
-    CHECK(refused->text == "no user event can be sent: the cluster's event clock is at its end");
+    CHECK(refused->text ==
+          "cannot send the user event: the cluster's event clock has reached its maximum");
 }
 
 TEST_CASE("a burst of events that may be coalesced is told as its last one") {

@@ -54,7 +54,7 @@ std::vector<Body> bodies() {
             Release{},
             TransferNow{},
             LockRequest{ClusterId{8}, true, record()},
-            LockAnswer{ClusterId{8}, false, 12, record(), "it is not named"},
+            LockAnswer{ClusterId{8}, false, 12, record(), "it is not among the proposed voters"},
             Founded{ClusterId{8}, record()},
             FoundedAnswer{ClusterId{8}},
             Cancel{ClusterId{8}},
@@ -102,14 +102,14 @@ TEST_CASE("what is no record is refused, and says why") {
     CHECK(broken([](Record&) {}).empty());
     CHECK(broken([](Record& r) { r.voters.clear(); }) == "record: 1 to 9 voters are needed");
     CHECK(broken([](Record& r) { r.voters[1].id = r.voters[0].id; }) ==
-          "record: a voter stands twice");
+          "record: a voter is listed twice");
     CHECK(broken([](Record& r) { r.voters[1].name = r.voters[0].name; }) ==
-          "record: a voter stands twice");
+          "record: a voter is listed twice");
     CHECK(broken([](Record& r) {
               for (Voter& voter : r.voters) {
                   voter.priority = 0;
               }
-          }) == "record: no voter may lead: all have priority 0");
+          }) == "record: no voter can lead: all have priority 0");
     CHECK(!broken([](Record& r) { r.added = Voter{"x", VoterId{50}, 1}; }).empty());
     CHECK(!broken([](Record& r) { r.removed = r.voters[0]; }).empty());
     CHECK(!broken([](Record& r) { r.lease_ms = 0; }).empty());
@@ -167,10 +167,11 @@ TEST_CASE("hostile bytes are refused or read, and never more") {
 TEST_CASE("another version or kind, or too large a message, is refused") {
     Bytes bytes = message_of(PreVote{});
     bytes[1] = 2;
-    CHECK(decode_message(bytes).error().text == "election message: version 2 is not known (1 is)");
+    CHECK(decode_message(bytes).error().text ==
+          "election message: version 2 is not supported (expected 1)");
     bytes[1] = 1;
     bytes[2] = 99;
-    CHECK(decode_message(bytes).error().text == "election message: kind 99 is not known");
+    CHECK(decode_message(bytes).error().text == "election message: kind 99 is unknown");
     CHECK(!decode_message(Bytes(max_message_size + 1, message_type)));
     Append promise;
     promise.promise_ms = max_promise_ms + 1;

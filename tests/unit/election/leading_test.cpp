@@ -53,7 +53,7 @@ TEST_CASE("a leader whose disk hangs gives way, since it could change nothing") 
     table.run({"A"}, 2s);
     CHECK_FALSE(table.leads("A"));
     REQUIRE(table.seat("A").done.size() == 1);
-    CHECK(table.seat("A").done[0].error == "leadership was lost: not run");
+    CHECK(table.seat("A").done[0].error == "leadership was lost while recording the key");
     table.run({"A", "B", "C"}, 5s);
     CHECK((table.leads("B") || table.leads("C")));
     // It votes again once it is written.

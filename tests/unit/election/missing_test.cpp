@@ -26,15 +26,16 @@ TEST_CASE("a cluster that is not founded yet says what it waits for") {
         table.start(name);
     }
     table.meet();
-    CHECK(reason(table, "q1") == "not founded yet: 2 of 3 voters are there");
-    CHECK(reason(table, "X") == "not founded yet: 2 of 3 voters are there");
+    CHECK(reason(table, "q1") == "not bootstrapped yet: 2 of 3 voters are present");
+    CHECK(reason(table, "X") == "not bootstrapped yet: 2 of 3 voters are present");
     table.see("q1", seen_of("q3", CandidateTag{true, VoterId{3}, no_cluster, 5, 100}));
     table.see("X", seen_of("q3", CandidateTag{true, VoterId{3}, no_cluster, 5, 100}));
-    CHECK(reason(table, "q1") == "not founded yet: q3 expects 5 voters, this host 3");
-    CHECK(reason(table, "X") == "not founded yet: q3 expects 5 voters, q1 3");
+    CHECK(reason(table, "q1") ==
+          "not bootstrapped yet: q3 expects 5 voters, but this host expects 3");
+    CHECK(reason(table, "X") == "not bootstrapped yet: q3 expects 5 voters, but q1 expects 3");
     table.see("q1", seen_of("q3", CandidateTag{true, VoterId{3}, no_cluster, 3, 100}));
     CHECK(reason(table, "q1") ==
-          "not founded yet: all 3 voters are there, and are about to agree on it");
+          "not bootstrapped yet: all 3 voters are present and about to bootstrap");
     // Of a cluster that there is, nobody says so.
     table.see("q1", seen_of("q4", CandidateTag{true, VoterId{4}, ClusterId{9}, 3, 100}));
     CHECK_FALSE(table.at("q1").leader(table.local("q1")).awaiting_bootstrap);

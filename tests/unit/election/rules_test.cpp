@@ -66,7 +66,7 @@ TEST_CASE("a voter is added, swapped and removed, and each is done when a majori
     // The next one waits its time.
     CHECK(change(table, 2, Change{{}, voter_at(table, "B").id}).empty());
     CHECK(change(table, 3, Change{{}, voter_at(table, "C").id}) ==
-          "another change is waiting or in flight");
+          "another voter change is in progress");
     table.run({"A"}, 5s);
     CHECK(voters(table, "A").count("B") == 1);
     table.run({"A"}, 7s);
@@ -77,10 +77,11 @@ TEST_CASE("a voter is added, swapped and removed, and each is done when a majori
 TEST_CASE("the leader does not remove itself, and nobody else changes anything") {
     Table table = led_by_a();
     CHECK(change(table, 1, Change{{}, voter_at(table, "A").id}) ==
-          "it leads: transfer the leadership first");
-    CHECK(change(table, 1, Change{{}, VoterId{4711}}) == "it is not a voter");
+          "cannot remove the leader: transfer leadership first");
+    CHECK(change(table, 1, Change{{}, VoterId{4711}}) == "the member is not a voter");
     table.give("B", [&](Election& election, TimePoint now, Output& out) {
-        CHECK(election.change(now, 1, Change{{}, VoterId{1}}, out) == "this node does not lead");
+        CHECK(election.change(now, 1, Change{{}, VoterId{1}}, out) ==
+              "this agent is not the leader");
     });
 }
 
@@ -261,7 +262,7 @@ TEST_CASE("voters say who leads and how many are reachable, and tell when that i
         const LeaderStatus between = table.at(name).leader(table.local(name));
         INFO(name);
         CHECK(!between.leader);
-        CHECK(between.reason == "an election is under way");
+        CHECK(between.reason == "an election is in progress");
         CHECK(between.reachable == 3);
     }
     table.run({"A"}, 6s);
@@ -306,7 +307,7 @@ TEST_CASE("two clusters that meet are said aloud, and the one that is reset join
         table.settle();
         return table.at("Y").leader(table.local("Y"));
     };
-    CHECK(asked().reason == "two clusters of voters are seen");
+    CHECK(asked().reason == "conflicting clusters of voters were found");
     CHECK(asked().conflict.size() == 2);
     const LeaderStatus view = table.at("A").leader(table.local("A"));
     CHECK(view.leader == Bytes("A"));
@@ -317,7 +318,7 @@ TEST_CASE("two clusters that meet are said aloud, and the one that is reset join
     // X leads: it gives up first.
     table.give("X", [](Election& election, TimePoint now, Output& out) {
         CHECK(election.reset(now, false, out) ==
-              "this node leads its cluster; --force gives that up first");
+              "this agent is the leader; use --force to resign and reset");
         CHECK(election.reset(now, true, out).empty());
     });
     table.settle();
@@ -478,7 +479,7 @@ TEST_CASE("a witness knows whether a majority is there, and never stands") {
     table.run({"W"}, 5s);
     CHECK(happened(table, "W", Event::Kind::QuorumRegained));
     CHECK(table.at("W").leader(table.local("W")).reachable == 2);
-    CHECK(table.at("W").leader(table.local("W")).reason == "an election is under way");
+    CHECK(table.at("W").leader(table.local("W")).reason == "an election is in progress");
     CHECK(table.term("W") == term);
 }
 
@@ -491,7 +492,7 @@ TEST_CASE("witnesses that are left alone say that none of them may lead, and who
     table.crash("A");
     table.run({"W", "X"}, 5s);
     const LeaderStatus view = table.at("W").leader(table.local("W"));
-    CHECK(view.reason == "2 of 3 voters reachable, and none of them may lead (priority 0)");
+    CHECK(view.reason == "2 of 3 voters reachable, and none of them can lead (priority 0)");
     CHECK(view.missing == std::vector<Bytes>{"A"});
 }
 

@@ -184,8 +184,8 @@ TEST_CASE("F17: who does not vote believes only the voters that it asked") {
     table.pass(40s);
     const LeaderStatus later = table.at("X").leader(table.local("X"));
     CHECK(!later.leader);
-    CHECK(later.reason ==
-          "no voter answers; last known A, term " + std::to_string(table.term("A")) + ", 40 s ago");
+    CHECK(later.reason == "no voter responds; last known leader A, term " +
+                              std::to_string(table.term("A")) + ", 40 s ago");
 }
 
 TEST_CASE("F18: only a leader whose lease holds says that a token is the newest") {
@@ -342,7 +342,7 @@ TEST_CASE("F22: one bad slot hides nothing that was acknowledged") {
     // Both bad: another voter, and it says so.
     const LoadedState lost = choose_slot(rotten, rotten, "A");
     CHECK(!lost.slot);
-    CHECK(lost.problem.find("another voter") != std::string::npos);
+    CHECK(lost.problem.find("new voter id") != std::string::npos);
     CHECK(!choose_slot(after, after, "B").slot);
     CHECK(choose_slot(Bytes(slot_size, '\0'), "", "A").problem.empty());
 }
@@ -428,7 +428,7 @@ TEST_CASE("F24: a full table of once keys refuses, and one stepped clock frees n
     for (std::uint64_t i = 0; i < max_once; ++i) {
         CHECK(add_once_key({i, 1000}, 500, keys).empty());
     }
-    CHECK(add_once_key({3, 1000}, 500, keys) == "this key has run");
+    CHECK(add_once_key({3, 1000}, 500, keys) == "this key was already used");
     CHECK(!add_once_key({99, 1000}, 500, keys).empty());
     CHECK(keys.size() == max_once);
     CHECK(add_once_key({99, 1000}, 1001, keys).empty());
@@ -468,7 +468,7 @@ TEST_CASE("F24: a key outlasts the clock of a leader that has just booted") {
     REQUIRE(table.leads("A"));
     CHECK(use(10).empty());
     set_walls(1'700'000'000);
-    CHECK(use(1'700'000'000) == "this key has run");
+    CHECK(use(1'700'000'000) == "this key was already used");
 }
 
 TEST_CASE("F24: a key is committed before its command may start, and is used once in the cluster") {
@@ -500,7 +500,7 @@ TEST_CASE("F24: a key is committed before its command may start, and is used onc
     REQUIRE(table.leads("B"));
     use("B", 2);
     REQUIRE(table.seat("B").done.size() == 1);
-    CHECK(table.seat("B").done[0].error == "this key has run");
+    CHECK(table.seat("B").done[0].error == "this key was already used");
 }
 
 TEST_CASE("F24: who waits for a key longer than a lease has not vanished") {

@@ -38,7 +38,7 @@ TEST_CASE("what is not a duration is refused, with the form that is expected") {
     const Result<Duration> parsed = format::parse_duration(text);
     REQUIRE_FALSE(parsed);
     CHECK(parsed.error().text ==
-          "'" + text + "' is not a duration (write it like 500ms, 3s, 2m, 1h or 1h30m)");
+          "'" + text + "' is not a duration (examples: 500ms, 3s, 2m, 1h or 1h30m)");
 }
 
 TEST_CASE("a duration is written so that it reads back exactly") {

@@ -28,7 +28,7 @@ TEST_CASE("the distance counts letters changed, added, dropped and swapped") {
 TEST_CASE("a flag is no value of the one before it") {
     const std::vector<std::string> arguments{"--join", "--voter", "--tag=--a", "--node", "n1"};
     CHECK(muster::format::missing_value_error(arguments, "--join", {"--voter"}) ==
-          "--join has no value before --voter (if that is its value: --join=--voter)");
+          "--join has no value before --voter (to use that as the value, write --join=--voter)");
     CHECK(muster::format::missing_value_error(arguments, "--tag", {"--a"}).empty());
     CHECK(muster::format::missing_value_error(arguments, "--node", {"n1"}).empty());
 }
@@ -38,7 +38,7 @@ TEST_CASE("a whole number has digits alone") {
     CHECK(muster::format::whole_number_error("18446744073709551615").empty());
     for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", " 1"})
         CHECK(muster::format::whole_number_error(text) ==
-              "'" + std::string(text) + "' is not a whole number from 0 on");
+              "'" + std::string(text) + "' is not a non-negative integer");
 }
 
 TEST_CASE("the nearest word is proposed, and none that nobody meant") {

@@ -216,7 +216,7 @@ TEST_CASE("every view of the past is what the changes up to it lead to, across c
     }
     CHECK(db->view_at({.seq = {}, .wall_ns = 1233})->seq == 1234);
     CHECK(db->view_at({.seq = 2501})->unavailable_reason ==
-          "there is no change 2501 yet: the newest one is 2500");
+          "there is no change 2501 yet: the latest is 2500");
 }
 
 TEST_CASE("how it was before the history began is not known") {
@@ -243,7 +243,7 @@ TEST_CASE("what is too old or too much goes, and what stays can be asked") {
     CHECK(kept.newest == 6000);
     CHECK(db->view_at({.seq = kept.oldest - 1})->members.size() == 1);
     CHECK(db->view_at({.seq = 5})->unavailable_reason ==
-          "change 5 is before what is kept: the oldest view is that after change " +
+          "change 5 is older than the retained history: the oldest available view is at change " +
               std::to_string(kept.oldest - 1));
     const auto small = open("", {.keep = std::chrono::hours(1), .max_size = 256ULL << 10U});
     for (std::int64_t i = 0; i < 3000; ++i)
@@ -311,7 +311,7 @@ TEST_CASE("a damaged journal is set aside, a newer one refused, and one that can
     Result<JournalDb::Opened> opened = JournalDb::open(path, {});
     REQUIRE(opened.has_value());
     REQUIRE(opened->warnings.size() == 1);
-    CHECK_THAT(opened->warnings[0], Catch::Contains("set aside"));
+    CHECK_THAT(opened->warnings[0], Catch::Contains("moved to"));
     CHECK(directory.count("journal.db.damaged-") == 1);
     opened->db.reset();
     sqlite3* raw = nullptr;
@@ -340,7 +340,7 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
         CHECK(sqlite3_exec(raw, "UPDATE changes SET seq = seq + 90", nullptr, nullptr, nullptr) ==
               SQLITE_OK);
         sqlite3_close(raw);
-        reason = "is not a new one";
+        reason = "is already in use";
     }
     SECTION("the first of them is overwritten") {
         // Of the second page, which is theirs, the end.

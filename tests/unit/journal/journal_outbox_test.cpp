@@ -389,8 +389,9 @@ TEST_CASE("a write that is on its way at the end is looked at: it is done, tried
         SECTION("if it fails once more") {
             hooks.journaling->finish();
             REQUIRE(hooks.errors.size() == 2);
-            CHECK_THAT(hooks.errors[1], StartsWith("the last changes are lost: cannot write " +
-                                                   later + "/journal.db: "));
+            CHECK_THAT(hooks.errors[1],
+                       StartsWith("the last changes were not saved to the history: cannot write " +
+                                  later + "/journal.db: "));
             std::filesystem::create_directory(later);
             return;
         }

@@ -159,7 +159,7 @@ TEST_CASE("what does not fit becomes a gap, and the whole view follows it") {
                   {"n3", standing(MemberState::Alive)},
                   {"n4", standing(MemberState::Alive)}};
     REQUIRE(world.errors.size() == 1);
-    CHECK_THAT(world.errors[0], StartsWith("the history is written too slowly"));
+    CHECK_THAT(world.errors[0], StartsWith("journal writes are falling behind"));
     CHECK(world.journaling->lost() == 5);
     CHECK(world.journaling->recorded() == 3 + journal::Journal::max_pending_changes);
     world.source.now += 7s;
@@ -214,8 +214,7 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
     CHECK_THAT(world.journaling->last_error(), StartsWith(words + "unable to open database file"));
     REQUIRE(world.errors.size() == 1);
     CHECK(world.errors[0] == world.journaling->last_error() +
-                                 "; membership goes on, and the history is written once that is "
-                                 "possible");
+                                 "; membership is unaffected, and the write will be retried");
     world.record(event("a"));
     world.write();
     CHECK(world.journaling->failures() == 1);
@@ -237,14 +236,14 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
     CHECK(world.errors.size() == 1);  // said once, as it stays the same
     const auto unanswered = world.ask();
     REQUIRE_FALSE(unanswered);
-    CHECK_THAT(unanswered.error().text, StartsWith("the journal cannot be opened now"));
+    CHECK_THAT(unanswered.error().text, StartsWith("the journal is unavailable"));
 
     std::filesystem::create_directory(directory.file("later"));
     world.pass(60s);
     world.await_write();
     CHECK(world.journaling->last_error().empty());
     CHECK(world.said ==
-          std::vector<std::string>{directory.file("later/journal.db") + " can be written again"});
+          std::vector<std::string>{directory.file("later/journal.db") + " is writable again"});
     world.await_write();  // "b" follows by itself
     CHECK(world.journaling->next_deadline() == never);
     CHECK(world.journaling->failures() == failures);
@@ -271,10 +270,11 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
 
     world.pass(1ns);  // whatever the thread has done: nothing of it was told
     const std::string trouble = "a write to " + directory.file("journal.db") +
-                                " has not ended for 10 s (does the disk answer?)";
+                                " has been stalled for 10 s (check the disk)";
     CHECK(world.journaling->last_error() == trouble);
-    CHECK(world.errors == std::vector<std::string>{
-                              trouble + "; membership goes on, and the history waits in memory"});
+    CHECK(world.errors ==
+          std::vector<std::string>{
+              trouble + "; membership is unaffected, and changes are buffered in memory"});
     REQUIRE(early);
     CHECK(early->error().text == trouble);
     CHECK_FALSE(of_hooks);  // their answers are theirs whenever they come
@@ -289,7 +289,7 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
     world.await_write();
     CHECK(world.journaling->last_error().empty());
     CHECK(world.said ==
-          std::vector<std::string>{directory.file("journal.db") + " can be written again"});
+          std::vector<std::string>{directory.file("journal.db") + " is writable again"});
     world.await_write();  // "b" follows by itself
     CHECK(subjects(world.all()) == std::vector<Bytes>{"a", "b"});
     CHECK(of_hooks);
@@ -319,7 +319,8 @@ TEST_CASE("a disk that fills up holds up the history, which goes on where it sto
     CHECK_THAT(world.journaling->last_error(),
                StartsWith("cannot write " + directory.file("journal.db") + ": "));
     CHECK_FALSE(world.errors.empty());
-    CHECK_THAT(world.errors[0], EndsWith("; membership goes on, and the write is tried again"));
+    CHECK_THAT(world.errors[0],
+               EndsWith("; membership is unaffected, and the write will be retried"));
     world.pass(2s);
     world.await_write();
     CHECK(world.journaling->last_error().empty());
@@ -393,8 +394,7 @@ TEST_CASE("who asks when too many do is told so at once, and all others are answ
         ask();
     CHECK(answers.empty());
     ask();
-    const std::string refusal =
-        "too many questions about the history are being answered: ask again in a moment";
+    const std::string refusal = "too many history requests are in progress: try again shortly";
     CHECK(answers == std::vector<std::string>{refusal});
     // There is room for what is written, nonetheless.
     world.await_write();
@@ -418,10 +418,10 @@ TEST_CASE("without a journal nothing is kept, and who asks is told at once") {
     world.record(event("a"));
     world.journaling->flush(world.clock.now());
     CHECK(world.journaling->recorded() == 0);
-    CHECK(refusal() == "this agent ends: its history is closed");
+    CHECK(refusal() == "the history is closed: this agent is shutting down");
     world.open();
     world.journaling->finish();
-    CHECK(refusal() == "this agent ends: its history is closed");
+    CHECK(refusal() == "the history is closed: this agent is shutting down");
     world.journaling->finish();
     CHECK(world.errors.empty());
 }
@@ -471,8 +471,9 @@ TEST_CASE("at the end all that waits is written, also what had failed") {
     SECTION("or it is said that it is lost") {
         world.journaling->finish();
         REQUIRE(world.errors.size() == 2);
-        CHECK_THAT(world.errors[1], StartsWith("the last changes are lost: cannot write " + later +
-                                               "/journal.db: "));
+        CHECK_THAT(world.errors[1],
+                   StartsWith("the last changes were not saved to the history: cannot write " +
+                              later + "/journal.db: "));
     }
 }
 
@@ -500,7 +501,7 @@ TEST_CASE("a journal that is damaged is set aside, which is said, and a new one 
     world.open();
     REQUIRE(world.errors.size() == 1);
     CHECK_THAT(world.errors[0], StartsWith(directory.file("journal.db") + " is damaged (") &&
-                                    EndsWith("; the history begins anew"));
+                                    EndsWith("; starting with an empty history"));
     CHECK(directory.count("journal.db.damaged-") == 1);
     world.record(event("a"));
     world.write();
@@ -533,8 +534,8 @@ TEST_CASE(
     world.write();
     REQUIRE(world.errors.size() == 1);
     CHECK_THAT(world.errors[0],
-               StartsWith(directory.file("journal.db") + " is damaged (what it holds") &&
-                   Contains("; a new one follows"));
+               StartsWith(directory.file("journal.db") + " is damaged (it contains invalid") &&
+                   Contains("; a new file will be created"));
     CHECK(directory.count("journal.db.damaged-") == 1);
     world.pass(1s);
     world.await_write();

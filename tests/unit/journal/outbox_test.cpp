@@ -358,8 +358,8 @@ TEST_CASE("a journal that is damaged on the way is followed by one whose numbers
     std::filesystem::rename(journal.path + "-other", journal.path);
     const Result<history::AppendResult> put = journal.db->append(batch(to, {event("y")}));
     REQUIRE_FALSE(put);
-    CHECK_THAT(put.error().text, StartsWith(journal.path + " is damaged (file is not a database): "
-                                                           "set aside as "));
+    CHECK_THAT(put.error().text,
+               StartsWith(journal.path + " is damaged (file is not a database): moved to "));
     Batch next = batch(to, {event("y")});
     next.outcomes = {outcome("a", 1, What::Done), outcome("a", 2, What::Dead)};
     CHECK(words(append(*journal.db, next).deliveries) == Words{"a:3:0"});

@@ -37,12 +37,13 @@ TEST_CASE("a stream that came to nothing says what to look at") {
     CHECK(dial_text(std::errc::connection_refused) ==
           "connection refused (is musterd or serf running there?)");
     CHECK(dial_text(std::errc::host_unreachable) ==
-          "no route to host (is the address right, and is there a route to it?)");
+          "no route to host (check the address and the route to it)");
     CHECK(dial_text(std::errc::network_unreachable) ==
-          "network is unreachable (is the address right, and is there a route to it?)");
+          "network is unreachable (check the address and the route to it)");
     CHECK(dial_text(std::errc::connection_reset) ==
-          "the connection was closed without an answer (is its label or its key another?)");
-    CHECK(dial_text(std::errc::address_not_available) ==
-          "cannot assign requested address (the address that this agent is bound to has gone; see "
-          "--bind)");
+          "the connection was closed without a response (check that both agents use the same label "
+          "and key)");
+    CHECK(
+        dial_text(std::errc::address_not_available) ==
+        "cannot assign requested address (this agent's bind address no longer exists; see --bind)");
 }

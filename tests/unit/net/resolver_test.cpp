@@ -36,7 +36,7 @@ TEST_CASE("addresses need no name server, and every seed has its answer in order
     CHECK(all[1].endpoints == std::vector{*Endpoint::parse("[2001:db8::2]:8000", 0)});
     CHECK(all[2].endpoints.empty());
     CHECK(all[2].error ==
-          "'not a seed' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)");
+          "'not a seed' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)");
 }
 
 TEST_CASE("a name is looked up, and each of its addresses has the port") {
@@ -82,7 +82,7 @@ TEST_CASE("a name that no thread can be started for has an error, and the others
     REQUIRE(pthread_setattr_default_np(&before) == 0);
     REQUIRE(all.size() == 2);
     CHECK(all[0].endpoints.empty());
-    CHECK(all[0].error.starts_with("cannot start a thread to look it up: "));
+    CHECK(all[0].error.starts_with("cannot start a DNS lookup thread: "));
     CHECK(all[1].endpoints.size() == 1);
 }
 

@@ -51,10 +51,9 @@ TEST_CASE("a wildcard is never advertised") {
     f.configured = at(GENERATE("0.0.0.0", "::", "[::]:7946", "::ffff:0.0.0.0"));
     const Result<net::AdvertiseChoice> choice = net::choose_advertise(f);
     REQUIRE_FALSE(choice);
-    CHECK(choice.error().text ==
-          "cannot advertise " + f.configured->ip_text() +
-              ": it is no address that others could send to (give one of this host, or leave "
-              "--advertise out)");
+    CHECK(choice.error().text == "cannot advertise " + f.configured->ip_text() +
+                                     ": other members cannot reach a wildcard address (use an "
+                                     "address of this host, or omit --advertise)");
 }
 
 TEST_CASE("a specific bind address is advertised, in the short form") {
@@ -110,8 +109,8 @@ TEST_CASE("without seeds the default route decides, then any interface, then not
         CHECK(choice.reason == AdvertiseReason::OnlyLoopback);
         CHECK(choice.endpoint.plain().to_string() == "127.0.0.1:7946");
         CHECK(choice.warning ==
-              "no address but loopback was found: advertising 127.0.0.1:7946, which other hosts "
-              "cannot reach (give --advertise; on a host with IPv6 alone --bind [::])");
+              "only a loopback address was found: advertising 127.0.0.1:7946, which other hosts "
+              "cannot reach (set --advertise, or --bind [::] on an IPv6-only host)");
     }
 }
 

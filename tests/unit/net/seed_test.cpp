@@ -38,16 +38,16 @@ TEST_CASE("what is no seed is refused with what is expected") {
         const char* error;
     };
     const auto row = GENERATE(values<Row>({
-        {"", "'' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"},
-        {"n2/", "'n2/' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"},
-        {"h 1", "'h 1' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"},
+        {"", "'' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
+        {"n2/", "'n2/' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
+        {"h 1", "'h 1' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
         {"h1:0", "'h1:0' is not a seed: '0' is not a port (1 to 65535)"},
         {"h1:65536", "'h1:65536' is not a seed: '65536' is not a port (1 to 65535)"},
         {"h1:", "'h1:' is not a seed: '' is not a port (1 to 65535)"},
         {"h1:7946x", "'h1:7946x' is not a seed: '7946x' is not a port (1 to 65535)"},
-        {"0.0.0.0", "'0.0.0.0' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"},
+        {"0.0.0.0", "'0.0.0.0' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
         {"10.0.0.1:0",
-         "'10.0.0.1:0' is not a seed (write HOST, HOST:PORT, an address, or [IPV6]:PORT)"},
+         "'10.0.0.1:0' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
     }));
     const Result<net::Seed> seed = net::parse_seed(row.text, 7946);
     REQUIRE_FALSE(seed);

@@ -235,7 +235,7 @@ TEST_CASE("a dial that reaches this very agent fails, by whatever address") {
     const char* const address = GENERATE("127.0.0.1", "127.5.6.7");
     agent.open(1, *Endpoint::parse(address, at.port()), ping(1));
     REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
-    CHECK(agent.told == Told{"failed 1: that is this agent itself"});
+    CHECK(agent.told == Told{"failed 1: that is this agent's own address"});
     CHECK(agent.streams.inbound() == 0);
     CHECK(agent.streams.counters().accepted == 0);
 }
@@ -284,13 +284,13 @@ TEST_CASE("a peer that hangs up without an answer is told of, and one that answe
         accepted->close();
         REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
         CHECK(agent.told[0] ==
-              "failed 1: the connection was closed without an answer (is its label or its key "
-              "another?)");
+              "failed 1: the connection was closed without a response (check that both agents use "
+              "the same label and key)");
     }
     SECTION("nonsense") {
         asio::write(*accepted, asio::buffer("\xff\xff\xff\xff", 4));
         REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
-        CHECK_THAT(agent.told[0], Catch::StartsWith("failed 1: its answer cannot be read: "));
+        CHECK_THAT(agent.told[0], Catch::StartsWith("failed 1: invalid response: "));
     }
     CHECK(agent.told.size() == 1);
     CHECK(agent.streams.counters().failed == 1);
@@ -352,7 +352,7 @@ TEST_CASE("a stream of ours that gets no answer fails at its own deadline") {
     one.pass(2999ms);
     CHECK(one.told.empty());
     one.pass(1ms);
-    CHECK(one.told == Told{"failed 1: connected, but no answer in time"});
+    CHECK(one.told == Told{"failed 1: connected, but timed out waiting for a response"});
     one.pass(10s);
     CHECK(one.told.size() == 1);
 }
@@ -518,21 +518,20 @@ TEST_CASE("who has no key, or another, is refused on both sides, and told why") 
         CHECK_THAT(keyed.told[0], Catch::StartsWith("refused: the stream is not encrypted"));
         // The error comes encrypted, as everything from there.
         CHECK_THAT(plain.told[0],
-                   Catch::StartsWith("failed 1: its answer cannot be read: the peer encrypts"));
+                   Catch::StartsWith("failed 1: invalid response: the peer encrypts"));
     }
     SECTION("keyed asks plain") {
         asks(keyed, at_plain);
         CHECK_THAT(plain.told[0], Catch::StartsWith("refused: the peer encrypts its streams"));
-        CHECK_THAT(keyed.told[0], Catch::StartsWith("failed 1: its answer cannot be read: the "
+        CHECK_THAT(keyed.told[0], Catch::StartsWith("failed 1: invalid response: the "
                                                     "stream is not encrypted"));
     }
     SECTION("another key asks") {
         asks(other, at_keyed);
-        CHECK_THAT(keyed.told[0],
-                   Catch::StartsWith("refused: the stream is encrypted, with a key"));
+        CHECK_THAT(keyed.told[0], Catch::StartsWith("refused: the stream is encrypted with a key"));
         CHECK_THAT(other.told[0],
-                   Catch::StartsWith("failed 1: its answer cannot be read: the stream is "
-                                     "encrypted, with a key that this agent does not have"));
+                   Catch::StartsWith("failed 1: invalid response: the stream is "
+                                     "encrypted with a key that this agent does not have"));
     }
 }
 

@@ -130,7 +130,7 @@ TEST_CASE("the mark is nobody's to set") {
     Alone a;
     const auto refused = a.node.set_tags(a.now, 1, {{"muster", "1d"}});
     REQUIRE_FALSE(refused);
-    CHECK(refused.error().text == "the tag 'muster' is reserved for musterd itself: leave it out");
+    CHECK(refused.error().text == "the tag 'muster' is reserved for musterd: use a different name");
     CHECK(a.announced().at("muster") == "1");
 }
 

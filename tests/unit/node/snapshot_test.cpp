@@ -282,17 +282,17 @@ TEST_CASE("a person is told not to force who is there, or whom nobody knows, to 
     NodeConfig forgetful = config();
     forgetful.cluster.reconnect_timeout = 1h;
     Life life(forgetful);
-    CHECK(life.node.force_leave_error("n3") == "no member is called n3 (see `muster members`)");
+    CHECK(life.node.force_leave_error("n3") == "no member is named n3 (see `muster members`)");
     life.hear_alive("n3", 3);
     CHECK(life.node.force_leave_error("n3") ==
-          "n3 is alive: run `muster leave` there (if its host has just died, wait until it is "
-          "failed)");
+          "n3 is alive: run `muster leave` there (if its host just crashed, wait until it is "
+          "marked failed)");
     life.hear(swim::Dead{1, "n3", "n2"}, 2);
     CHECK(life.node.force_leave_error("n3").empty());
     // Back, and not believed yet.
     life.hear_alive("n3", 3, 2);
     CHECK_THAT(life.node.force_leave_error("n3"),
-               Catch::StartsWith("n3 is held out, but answers: run `muster leave` there"));
+               Catch::StartsWith("n3 is held out but responding: run `muster leave` there"));
     // It is reported failed, and counts as nothing else.
     life.hear(swim::Suspect{2, "n3", "n2"}, 2);
     CHECK(life.node.stats().failed == 1);

@@ -143,7 +143,7 @@ TEST_CASE("the program is looked for in the PATH that it is given") {
     const ExitResult end = run(command);
     CHECK(end.status == 127);
     CHECK(end.output ==
-          "muster: cannot run muster-probe: No such file or directory (it was looked for in PATH: "
+          "muster: cannot run muster-probe: No such file or directory (searched PATH: "
           "/nonexistent:/bin)\n");
 }
 
@@ -167,11 +167,10 @@ TEST_CASE("what cannot be run ends as a shell has it, and says why") {
     const Case cases[] = {
         {"/nonexistent/muster", 127, "No such file or directory"},
         {folder.file("text", "hello", 0644), 126,
-         "Permission denied (is it a file that this user may execute?)"},
-        {"/", 126, "Permission denied (is it a file that this user may execute?)"},
+         "Permission denied (check that it is a file that this user can execute)"},
+        {"/", 126, "Permission denied (check that it is a file that this user can execute)"},
         {folder.file("script", "#!/nonexistent/shell\n", 0755), 127,
-         "No such file or directory (the file is there; the interpreter that its first line names "
-         "is not)"},
+         "No such file or directory (the file exists, but its interpreter does not)"},
         {"/bin/sh/x", 126, "Not a directory"},
     };
     for (const auto& [path, status, why] : cases) {
@@ -191,14 +190,13 @@ TEST_CASE("a script that names no interpreter is the shell's") {
 }
 
 TEST_CASE("what cannot be started is an error that says what, and what to do") {
-    CHECK(Child::start({}).error().text ==
-          "cannot run a command without a program: name one as its first word");
+    CHECK(Child::start({}).error().text == "cannot run the command: the program name is empty");
     CHECK(Child::start(words({"cat", std::string("a\0b", 3)})).error().text ==
-          "cannot run cat: its word 2 holds a NUL byte, which ends a word: encode it");
+          "cannot run cat: its word 2 of the command contains a NUL byte (encode it)");
     Command command = words({"cat"});
     command.environment = {std::string("TAG=a\0b", 7)};
     CHECK(Child::start(command).error().text ==
-          "cannot run cat: the variable TAG holds a NUL byte, which ends a value: encode it");
+          "cannot run cat: the variable TAG contains a NUL byte (encode it)");
 
     rlimit before{};
     getrlimit(RLIMIT_NOFILE, &before);
@@ -207,8 +205,8 @@ TEST_CASE("what cannot be started is an error that says what, and what to do") {
     const Result<Child> child = Child::start(words({"cat"}));
     setrlimit(RLIMIT_NOFILE, &before);
     CHECK(child.error().text ==
-          "cannot watch a process for cat: Too many open files (raise this process's limit of open "
-          "files: ulimit -n, LimitNOFILE=)");
+          "cannot watch a process for cat: Too many open files (raise the open file limit: ulimit "
+          "-n, LimitNOFILE=)");
 }
 
 TEST_CASE("the exit status is the process's, or 128 and the signal") {
@@ -225,9 +223,9 @@ TEST_CASE("the exit status is the process's, or 128 and the signal") {
 
 TEST_CASE("how a child failed is said as a shell means it") {
     CHECK(describe_failure({.status = 0, .output = {}}).empty());
-    CHECK(describe_failure({.status = 3, .output = {}}) == "exit status 3");
-    CHECK(describe_failure({.status = 128 + SIGKILL, .output = {}}) == "ended by signal 9");
-    CHECK(describe_failure({.status = 255, .output = {}}) == "exit status 255");
+    CHECK(describe_failure({.status = 3, .output = {}}) == "exit code 3");
+    CHECK(describe_failure({.status = 128 + SIGKILL, .output = {}}) == "killed by signal 9");
+    CHECK(describe_failure({.status = 255, .output = {}}) == "exit code 255");
 }
 
 TEST_CASE("a megabyte of input goes through, and of the output the end is kept") {

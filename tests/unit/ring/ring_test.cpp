@@ -162,8 +162,7 @@ TEST_CASE("what is too large is not built, and the error says what to do") {
     }
     const auto crowd = Ring::build(std::make_shared<const MemberSet>(Placement{}, many));
     REQUIRE_FALSE(crowd);
-    CHECK(crowd.error().text ==
-          "the ring would have 65536 members, more than 65535: give it a filter");
+    CHECK(crowd.error().text == "the ring would have 65536 members, more than 65535: add a filter");
 
     std::vector<Member> heavy = plain_members(750);
     for (Member& member : heavy) {
@@ -172,8 +171,8 @@ TEST_CASE("what is too large is not built, and the error says what to do") {
     const SharedRing before = ring_of({}, plain_members(2));
     const auto set = std::make_shared<const MemberSet>(Placement{}, heavy);
     const std::string expected =
-        "the ring would have 33600000 points, more than 33554432: give its members lower weights, "
-        "or it fewer vnodes on every host";
+        "the ring would have 33600000 points, more than 33554432: lower the member weights, or "
+        "lower vnodes on every host";
     for (const auto& points : {Ring::build(set), Ring::build(set, *before)}) {
         REQUIRE_FALSE(points);
         CHECK(points.error().text == expected);

@@ -59,7 +59,7 @@ TEST_CASE("everything can be set") {
 TEST_CASE("what is wrong with a ring is said with its key and what is possible") {
     using Change = std::function<void(RawRingSettings&)>;
     const std::string name_words =
-        "' is not possible (1 to 64 of the letters a to z and A to Z, digits, '-', '_' and '.')";
+        "' is not valid (use 1 to 64 ASCII letters, digits, '-', '_' or '.')";
     const auto [change, expected] = GENERATE_COPY(table<Change, std::string>({
         {[](RawRingSettings& t) { t.name.reset(); }, "a [[ring]] needs a name"},
         {[](RawRingSettings& t) { t.name = ""; }, "ring '': name: '" + name_words},
@@ -73,32 +73,28 @@ TEST_CASE("what is wrong with a ring is said with its key and what is possible")
         {[](RawRingSettings& t) {
              t.filter = {{{"a", "x"}, {"a", "y"}}};
          },
-         "ring 'r': filter: the tag 'a' stands in it twice"},
+         "ring 'r': filter: the tag 'a' appears twice"},
         {[](RawRingSettings& t) { t.algorithm = "maglev"; },
          "ring 'r': algorithm: 'maglev' is not an algorithm (vnodes or rendezvous)"},
         {[](RawRingSettings& t) { t.vnodes = "0"; },
-         "ring 'r': vnodes: '0' is not possible (a whole number from 1 to 65536)"},
+         "ring 'r': vnodes: '0' is not valid (use an integer from 1 to 65536)"},
         {[](RawRingSettings& t) { t.vnodes = "65537"; },
-         "ring 'r': vnodes: '65537' is not possible (a whole number from 1 to 65536)"},
+         "ring 'r': vnodes: '65537' is not valid (use an integer from 1 to 65536)"},
         {[](RawRingSettings& t) { t.vnodes = "4x"; },
-         "ring 'r': vnodes: '4x' is not possible (a whole number from 1 to 65536)"},
+         "ring 'r': vnodes: '4x' is not valid (use an integer from 1 to 65536)"},
         {[](RawRingSettings& t) { t.algorithm = "rendezvous", t.vnodes = "448"; },
-         "ring 'r': vnodes: rendezvous has no virtual nodes: leave it out, or use algorithm = "
+         "ring 'r': vnodes: rendezvous has no virtual nodes: remove this key, or use algorithm = "
          "\"vnodes\""},
         {[](RawRingSettings& t) { t.replicas = "-1"; },
-         "ring 'r': replicas: '-1' is not possible (a whole number from 1 to 64)"},
+         "ring 'r': replicas: '-1' is not valid (use an integer from 1 to 64)"},
         {[](RawRingSettings& t) { t.replicas = "65"; },
-         "ring 'r': replicas: '65' is not possible (a whole number from 1 to 64)"},
+         "ring 'r': replicas: '65' is not valid (use an integer from 1 to 64)"},
         {[](RawRingSettings& t) { t.zone_tag = ""; }, "ring 'r': zone_tag: a tag needs a name"},
         {[](RawRingSettings& t) { t.weight_tag = ""; }, "ring 'r': weight_tag: a tag needs a name"},
         {[](RawRingSettings& t) { t.weight_tag = "zone"; },
-         "ring 'r': weight_tag: 'zone' is its zone_tag as well"},
-        {[](RawRingSettings& t) { t.settle = 61s; },
-         "ring 'r': settle: must be from 0s to 1m: a ring that never follows its members helps "
-         "nobody"},
-        {[](RawRingSettings& t) { t.settle = -1ns; },
-         "ring 'r': settle: must be from 0s to 1m: a ring that never follows its members helps "
-         "nobody"},
+         "ring 'r': weight_tag: 'zone' must differ from zone_tag"},
+        {[](RawRingSettings& t) { t.settle = 61s; }, "ring 'r': settle: must be from 0s to 1m"},
+        {[](RawRingSettings& t) { t.settle = -1ns; }, "ring 'r': settle: must be from 0s to 1m"},
     }));
     RawRingSettings text = named("r");
     change(text);
@@ -110,7 +106,7 @@ TEST_CASE("what is wrong with a ring is said with its key and what is possible")
 
 TEST_CASE("rings have different names, and are not too many") {
     CHECK(rings_of({named("a"), named("b"), named("a")}).error().text ==
-          "ring 'a': there are two of this name");
+          "ring 'a': duplicate ring name");
     std::vector<RawRingSettings> many(17);
     for (std::size_t i = 0; i < many.size(); ++i) {
         many[i].name = "r" + std::to_string(i);

@@ -109,7 +109,7 @@ TEST_CASE("an answer that is too large leaves out names, and says how many") {
 
 TEST_CASE("what is no answer is refused, with what was expected") {
     const auto [bytes, expected] = GENERATE(table<Bytes, std::string>({
-        {"", "ring status message: expected a map, found the end of the bytes"},
+        {"", "ring status message: expected a map, found the end of the input"},
         {"\xa1x", "ring status message: expected a map, found a string of 1 bytes"},
         {"\x81\xa4Held\x01",
          "ring status message, field Held: expected an array, found the integer 1"},

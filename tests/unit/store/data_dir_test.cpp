@@ -20,9 +20,8 @@ TEST_CASE("a data directory has one user, and who comes second is told which") {
         const Result<DataDir> second = DataDir::lock(directory.path);
         REQUIRE_FALSE(second);
         CHECK(second.error().text ==
-              "the data directory " + directory.path +
-                  " is in use (is another musterd using it? pid " + std::to_string(getpid()) +
-                  "; give this one its own with --data-dir, or --ephemeral)");
+              "the data directory " + directory.path + " is in use by another process (pid " +
+                  std::to_string(getpid()) + "; use a different --data-dir, or --ephemeral)");
     }
     CHECK(DataDir::lock(directory.path));
 }

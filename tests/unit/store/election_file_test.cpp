@@ -128,7 +128,7 @@ TEST_CASE("two bad slots make another voter, loudly") {
     damage(directory, slot_size + 50, 1);
     const auto again = open_election_file(directory);
     CHECK_FALSE(again.found.slot);
-    CHECK(again.found.problem.find("another voter") != std::string::npos);
+    CHECK(again.found.problem.find("new voter id") != std::string::npos);
     CHECK_FALSE(again.failure);
 }
 
@@ -137,7 +137,7 @@ TEST_CASE("the file of another node makes another voter") {
     REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory, "n2");
     CHECK_FALSE(again.found.slot);
-    CHECK(again.found.problem.find("that of the node \"n1\"") != std::string::npos);
+    CHECK(again.found.problem.find("belongs to node \"n1\"") != std::string::npos);
 }
 
 // At every moment of two writes: the slots as far as they have come, and the rest as it was.

@@ -83,7 +83,8 @@ TEST_CASE("a keyring that others can reach is refused, with what to do") {
     }));
     const std::string path = dir.put("ring", two_keys, mode);
     CHECK(trouble(path) == "cannot use the keyring " + path + ": its mode " + text +
-                               " lets others at the keys (to do: chmod 600 " + path + ")");
+                               " gives other users access to the keys (run: chmod 600 " + path +
+                               ")");
 }
 
 TEST_CASE("a keyring of another user is refused, with whose it is and who was refused") {

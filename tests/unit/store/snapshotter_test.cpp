@@ -63,10 +63,11 @@ TEST_CASE("a last state that cannot be written is told") {
     const FullDisk full;
     kept.keeping.finish(kept.node);
     REQUIRE(kept.errors.size() == 1);
-    CHECK_THAT(kept.errors[0],
-               StartsWith("the last state is lost, and the next start begins with the one before: "
-                          "cannot write " +
-                          directory.file("state.db")));
+    CHECK_THAT(
+        kept.errors[0],
+        StartsWith("the final snapshot was not saved, so the next start uses the previous one: "
+                   "cannot write " +
+                   directory.file("state.db")));
 }
 
 TEST_CASE("an event that the journal has not written down yet does not count as told") {
@@ -119,7 +120,8 @@ TEST_CASE("who waits for a disk that hangs is told so, whenever he began to") {
     wait();
     REQUIRE(told.size() == 3);
     for (const std::string& error : told)
-        CHECK_THAT(error, StartsWith("a write to " + directory.path + " has not ended for 10 s"));
+        CHECK_THAT(error,
+                   StartsWith("a write to " + directory.path + " has been stalled for 10 s"));
     kept.posts.run_one();
     wait();
     CHECK(told.size() == 3);

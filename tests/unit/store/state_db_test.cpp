@@ -176,8 +176,8 @@ TEST_CASE("a file of a newer musterd is refused with nothing changed") {
     REQUIRE_FALSE(opened);
     CHECK(opened.error().text ==
           "cannot use " + path +
-              ": its schema is version 3, and this musterd knows 2 (run the musterd that wrote it, "
-              "or give this one another --data-dir)");
+              ": its schema is version 3, but this musterd supports up to version 2 (run the "
+              "musterd version that wrote it, or use a different --data-dir)");
     CHECK(contents(path) == before);
     CHECK(directory.count("state.db") == 1);
 }
@@ -224,7 +224,7 @@ TEST_CASE("a damaged file is set aside, said, and a new one begun") {
     CHECK_FALSE(opened.failure);
     REQUIRE(opened.warnings.size() == 1);
     CHECK(opened.warnings[0].find(path + " is damaged (") == 0);
-    CHECK(opened.warnings[0].find("set aside as " + path + ".damaged-") != std::string::npos);
+    CHECK(opened.warnings[0].find("moved to " + path + ".damaged-") != std::string::npos);
     CHECK(directory.count("state.db.damaged-") >= 1);
     // And it works: no loop.
     save(*opened.db, everything());

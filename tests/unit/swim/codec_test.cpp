@@ -32,7 +32,7 @@ TEST_CASE("a message cut at any byte is refused, and the reason says that it end
         for (std::size_t size = 1; size < bytes.size(); ++size) {
             INFO(name << " cut to " << size);
             CHECK(
-                trouble(BytesView(bytes).substr(0, size)).ends_with("found the end of the bytes"));
+                trouble(BytesView(bytes).substr(0, size)).ends_with("found the end of the input"));
         }
     }
 }
@@ -66,7 +66,7 @@ TEST_CASE("the reason names message, field, what was expected and what was found
         {"04810102", "alive key: expected a string, found the integer 1"},
         {"0581a35a7a7ac1", "dead unknown field: expected a value, found the reserved byte 0xC1"},
         {"0005", "ping: expected a map or an array of fields, found the integer 5"},
-        {"00", "ping: expected a map or an array of fields, found the end of the bytes"},
+        {"00", "ping: expected a map or an array of fields, found the end of the input"},
         {"06c0", "expected a message, found type 6"},
         {"0dc0", "expected a message, found type 13"},
         {"f4", "expected a message, found type 244"},
@@ -81,9 +81,9 @@ TEST_CASE("names are never part of a reason: they are a stranger's bytes") {
 
 TEST_CASE("a claim of four thousand million fields costs what its bytes cost") {
     CHECK(trouble(from_hex("00dfffffffff")) ==
-          "ping key: expected a string, found the end of the bytes");
+          "ping key: expected a string, found the end of the input");
     CHECK(trouble(from_hex("04ddffffffff01a161")) ==
-          "alive Addr: expected bytes, found the end of the bytes");
+          "alive Addr: expected bytes, found the end of the input");
 }
 
 TEST_CASE("every message in the form of an array, its fields in declared order") {

@@ -109,7 +109,7 @@ TEST_CASE("a full ring takes no more keys") {
         REQUIRE_THAT(told(ring.install(key_of(static_cast<char>(i)))), Catch::Equals(""));
     }
     CHECK(told(ring.install(key_of('\xFF'))) ==
-          "the keyring is full: it holds 32 keys (remove those that are no longer used)");
+          "the keyring is full: it holds 32 keys (remove unused keys)");
     CHECK(ring.keys().size() == max_keys);
     CHECK_THAT(told(ring.install(key_of('\x01'))), Catch::Equals(""));
     // And is still written and read as it is.
@@ -142,7 +142,7 @@ TEST_CASE("a damaged keyring is refused with the place, and without a key") {
     constexpr const char* no_array = "the keyring: expected a JSON array of base64 strings";
     constexpr const char* no_string = "the keyring: key 1: expected a base64 string between quotes";
     constexpr const char* no_key =
-        "the keyring: key 1: expected a key of 16, 24 or 32 bytes in base64, with its padding";
+        "the keyring: key 1: expected a key of 16, 24 or 32 bytes in padded base64";
     const auto [text, error] = GENERATE_COPY(table<std::string, std::string>({
         {"", no_array},
         {"  ", no_array},
@@ -166,9 +166,9 @@ TEST_CASE("a damaged keyring is refused with the place, and without a key") {
         {"[\"YWFhYWFhYWFhYWFhYWFhYQ==\",]",
          "the keyring: key 2: expected a base64 string between quotes"},
         {"[\"YWFhYWFhYWFhYWFhYWFhYQ==\"",
-         "the keyring: key 2: expected a comma before it, or the array's end"},
+         "the keyring: key 2: expected a comma or the end of the array"},
         {"[\"YWFhYWFhYWFhYWFhYWFhYQ==\" \"YmJiYmJiYmJiYmJiYmJiYg==\"]",
-         "the keyring: key 2: expected a comma before it, or the array's end"},
+         "the keyring: key 2: expected a comma or the end of the array"},
         {"[\"YWFhYWFhYWFhYWFhYWFhYQ==\"] x", "the keyring: expected nothing after the array"},
         {std::string(max_keyring_file_size + 1, ' '),
          "the keyring: expected at most 16384 bytes, found more"},
@@ -187,8 +187,7 @@ TEST_CASE("a file with more keys than fit is refused") {
     const Result<Keyring> ring = read_keyring(text + "]");
     REQUIRE_FALSE(ring);
     CHECK(ring.error().text ==
-          "the keyring: key 33: the keyring is full: it holds 32 keys (remove those that are no "
-          "longer used)");
+          "the keyring: key 33: the keyring is full: it holds 32 keys (remove unused keys)");
 }
 
 TEST_CASE("a key's memory holds nothing of it afterwards") {

@@ -120,7 +120,7 @@ TEST_CASE("a broken stream is refused, and says where") {
     CHECK(trouble("", 10) == "LZW: the stream ends without its end code");
     CHECK(trouble(from_hex("00"), 10) == "LZW: the stream ends without its end code");
     // Clear, then 300, where only 0 to 257 mean anything.
-    CHECK(trouble(from_hex("005902"), 10) == "LZW: code 300 stands where 257 is the highest");
+    CHECK(trouble(from_hex("005902"), 10) == "LZW: code 300 exceeds the highest valid code 257");
 }
 
 TEST_CASE("a stream cut at any byte is refused") {

@@ -272,7 +272,7 @@ TEST_CASE("one member with unusable versions stops a whole merge") {
     s.swim().receive_stream(s.now, {1, true}, endpoint(8), remote, s.out);
     CHECK(s.member(8) == nullptr);
     REQUIRE(s.out.rejected_states.size() == 1);
-    CHECK(s.out.rejected_states[0].error.find("is outside what all understand") !=
+    CHECK(s.out.rejected_states[0].error.find("is outside the range that all members support") !=
           std::string::npos);
     CHECK(s.out.user_states.empty());
     // The peer is answered all the same: it is not told.

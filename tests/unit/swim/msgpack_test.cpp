@@ -68,8 +68,8 @@ TEST_CASE("unsigned integers are read in every width and signedness that fits") 
         {"a137", 255, "expected an integer from 0 to 255, found a string of 1 bytes"},
         {"9107", 255, "expected an integer from 0 to 255, found an array of 1"},
         {"c1", 255, "expected an integer from 0 to 255, found the reserved byte 0xC1"},
-        {"", 255, "expected an integer from 0 to 255, found the end of the bytes"},
-        {"cf00000000000000", 255, "expected an integer from 0 to 255, found the end of the bytes"},
+        {"", 255, "expected an integer from 0 to 255, found the end of the input"},
+        {"cf00000000000000", 255, "expected an integer from 0 to 255, found the end of the input"},
     }));
     CHECK(uint_of(hex, max) == expected);
 }
@@ -120,7 +120,7 @@ TEST_CASE("floats are read in both widths, and from integers") {
         {"fd", "-3.000000"},
         {"c0", "0.000000"},
         {"a0", "expected a number, found a string of 0 bytes"},
-        {"cb3ff80000", "expected a number, found the end of the bytes"},
+        {"cb3ff80000", "expected a number, found the end of the input"},
     }));
     CHECK(outcome<double>(hex, [](MsgpackReader& in, double& value) {
               return in.read_double(value);
@@ -147,17 +147,17 @@ TEST_CASE("strings and bytes are read in every form, and never beyond their end"
         {"91a161", "expected a string, found an array of 1",
          "expected an integer from 0 to 255, found a string of 1 bytes"},
         {"ddffffffff07", "expected a string, found an array of 4294967295",
-         "expected an integer from 0 to 255, found the end of the bytes"},
+         "expected an integer from 0 to 255, found the end of the input"},
         {"05", "expected a string, found the integer 5", "expected bytes, found the integer 5"},
         {"80", "expected a string, found a map of 0", "expected bytes, found a map of 0"},
         {"d40101", "expected a string, found an extension", "expected bytes, found an extension"},
         {"a26162", "6162", "6162"},
-        {"a361", "expected a string, found the end of the bytes",
-         "expected bytes, found the end of the bytes"},
-        {"dbffffffff61", "expected a string, found the end of the bytes",
-         "expected bytes, found the end of the bytes"},
-        {"da00", "expected a string, found the end of the bytes",
-         "expected bytes, found the end of the bytes"},
+        {"a361", "expected a string, found the end of the input",
+         "expected bytes, found the end of the input"},
+        {"dbffffffff61", "expected a string, found the end of the input",
+         "expected bytes, found the end of the input"},
+        {"da00", "expected a string, found the end of the input",
+         "expected bytes, found the end of the input"},
     }));
     CHECK(outcome<BytesView>(hex, [](MsgpackReader& in, BytesView& value) {
               return in.read_string(value);
@@ -249,7 +249,7 @@ TEST_CASE("a value of any kind is passed over as a whole") {
         MsgpackReader cut(BytesView(bytes).substr(0, size), scratch);
         CHECK_FALSE(cut.skip());
         CHECK(cut.truncated());
-        CHECK(cut.reason() == "expected a value, found the end of the bytes");
+        CHECK(cut.reason() == "expected a value, found the end of the input");
     }
 }
 
@@ -317,7 +317,8 @@ TEST_CASE("arrays for bytes are taken up to a number that nobody reaches who mea
         REQUIRE(in.read_bytes(view));
     }
     CHECK_FALSE(in.read_bytes(view));
-    CHECK(in.reason() == "expected bytes, and no more of them as arrays, found an array of 1");
+    CHECK(in.reason() ==
+          "expected bytes (too many fields are encoded as arrays), found an array of 1");
 }
 
 TEST_CASE("values are written in the reference's shortest forms") {

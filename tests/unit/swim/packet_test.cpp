@@ -98,13 +98,13 @@ TEST_CASE("a compound gives its whole parts, in order") {
 
     const Bytes four = compound({user("a"), user("b"), user("c"), user("d")});
     CHECK(outcome(BytesView(four).substr(0, four.size() - 1)) ==
-          Outcome{"a", "b", "c", "compound: compound: 1 of 4 parts are cut off"});
+          Outcome{"a", "b", "c", "compound: compound: 1 of 4 parts are truncated"});
     CHECK(outcome(BytesView(four).substr(0, four.size() - 5)) ==
-          Outcome{"a", "compound: compound: 3 of 4 parts are cut off"});
+          Outcome{"a", "compound: compound: 3 of 4 parts are truncated"});
 }
 
 TEST_CASE("a compound whose head is cut off gives nothing") {
-    const Outcome refused{"compound: compound: the count or the lengths are cut off"};
+    const Outcome refused{"compound: compound: the count or the lengths are truncated"};
     CHECK(outcome("\x07") == refused);
     CHECK(outcome("\x07\x01") == refused);
     CHECK(outcome(BytesView("\x07\x02\x00\x02\x00", 5)) == refused);

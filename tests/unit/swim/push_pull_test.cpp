@@ -103,12 +103,12 @@ TEST_CASE("a join that reaches only ourselves has failed") {
     remote.nodes = {{"n1", endpoint(1).ip(), 7946, "meta", 1, 0, vsn}};
     s.swim().receive_stream(s.now, id, endpoint(1), remote, s.out);
     REQUIRE(s.out.push_pulls.size() == 1);
-    CHECK(s.out.push_pulls[0].error == "only this agent itself answers there");
+    CHECK(s.out.push_pulls[0].error == "that address leads back to this agent");
     // One that does not tell of itself is there all the same (swim/address_change.h).
     const StreamId silent = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     s.swim().receive_stream(s.now, silent, endpoint(2), PushPullMessage{}, s.out);
     REQUIRE(s.out.push_pulls.size() == 2);
-    CHECK(s.out.push_pulls[1].error.find("does not tell of itself yet") != std::string::npos);
+    CHECK(s.out.push_pulls[1].error.find("has not announced itself yet") != std::string::npos);
 }
 
 TEST_CASE("a failed, refused or nonsensical answer ends an exchange with its reason") {
@@ -129,7 +129,7 @@ TEST_CASE("a failed, refused or nonsensical answer ends an exchange with its rea
     }
     SECTION("nonsense") {
         s.swim().receive_stream(s.now, id, endpoint(2), Ping{1, "n1", {}}, s.out);
-        check_ended("the peer answered with a message that is no answer");
+        check_ended("the peer responded with an unexpected message type");
     }
 }
 

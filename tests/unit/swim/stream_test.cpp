@@ -152,11 +152,12 @@ TEST_CASE("counts and lengths over their limits are refused before anything is r
         {"0881aa557365724d73674c656ece01400001",
          "body: user UserMsgLen: expected 0 to 20971520, found 20971521"},
         {"0081a35a7a7adbffffffff",
-         "body: stream: expected a stream of at most 67108864 bytes, found a claim of more"},
+         "body: stream: expected a stream of at most 67108864 bytes, found a larger declared size"},
         {"0681a54e6f64657301dfffffffff",
-         "body: node state: expected a stream of at most 67108864 bytes, found a claim of more"},
+         "body: node state: expected a stream of at most 67108864 bytes, found a larger declared "
+         "size"},
         {"0981a3427566c6ffffffff",
-         "body: stream: expected a stream of at most 67108864 bytes, found a claim of more"},
+         "body: stream: expected a stream of at most 67108864 bytes, found a larger declared size"},
     }));
     CHECK(outcome(from_hex(hex)) == expected);
     CHECK(outcome(from_hex(hex), 1) == expected);
@@ -212,7 +213,7 @@ TEST_CASE("what compression held is refused as if it had come plain, but cannot 
     CHECK(outcome(compressed(stream)) == to_hex(stream));
     for (std::size_t size = 1; size < stream.size(); ++size) {
         CHECK(outcome(compressed(BytesView(stream).substr(0, size))) ==
-              "body: stream: the compressed message is cut off");
+              "body: stream: the compressed message is truncated");
     }
     CHECK(outcome(compressed(compressed(stream))) ==
           "nesting: compress: expected one level of compression, found two");

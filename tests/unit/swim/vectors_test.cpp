@@ -257,7 +257,7 @@ TEST_CASE("packets hold what the vectors say") {
         REQUIRE(reader.errors().size() == (means.contains("truncated") ? 1 : 0));
         if (means.contains("truncated")) {
             CHECK(reader.errors()[0].reason == RejectReason::Compound);
-            CHECK(reader.errors()[0].detail == "compound: 1 of 3 parts are cut off");
+            CHECK(reader.errors()[0].detail == "compound: 1 of 3 parts are truncated");
         }
         if (means.contains("crc32")) {
             CHECK(crc32(opened.content.substr(5)) == means.at("crc32").get<std::uint32_t>());
