@@ -1,7 +1,6 @@
-# Alerts on what a musterd serves at /metrics, for Prometheus: `rule_files` in its configuration.
+# Prometheus alert rules for musterd. Add this file to `rule_files`.
 #
-# One cluster is one value of the label `job`, and every agent of it is scraped. README.md beside
-# this says what each alert means, and how to set up what it reads.
+# The rules assume one `job` per cluster, and that every agent is scraped. See README.md.
 groups:
   - name: muster
     rules:
@@ -12,8 +11,8 @@ groups:
           severity: critical
         annotations:
           summary: "musterd on {{ $labels.instance }} cannot be scraped"
-          description: "Prometheus has not reached this agent's /metrics for a minute."
-          action: "On that host: `systemctl status musterd`, `journalctl -u musterd`. If the others list it as alive, only HTTP is shut: see http_addr and the firewall."
+          description: "Prometheus cannot reach the agent's /metrics."
+          action: "Run `systemctl status musterd` and `journalctl -u musterd` on the host. If peers list it as alive, check http_addr and the firewall."
 
       - alert: MusterMembersFailed
         expr: max by (job) (muster_members{status="failed"}) > 0
@@ -22,11 +21,11 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} members of {{ $labels.job }} have failed"
-          description: "Members did not answer, and did not say that they leave."
-          action: "`muster members --status failed` shows them, `muster explain NAME` says why. Mend the host; if it is gone for good, `muster force-leave NAME`."
+          description: "Members stopped responding without leaving."
+          action: "Run `muster members --status failed` and `muster explain NAME`. If the host is permanently gone, run `muster force-leave NAME`."
 
       - alert: MusterMembersMissing
-        # Who has left meanwhile said so, and is not missing.
+        # Members that left gracefully do not count as missing.
         expr: >-
           muster_members{status="alive"} < 0.5 * max_over_time(muster_members{status="alive"}[1h])
           and ignoring (status)
@@ -38,17 +37,17 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has lost more than half of its members"
-          description: "It reports {{ $value }} members alive, and reported more than twice as many within the last hour."
-          action: "If one or a few agents say so, they are cut off: look at their network. If all do, hosts or a network between them are gone: `muster members`, `muster doctor`."
+          description: "The agent sees {{ $value }} alive members, fewer than half of its peak in the last hour."
+          action: "If few agents report this, check their network. If all do, look for an outage or partition with `muster doctor`."
 
       - alert: MusterMemberFlapping
         expr: max by (job) (increase(muster_members_flapped_total[15m])) >= 2
         labels:
           severity: warning
         annotations:
-          summary: "members of {{ $labels.job }} fail and come back, again and again"
-          description: "{{ $value }} returns within 15 minutes of members that had failed and come back shortly before, as one agent saw them."
-          action: "`muster history --since 15m` shows which. Its host is overloaded, or loses packets; drain it (`muster drain on`) until that is mended."
+          summary: "Members of {{ $labels.job }} are flapping"
+          description: "Members failed and returned repeatedly: {{ $value }} flaps in 15 minutes."
+          action: "Find them with `muster history --since 15m`. Check their load and packet loss, and run `muster drain on` there until it is fixed."
 
       - alert: MusterSuspicionStorm
         expr: >-
@@ -57,9 +56,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "many members are suspected, as {{ $labels.instance }} hears"
-          description: "{{ $value }} suspicions within 5 minutes: more than half as many as there are members."
-          action: "One host accuses the others when it is cut off or short of CPU: `muster history` says who accuses. If many do, the network between them loses packets."
+          summary: "{{ $labels.instance }} sees many suspected members"
+          description: "{{ $value }} suspicions in 5 minutes, more than half the member count."
+          action: "`muster history` shows the reporters. A single reporter is isolated or short of CPU. Many reporters indicate packet loss."
 
       - alert: MusterQuorumLost
         expr: max by (job) (muster_quorum) == 0
@@ -67,9 +66,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "no agent of {{ $labels.job }} reaches enough voters"
-          description: "Nobody can be elected, and whoever led stops at the end of its lease."
-          action: "`muster voters list` shows which are away: bring enough of them back. docs/operations.md says what to do if the majority is lost for good."
+          summary: "{{ $labels.job }} has lost its quorum"
+          description: "No agent reaches a majority of the voters, so no leader can be elected or renew its lease."
+          action: "Restore the voters that `muster voters list` shows as unreachable. If they are permanently lost, see docs/guides/maintain.md."
 
       - alert: MusterWithoutQuorum
         expr: (muster_quorum == 0) and on (job) (max by (job) (muster_quorum) == 1)
@@ -77,9 +76,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not reach enough voters, and others do"
-          description: "This agent is cut off from the majority: it cannot say who leads."
-          action: "Look at its network: `muster members` there, and `muster doctor`."
+          summary: "{{ $labels.instance }} cannot reach a quorum"
+          description: "This agent cannot reach a majority of the voters, but others can."
+          action: "Run `muster members` and `muster doctor` on the host."
 
       - alert: MusterNoLeader
         expr: (max by (job) (muster_leader_known) == 0) unless on (job) (max by (job) (muster_quorum) == 0)
@@ -88,8 +87,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has no leader"
-          description: "Enough voters are reachable, or none are configured, and for a minute nobody has led."
-          action: "`muster leader` says the reason. Are all candidates drained, or of priority 0? Do the clocks of their hosts run?"
+          description: "No agent knows a leader, although the quorum is not lost."
+          action: "`muster leader` gives the reason. Check for candidates that are drained or have priority 0, and for stopped clocks."
 
       - alert: MusterTwoLeaders
         expr: sum by (job) (muster_leader_self) > 1
@@ -97,9 +96,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} hosts of {{ $labels.job }} lead at one time"
-          description: "With a quorum that must not be: two clusters of one job, or the data directory of a voter was copied. Without one it is what a partition does."
-          action: "`muster leader` on each that shows muster_leader_self 1: compare mode, term and voters. Stop what acts for the one of the lower term."
+          summary: "{{ $labels.job }} has {{ $value }} leaders"
+          description: "With voters, two clusters share a job or a voter's data directory was copied. Without voters, the network is partitioned."
+          action: "Run `muster leader` on each leader and compare mode, term and voters. Stop the work of the one with the lower term."
 
       - alert: MusterViewDisagreement
         expr: max by (job) (muster_view_fingerprint) != min by (job) (muster_view_fingerprint)
@@ -107,20 +106,20 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "the agents of {{ $labels.job }} do not agree who is there"
-          description: "For 5 minutes their members, addresses, tags or incarnations have differed: a partition, changes without an end, or clusters of the same job."
-          action: "Compare `muster members` of two agents with different muster_view_fingerprint; `muster doctor` there."
+          summary: "Agents of {{ $labels.job }} have different member lists"
+          description: "Member lists differ because of a partition, constant changes, or two clusters that share a job."
+          action: "Compare `muster members` and `muster doctor` on two agents with different muster_view_fingerprint."
 
-      # Three times beacon_interval: change it with that.
+      # The threshold is three times beacon_interval. Change them together.
       - alert: MusterFarBehind
         expr: muster_convergence_lag_seconds > 90
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has heard no news of the others for {{ $value }} s"
-          description: "Gossip does not reach this agent: what it says of members, events and rings is old."
-          action: "`muster trace` on another agent shows whether and by whom it is reached, `muster doctor` there why not: its network, its firewall (UDP 7946), its CPU."
+          summary: "Gossip to {{ $labels.instance }} is {{ $value }} s overdue"
+          description: "Gossip is not reaching this agent, so its members, events and rings are stale."
+          action: "Run `muster trace` on another agent and `muster doctor` on this one. Check its firewall (UDP 7946) and CPU."
 
       - alert: MusterRingDisagreement
         expr: max by (job, ring) (muster_ring_fingerprint) != min by (job, ring) (muster_ring_fingerprint)
@@ -128,9 +127,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "ring {{ $labels.ring }} is not the same at all agents of {{ $labels.job }}"
-          description: "For 5 minutes agents have answered with different owners for some keys."
-          action: "`muster ring status` shows who differs, and in whom. Are the ring's settings alike everywhere?"
+          summary: "Agents of {{ $labels.job }} disagree on ring {{ $labels.ring }}"
+          description: "Agents return different owners for some keys."
+          action: "`muster ring status` shows the differences. Check that the ring's settings are the same everywhere."
 
       - alert: MusterHookStopped
         expr: muster_hook_stopped == 1
@@ -138,18 +137,18 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "hook {{ $labels.hook }} on {{ $labels.instance }} keeps failing, and is stopped"
-          description: "What it was to be given is kept, and waits."
-          action: "`muster hooks status` says why; mend the command. It is tried again by itself, now and then."
+          summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} is paused"
+          description: "The circuit breaker paused a failing hook. Its events stay queued."
+          action: "Run `muster hooks status` and fix the command. The hook resumes automatically."
 
       - alert: MusterHookDeadLetters
         expr: sum by (job, instance, hook) (increase(muster_hook_events_total{fate=~"dead|lost"}[15m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "hook {{ $labels.hook }} on {{ $labels.instance }} was not given {{ $value }} events"
-          description: "They failed to the last try and were set aside, or its queue was full and they were lost."
-          action: "`muster hooks list --dead` shows them; `muster hooks replay HOOK --all` once the command is mended."
+          summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} did not handle {{ $value }} events"
+          description: "Events used up their retries or were dropped from a full queue."
+          action: "Run `muster hooks list --dead`, fix the command, then run `muster hooks replay HOOK --all`."
 
       - alert: MusterHookLate
         expr: muster_hook_oldest_seconds > 300
@@ -157,9 +156,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "hook {{ $labels.hook }} on {{ $labels.instance }} is {{ $value }} s behind"
-          description: "The oldest event that it is to be given waits for so long."
-          action: "`muster hooks status`: does it run for too long, or fail? Its timeout and its queue are in the configuration."
+          summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} is {{ $value }} s behind"
+          description: "The hook's oldest queued event is over 5 minutes old."
+          action: "Check `muster hooks status` for slow or failing runs."
 
       - alert: MusterNotWritable
         expr: muster_writable == 0
@@ -167,18 +166,18 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "musterd on {{ $labels.instance }} cannot write its {{ $labels.file }}"
-          description: "Membership goes on. What it learns now is in memory only, and hooks wait for the journal."
-          action: "`muster info` says what is wrong: is the disk of the data directory full, read-only or broken?"
+          summary: "musterd on {{ $labels.instance }} cannot write its {{ $labels.file }} file"
+          description: "Gossip continues, but changes are not saved. Hooks wait while the journal is unwritable."
+          action: "`muster info` shows the error. Check for a full, read-only or failed disk."
 
       - alert: MusterHistoryLost
         expr: increase(muster_journal_lost_total[15m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} changes are missing in the history of {{ $labels.instance }}"
-          description: "The journal was written too slowly for what happened."
-          action: "Look at the disk of the data directory: is it slow, or full?"
+          summary: "{{ $value }} changes are missing from the history of {{ $labels.instance }}"
+          description: "Journal writes did not keep up with changes."
+          action: "Check whether the data directory's disk is slow or full."
 
       - alert: MusterLoopLag
         expr: histogram_quantile(0.99, rate(muster_loop_lag_seconds_bucket[5m])) > 0.1
@@ -186,9 +185,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "musterd on {{ $labels.instance }} is late: 1 turn of 100 by {{ $value }} s or more"
-          description: "It is short of CPU. From half a probe timeout on it accuses nobody; others may accuse it."
-          action: "Look at the load of the host and at the service's CPU limits (CPUQuota, CPUWeight)."
+          summary: "musterd on {{ $labels.instance }} has a p99 event loop lag of {{ $value }} s"
+          description: "The agent is short of CPU. Peers may suspect it, and it suspects no peers during a stall."
+          action: "Check the host's load and the service's CPUQuota and CPUWeight."
 
       - alert: MusterPacketsUndeciphered
         expr: rate(muster_rejected_total{reason="decrypt"}[5m]) > 0
@@ -196,9 +195,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is sent packets that none of its keys opens"
-          description: "Somebody has another key, or none: a host that missed a rotation, or a stranger."
-          action: "`muster doctor` names the senders; `muster keys status` shows which key each member encrypts with."
+          summary: "{{ $labels.instance }} receives packets that it cannot decrypt"
+          description: "A sender has a different key or none. It missed a key rotation or is not a member."
+          action: "`muster doctor` names the senders. `muster keys status` shows each member's primary key."
 
       - alert: MusterPacketsRejected
         expr: sum by (job, instance, reason) (rate(muster_rejected_total{reason!="decrypt"}[5m])) > 0.1
@@ -206,18 +205,18 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} refuses packets: {{ $labels.reason }}"
-          description: "{{ $value }} a second for 5 minutes. They changed nothing."
-          action: "Who sends to port 7946 what is not of this cluster? The log of that agent at level debug says more; see docs/protocol/memberlist.md."
+          summary: "{{ $labels.instance }} rejects packets: {{ $labels.reason }}"
+          description: "The agent discards {{ $value }} invalid packets per second."
+          action: "Find what else sends to port 7946. The agent's debug log has details."
 
       - alert: MusterLogLinesDropped
         expr: increase(muster_log_lines_dropped_total[15m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has dropped {{ $value }} log lines"
-          description: "Whoever reads its log was too slow."
-          action: "Look at journald on that host: is its disk full, or is it limited?"
+          summary: "{{ $labels.instance }} dropped {{ $value }} log lines"
+          description: "The log reader is too slow."
+          action: "Check journald for a full disk or rate limits."
 
       - alert: MusterUnhealthy
         expr: muster_health_score >= 3
@@ -225,6 +224,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} hears less than it should: its health score is {{ $value }}"
-          description: "Its probes fail or it is suspected, while others go on: the fault is likely on its side (0 is healthy)."
-          action: "`muster doctor` on that host: its network, its firewall (UDP and TCP 7946), its CPU."
+          summary: "{{ $labels.instance }} has a health score of {{ $value }}"
+          description: "The agent's probes fail or peers suspect it. The fault is probably local."
+          action: "Run `muster doctor` on the host. Check its firewall (UDP and TCP 7946) and CPU."

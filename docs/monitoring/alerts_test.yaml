@@ -1,11 +1,11 @@
-# The logic of alerts.yaml, for `promtool test rules`. Each test says which alerts fire at a moment,
-# all of them and no other; just before it, and in a case that is near it, none does.
+# Tests for alerts.yaml, run with `promtool test rules`. Each test lists exactly which alerts fire at
+# a given time, and checks that none fires just before that time or in a similar, healthy case.
 rule_files:
   - alerts.yaml
 evaluation_interval: 15s
 
 tests:
-  - name: an agent that cannot be scraped for a minute is down
+  - name: MusterAgentDown fires after a minute without a scrape
     interval: 15s
     input_series:
       - series: 'up{job="muster", instance="a"}'
@@ -24,7 +24,7 @@ tests:
           - labels: '{alertname="MusterAgentDown"}'
             value: 1
 
-  - name: failed members are told once for a cluster, and of each cluster apart
+  - name: MusterMembersFailed fires once per cluster
     interval: 15s
     input_series:
       - series: 'muster_members{job="muster", instance="a", status="failed"}'
@@ -43,7 +43,7 @@ tests:
           - labels: 'ALERTS{alertname="MusterMembersFailed", alertstate="firing", job="muster", severity="warning"}'
             value: 1
 
-  - name: more than half of the members missing is another thing than a few
+  - name: MusterMembersMissing needs more than half missing and ignores leaves
     interval: 1m
     input_series:
       - series: 'muster_members{job="muster", instance="a", status="alive"}'
@@ -68,7 +68,7 @@ tests:
         eval_time: 31m
         exp_samples: []
 
-  - name: a member that comes back once does not flap
+  - name: MusterMemberFlapping ignores a single flap
     interval: 1m
     input_series:
       - series: 'muster_members_flapped_total{job="muster", instance="a"}'
@@ -88,7 +88,7 @@ tests:
         eval_time: 60m
         exp_samples: []
 
-  - name: suspicions are a storm when they are many for the size of the cluster
+  - name: MusterSuspicionStorm scales with cluster size
     interval: 15s
     input_series:
       - series: 'muster_member_changes_total{job="muster", instance="a", change="suspect"}'
@@ -109,7 +109,7 @@ tests:
           - labels: '{alertname="MusterSuspicionStorm", job="muster"}'
             value: 1
 
-  - name: a lost quorum is told by itself, without a leader's absence
+  - name: MusterQuorumLost fires without MusterNoLeader
     interval: 15s
     input_series:
       - series: 'muster_quorum{job="muster", instance="a"}'
@@ -128,7 +128,7 @@ tests:
           - labels: '{alertname="MusterQuorumLost"}'
             value: 1
 
-  - name: one agent without a quorum is cut off
+  - name: MusterWithoutQuorum fires for an isolated agent
     interval: 15s
     input_series:
       - series: 'muster_quorum{job="muster", instance="a"}'
@@ -146,7 +146,7 @@ tests:
           - labels: '{alertname="MusterWithoutQuorum", instance="a"}'
             value: 1
 
-  - name: a quorum and no leader for a minute; and no voters and no leader
+  - name: MusterNoLeader ignores a short gap and a cluster with a leader
     interval: 15s
     input_series:
       - series: 'muster_quorum{job="muster", instance="a"}'
@@ -165,7 +165,7 @@ tests:
           - labels: '{alertname="MusterNoLeader", job="muster"}'
             value: 1
 
-  - name: two that lead, while a handover is none
+  - name: MusterTwoLeaders ignores a leadership transfer
     interval: 15s
     input_series:
       - series: 'muster_leader_self{job="muster", instance="a"}'
@@ -186,7 +186,7 @@ tests:
           - labels: '{alertname="MusterTwoLeaders", job="muster"}'
             value: 1
 
-  - name: views and rings that differ for long, and not for a moment
+  - name: view and ring alerts ignore brief disagreement
     interval: 1m
     input_series:
       - series: 'muster_view_fingerprint{job="muster", instance="a"}'
@@ -213,7 +213,7 @@ tests:
           - labels: '{alertname="MusterViewDisagreement"}'
             value: 1
 
-  - name: a hook that is stopped, one that is late, and one that has given up
+  - name: hook alerts fire for paused hooks, late hooks and dead letters
     interval: 1m
     input_series:
       - series: 'muster_hook_stopped{job="muster", instance="a", hook="page"}'
@@ -240,7 +240,7 @@ tests:
           - labels: '{alertname="MusterHookStopped", hook="page"}'
             value: 1
 
-  - name: what cannot be written, and what is missing of it
+  - name: storage alerts fire for an unwritable journal and lost changes
     interval: 1m
     input_series:
       - series: 'muster_writable{job="muster", instance="a", file="journal"}'
@@ -263,7 +263,7 @@ tests:
           - labels: '{alertname="MusterHistoryLost", instance="a"}'
             value: 1
 
-  - name: a loop that is late for 5 minutes
+  - name: MusterLoopLag fires after 5 minutes
     interval: 15s
     input_series:
       - series: 'muster_loop_lag_seconds_bucket{job="muster", instance="late", le="0.1"}'
@@ -288,7 +288,7 @@ tests:
           - labels: '{alertname="MusterLoopLag", instance="late"}'
             value: 1
 
-  - name: packets of another key at once, other rubbish when it does not end
+  - name: decryption failures alert quickly, other rejections only if sustained
     interval: 15s
     input_series:
       - series: 'muster_rejected_total{job="muster", instance="a", reason="decrypt"}'
@@ -311,7 +311,7 @@ tests:
           - labels: '{alertname="MusterPacketsRejected", instance="b", reason="crc"}'
             value: 1
 
-  - name: an agent that hears no beacons, and not one that missed a few
+  - name: MusterFarBehind ignores a few missed beacons
     interval: 15s
     input_series:
       - series: 'muster_convergence_lag_seconds{job="muster", instance="a"}'
@@ -328,7 +328,7 @@ tests:
           - labels: '{alertname="MusterFarBehind", instance="a"}'
             value: 1
 
-  - name: log lines that nobody took
+  - name: MusterLogLinesDropped fires for new drops only
     interval: 1m
     input_series:
       - series: 'muster_log_lines_dropped_total{job="muster", instance="a"}'
@@ -348,7 +348,7 @@ tests:
         eval_time: 30m
         exp_samples: []
 
-  - name: a health score that stays high
+  - name: MusterUnhealthy needs a sustained high score
     interval: 1m
     input_series:
       - series: 'muster_health_score{job="muster", instance="a"}'
