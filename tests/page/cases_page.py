@@ -85,8 +85,8 @@ def a_page_whose_agent_is_gone_says_since_when_and_goes_on_once_it_is_back(run):
     first = serving(cluster, data=True).start()
     browser = run.closing(Browser()).open(first, members=1)
     first.kill()
-    said = wait_until(lambda: [t for t in [browser.text("#connection")] if "No answer" in t], 20, "that nobody answers")[0]
-    check("since" in said and "UTC" in said and "not newer" in said, said)
+    said = wait_until(lambda: [t for t in [browser.text("#connection")] if "No response" in t], 20, "that nobody answers")[0]
+    check("since" in said and "UTC" in said and "out of date" in said, said)
     check_equal(faint(browser)[1], [], "text that is too faint")
     check_equal(len(browser.rows()), 1, "what was known stays")
     before = len(browser.texts("#changes li"))
@@ -177,7 +177,7 @@ def the_ring_is_drawn_by_zones_and_says_who_is_drained(run):
     wait_until(lambda: time.monotonic() - born > 11, 20, "an agent of that age")
     others[0].kill()
     note = wait_until(lambda: browser.text(".moving-note"), 60, lambda: f"what is about to move: {ask(first, 'v1/ring')}")
-    check("About to change in " in note and "of the keys move" in note and f"Leaving: {others[0].name}." in note, note)
+    check("About to change in " in note and "of the keys will move" in note and f"Leaving: {others[0].name}." in note, note)
     wait_until(lambda: browser.js("return document.querySelectorAll('svg.ring .arc').length") == 1, 60, "the arc of who is left")
     wait_until(lambda: (browser.tile("Ring") or "").startswith("✓ settled"), 20, lambda: browser.tile("Ring"))
     browser.check_sound()
@@ -412,7 +412,7 @@ def a_thousand_members_are_shown_sorted_and_found(run):
     check(peer.ask(first, crowd(count, encoded({"role": "crowd"}))) is not None, "the crowd was let in")
     browser = run.closing(Browser()).open(first, members=200)
     everybody = count + 2
-    wait_until(lambda: browser.text("#member-count") == f"The first 200 of {everybody:,} members", 30, lambda: browser.text("#member-count"))
+    wait_until(lambda: browser.text("#member-count") == f"Showing the first 200 of {everybody:,} members", 30, lambda: browser.text("#member-count"))
     check_equal(browser.js("return document.getElementById('member-table').getAttribute('aria-rowcount')"), str(everybody + 1), "rows, as they are told")
     browser.click("#member-more")
     wait_until(lambda: len(browser.rows()) == 400, 20, "more rows")
@@ -424,7 +424,7 @@ def a_thousand_members_are_shown_sorted_and_found(run):
     browser.type_into("#member-text", "127.77.3.231 crowd")
     wait_until(lambda: list(browser.rows()) == ["m00999"], 20, "by an address and a word of a tag")
     browser.type_into("#member-text", "nobody-is-called-so")
-    wait_until(lambda: browser.rows() == {} and browser.text("#member-count") == f"None of {everybody:,} members", 20, "nobody")
+    wait_until(lambda: browser.rows() == {} and browser.text("#member-count") == f"0 of {everybody:,} members", 20, "nobody")
     browser.js("const f = document.getElementById('member-text'); f.value = ''; f.dispatchEvent(new Event('input'))")
     browser.click("th.name .sort")
     wait_until(lambda: list(browser.rows())[:2] == ["m00000", "m00001"], 20, lambda: f"by name: {list(browser.rows())[:3]}")

@@ -21,7 +21,7 @@ export async function ask(path, {patience = 10, aborted = null} = {}) {
     note_time(response);
     const body = await response.json();
     if (!response.ok) {
-        const error = new Error(body.error ?? `the agent answers with status ${response.status}`);
+        const error = new Error(body.error ?? `the agent returned HTTP status ${response.status}`);
         error.refused = response.status < 500;
         throw error;
     }

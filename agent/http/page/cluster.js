@@ -2,7 +2,7 @@
 import {now} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
 import {last_change, members_shown, ring_shown, state, suspicion_of} from "./state.js";
-import {by_whom, duration, moment, plural, shown, status_of, statuses, why} from "./words.js";
+import {by_whom, duration, moment, plural, shown, status_of, statuses, term_of, why} from "./words.js";
 
 // ---- the summary ----
 
@@ -38,17 +38,17 @@ export function draw_summary() {
     put("quorum", "Quorum", quorum_words(), has_quorum() === false ? "bad" : "");
     put("ring", "Ring", ring_words(), !state.past && state.ring?.pending ? "doubt" : "");
     const trouble = counts.failed ? `${counts.failed} failed` : counts.suspect ? `${counts.suspect} suspect` : "";
-    document.title = `${state.past ? "PAST, " : ""}${trouble ? trouble + ", " : ""}muster${state.node ? ` at ${shown(state.node)}` : ""}`;
+    document.title = `${state.past ? "PAST, " : ""}${trouble ? trouble + ", " : ""}muster${state.node ? ` on ${shown(state.node)}` : ""}`;
 }
 
 function leader_words() {
     if (state.past) {
         const change = last_leader();
-        return change ? `${shown(change.leader)}, term ${change.term}` : "not known";
+        return change ? `${shown(change.leader)}, term ${change.term}` : "unknown";
     }
     const {leader} = state;
     if (!leader)
-        return "not known";
+        return "unknown";
     return leader.leader === null ? "✕ none" : shown(leader.leader) + (leader.term !== null ? `, term ${leader.term}` : "");
 }
 
@@ -64,16 +64,18 @@ const has_quorum = () =>
 function quorum_words() {
     const {leader} = state;
     if (state.past || !leader)
-        return "not known";
+        return "unknown";
     if (leader.mode !== "quorum")
         return "not configured";
+    if (leader.voters.length === 0)
+        return "voters not known yet";
     return `${has_quorum() ? "✓" : "✕"} ${leader.reachable} of ${leader.voters.length}, ${leader.needed} needed`;
 }
 
 function ring_words() {
     const ring = ring_shown();
     if (!ring)
-        return "not known";
+        return "unknown";
     if (state.past)
         return ring.fingerprint.slice(0, 8);
     return ring.pending ? `→ changes in ${duration(pending_ms() + 999)}` : `✓ settled, ${ring.fingerprint.slice(0, 8)}`;
@@ -89,7 +91,7 @@ export function draw_suspicions() {
     const place = by_id("suspicions");
     if (suspects.length === 0) {
         if (place.dataset.shown !== "none")
-            place.replaceChildren(el("p", {class: "quiet"}, "Nobody is suspected."));
+            place.replaceChildren(el("p", {class: "quiet"}, "No members are suspected."));
         place.dataset.shown = "none";
         return;
     }
@@ -122,16 +124,16 @@ export function draw_leader() {
     if (key !== drawn) {
         drawn = key;
         lease = null;
-        place.replaceChildren(...(state.past ? past_leader() : leader ? parts_of(leader) : [el("p", {class: "quiet"}, "Not known yet.")]));
+        place.replaceChildren(...(state.past ? past_leader() : leader ? parts_of(leader) : [el("p", {class: "quiet"}, "Waiting for the agent.")]));
     }
     run_lease();
 }
 
 function past_leader() {
     const change = last_leader();
-    return [el("p", {}, change ? `By the history ${shown(change.leader)} led, in term ${change.term}, from ${moment(change.time)} UTC on.`
-                               : "The history that is shown here does not tell who led then."),
-            el("p", {class: "hint"}, "Leases and voters are only shown live.")];
+    return [el("p", {}, change ? `${shown(change.leader)} became leader${term_of(change)} at ${moment(change.time)} UTC.`
+                               : "The loaded history shows no leader at that time."),
+            el("p", {class: "hint"}, "Leases and voters are shown only in the live view.")];
 }
 
 function parts_of(leader) {
@@ -139,22 +141,22 @@ function parts_of(leader) {
     const add = (key, ...value) => rows.push(el("dt", {}, key), el("dd", {}, ...value));
     add("Leader", leader.leader === null ? "✕ none" : el("bdi", {class: "name"}, shown(leader.leader)), leader.self ? " (this agent)" : "");
     if (leader.leader === null)
-        add("Why", shown(leader.reason));
+        add("Reason", shown(leader.reason));
     add("Term", leader.term === null ? "–" : el("span", {id: "leader-term"}, String(leader.term)));
     if (leader.mode === "quorum" && leader.lease_ms > 0) {
-        lease = {bar: el("progress", {id: "lease", max: 1, value: 0, "aria-label": "What is left of the lease"}), text: el("span", {id: "lease-text"})};
+        lease = {bar: el("progress", {id: "lease", max: 1, value: 0, "aria-label": "Time left on the lease"}), text: el("span", {id: "lease-text"})};
         add("Lease", lease.bar, " ", lease.text);
     }
-    add("Mode", leader.mode === "quorum" ? "quorum: fenced by the term" : "view: the best of those that this agent sees; not fenced");
+    add("Mode", leader.mode === "quorum" ? "quorum: elected by a majority of voters, fenced by the term" : "view: chosen from this agent's member list, not fenced");
     if (leader.voters.length) {
         add("Voters", el("ul", {class: "voters"}, leader.voters.map((voter) =>
             el("li", {"data-mood": voter.reachable ? "good" : "bad"}, voter.reachable ? "✓ " : "✕ ", el("bdi", {}, shown(voter.name)),
-               voter.reachable ? "" : " is not reachable"))));
+               voter.reachable ? "" : " is unreachable"))));
         add("Quorum", `${leader.reachable} of ${leader.voters.length} reachable, ${leader.needed} needed`);
     }
     const conflict = (leader.conflict ?? []).map((other) =>
-        el("p", {class: "error"}, `Another cluster of voters is here too: ${shown(other.cluster_id)}`,
-           other.leader ? `, led by ${shown(other.leader)}` : "", `, term ${other.term}. See docs/election.md.`));
+        el("p", {class: "error"}, `Conflict with another election cluster: ${shown(other.cluster_id)}`,
+           other.leader ? `, leader ${shown(other.leader)}` : "", `, term ${other.term}. Run "muster doctor" for advice.`));
     return [el("dl", {class: "facts"}, rows), ...conflict];
 }
 

@@ -3,6 +3,7 @@ import {ask, escaped, now} from "./agent.js";
 import {by_id, el} from "./dom.js";
 import {address, focus_on} from "./members.js";
 import {failures, id_of, members_shown, ring_shown, state} from "./state.js";
+import {user_tags} from "./tags.js";
 import {duration, milliseconds, moment, percent, plural, shown, status_of} from "./words.js";
 
 let open = null;  // the id
@@ -42,7 +43,7 @@ export function draw() {
         return;
     const member = members_shown().find((each) => id_of(each) === open);
     if (!member) {
-        return replace([el("p", {}, state.past ? "It was no member then." : "It is no member any more.")]);
+        return replace([el("p", {}, state.past ? "This member was not in the member list at that time." : "This member is no longer in the member list.")]);
     }
     by_id("details-title").replaceChildren(el("bdi", {}, shown(member.name)));
     replace([facts(member), ...reasons(member), buttons(member)]);
@@ -68,18 +69,18 @@ function facts(member) {
     const held = member.held_out;
     const rows = [
         ["Status", `${status_of(member.status).sign} ${member.status}`],
-        ["Since", member.since ? `${moment(member.since)} UTC (${duration((state.past?.time ?? now()) - Date.parse(member.since))})` : "not known"],
+        ["Since", member.since ? `${moment(member.since)} UTC (${duration((state.past?.time ?? now()) - Date.parse(member.since))})` : "unknown"],
         held ? ["Held out", held.until ? `until ${moment(held.until)} UTC` : "while it is suspected"] : null,
-        member.drained ? ["Drained", "yes: no keys, no leadership"] : null,
+        member.drained ? ["Drained", "yes (it gives up its ring keys and avoids leadership)"] : null,
         ["Address", address(member)],
         trip !== undefined ? ["Round trip", milliseconds(trip)] : null,
         ["Failures, 24 h", `${whole ? "" : "at least "}${counts.get(open) ?? 0}`],
         owner ? ["Ring", `${percent(owner.share)} of the keys${owner.zone ? `, zone ${shown(owner.zone)}` : ""}, weight ${owner.weight}`] : null,
-        ["Incarnation", String(member.incarnation ?? "not known")],
+        ["Incarnation", String(member.incarnation ?? "unknown")],
         ["Protocol", `${member.protocol.version} (${member.protocol.min} to ${member.protocol.max})`],
-        member.name_base64 ? ["Name, in base64", member.name_base64] : null,
+        member.name_base64 ? ["Name (base64)", member.name_base64] : null,
     ];
-    const tags = Object.entries(member.tags ?? {});
+    const tags = user_tags(member.tags);
     return el("dl", {class: "facts"},
               rows.filter(Boolean).flatMap(([key, value]) => [el("dt", {}, key), el("dd", {}, value)]),
               el("dt", {}, "Tags"),
@@ -87,18 +88,18 @@ function facts(member) {
 }
 
 function reasons(member) {
-    const title = el("h3", {}, "Why");
+    const title = el("h3", {}, "Explanation");
     if (state.past)
-        return [title, el("p", {class: "hint"}, "Explanations are of now: go back to live for this one.")];
+        return [title, el("p", {class: "hint"}, "Explanations are shown only in the live view.")];
     if (story?.id !== open)
-        return [title, el("p", {class: "hint"}, "Asking the agent.")];
+        return [title, el("p", {class: "hint"}, "Waiting for the agent.")];
     if (story.error)
         return [title, el("p", {class: "error"}, shown(story.error))];
     return [title, el("ul", {class: "sentences"}, story.sentences.map((each) => el("li", {}, el("bdi", {}, shown(each)))))];
 }
 
 function buttons(member) {
-    const button = el("button", {type: "button"}, "Show its history");
+    const button = el("button", {type: "button"}, "Show history");
     button.addEventListener("click", () => show_history(member.name));
     return el("p", {}, button);
 }

@@ -60,7 +60,7 @@ export function announce(text) {
         const all = told;
         told = [];
         timer = 0;
-        const words = all.length > most ? `${all.length} changes, the last ones: ${all.slice(-most).join("; ")}`
+        const words = all.length > most ? `${all.length} changes, most recently: ${all.slice(-most).join("; ")}`
                                         : all.join("; ");
         by_id("announcer").textContent = words + ".";
     }, 1000);

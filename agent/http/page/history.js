@@ -2,6 +2,7 @@
 // to how the cluster was.
 import {ask, pause, seen} from "./agent.js";
 import {announce, arrange, by_id, coalesced, el, set_text, svg} from "./dom.js";
+import {describe_ring_changes} from "./ringdiff.js";
 import {change_of, state} from "./state.js";
 import {events, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
@@ -96,6 +97,14 @@ async function catch_up() {
     stale = false;
     forget();
     told(null);
+    describe_ring_changes(redraw);
+}
+
+function redraw(change) {
+    const text = items.get(change.seq)?.querySelector(".what bdi");
+    if (text)
+        set_text(text, sentence(change));
+    draw();
 }
 
 const forget = () => {
@@ -133,6 +142,8 @@ function take(change) {
     forget();
     told(change);
     draw();
+    if (change.event === "ring-changed" || change.event === "member-leave")
+        describe_ring_changes(redraw);
 }
 
 async function show_more() {
@@ -169,13 +180,13 @@ async function look_at(question, time) {
         const reply = await ask(`v1/members?at=${encodeURIComponent(question)}`);
         const seq = reply.index;
         if (seq < state.oldest)
-            throw new Error(`The history begins at ${moment((await ask(`v1/history?from=${state.oldest}&limit=1`)).changes[0]?.time)} UTC.`);
+            throw new Error(`The history starts at ${moment((await ask(`v1/history?from=${state.oldest}&limit=1`)).changes[0]?.time)} UTC.`);
         const change = change_of(seq) ?? (await ask(`v1/history?from=${seq}&limit=1`)).changes.find((each) => each.seq === seq);
         if (mine !== asked)
             return;
         wanted = null;
         state.past = {seq, time: time ?? Date.parse(change?.time ?? ""), members: reply.members, change};
-        announce(`You look at the past: ${past_words()}`);
+        announce(`Viewing the past: ${past_words()}`);
     } catch (error) {
         if (mine !== asked)
             return;
@@ -203,7 +214,7 @@ function back() {
 function go_to_moment(text) {
     const time = Date.parse(text + "Z");
     if (Number.isNaN(time))
-        return set_text(by_id("moment-error"), "Give a day and a time.");
+        return set_text(by_id("moment-error"), "Enter a date and a time.");
     return look_at(new Date(time).toISOString(), time);
 }
 
@@ -227,7 +238,7 @@ function past_words() {
 function tell_slider(seq) {
     const live = seq >= state.newest && !state.past;
     const change = change_of(seq);
-    const words = live ? `live: change ${state.newest} is the last one` : `after change ${seq}${change ? `, ${moment(change.time)} UTC: ${sentence(change)}` : ""}`;
+    const words = live ? `live (latest change: ${state.newest})` : `after change ${seq}${change ? `, ${moment(change.time)} UTC: ${sentence(change)}` : ""}`;
     set_text(by_id("slider-text"), words);
     by_id("slider").setAttribute("aria-valuetext", words);
 }
@@ -311,8 +322,8 @@ function draw_list() {
     arrange(by_id("changes"), part.map(item_of));
     const rest = (state.changes[0]?.seq ?? 0) > state.oldest;
     by_id("history-more").hidden = some.length <= limit && !rest;
-    set_text(by_id("history-count"), problem ? `The history cannot be read: ${shown(problem)}`
-        : `${plural(some.length, "change")}${rest ? " in the part that was read" : ""}${some.length > part.length ? `, the newest ${part.length} of them here` : ""}`);
+    set_text(by_id("history-count"), problem ? `Cannot read the history: ${shown(problem)}`
+        : `${plural(some.length, "change")}${rest ? " in the history loaded so far" : ""}${some.length > part.length ? `, showing the newest ${part.length}` : ""}`);
 }
 
 function item_of(change) {

@@ -14,7 +14,7 @@ import * as trace from "./trace.js";
 import {moment, sentence, shown} from "./words.js";
 
 const draw = coalesced(() => {
-    set_text(by_id("node"), shown(state.node) || "its agent");
+    set_text(by_id("node"), shown(state.node) || "the agent");
     cluster.draw_summary();
     members.draw();
     cluster.draw_suspicions();
@@ -43,7 +43,7 @@ function unheard(error) {
     const place = by_id("connection");
     if (!lost || place.dataset.state === "wait") {
         const since = answered_at ? ` since ${moment(new Date(answered_at).toISOString()).slice(11)} UTC` : "";
-        set_text(place, `✕ No answer from the agent${since}${error.refused ? `: ${shown(error.message)}` : ""}. What is shown is not newer. Trying again.`);
+        set_text(place, `✕ No response from the agent${since}${error.refused ? `: ${shown(error.message)}` : ""}. The page may be out of date. Retrying.`);
         place.dataset.state = "lost";
     }
     lost = true;

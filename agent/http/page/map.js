@@ -36,9 +36,9 @@ export function draw() {
     const scale = scale_of(placed);
     places = placed.length > 1 ? gather(placed, scale) : [];
     const missing = state.members.length - placed.length;
-    by_id("map-words").textContent = state.past ? "The map is only shown live."
-        : !places.length ? "Not known yet: probes tell where members are."
-        : `How far members are apart is about their round trip.${missing ? ` ${plural(missing, "member")} ${missing === 1 ? "is" : "are"} not placed yet.` : ""}`;
+    by_id("map-words").textContent = state.past ? "The map is shown only in the live view."
+        : !places.length ? "No map yet: it needs the network coordinates of at least two members."
+        : `The distance between two members approximates their round-trip time.${missing ? ` ${plural(missing, "member")} ${missing === 1 ? "has" : "have"} no coordinates yet.` : ""}`;
     map.replaceChildren(...(places.length ? [picture(scale)] : []));
     reach(places.some((place) => place.key === reached) ? reached : places[0]?.key);
     if (had_focus)

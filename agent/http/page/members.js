@@ -2,6 +2,7 @@
 // they differ, so that the focus, and what a person has selected, stays.
 import {arrange, by_id, el, set_text} from "./dom.js";
 import {failures, id_of, members_shown, state, suspicion_of} from "./state.js";
+import {user_tags} from "./tags.js";
 import {duration, milliseconds, moment, plural, shown, status_of} from "./words.js";
 import {now} from "./agent.js";
 
@@ -11,7 +12,7 @@ const columns = [
     {key: "status", title: "Status", compare: (a, b) => a.rank - b.rank || by_name(a, b)},
     {key: "trip", title: "Round trip", number: true, compare: (a, b) => (a.trip ?? Infinity) - (b.trip ?? Infinity) || by_name(a, b)},
     {key: "failures", title: "Failures, 24 h", number: true, compare: (a, b) => b.failures - a.failures || by_name(a, b)},
-    {key: "since", title: "For", number: true, compare: (a, b) => b.since - a.since || by_name(a, b)},
+    {key: "since", title: "In status", number: true, compare: (a, b) => b.since - a.since || by_name(a, b)},
     {key: "addr", title: "Address", compare: (a, b) => a.addr.localeCompare(b.addr, "en", {numeric: true}) || by_name(a, b)},
     {key: "tags", title: "Tags"},
 ];
@@ -93,8 +94,7 @@ function entries() {
     const {counts} = failures();
     return members_shown().map((member) => {
         const id = id_of(member);
-        // Agents tell each other what they are by the tag `muster`: no concern of an operator's.
-        const tags = Object.entries(member.tags ?? {}).filter(([key]) => key !== "muster");
+        const tags = user_tags(member.tags);
         return {
             id,
             member,
@@ -140,9 +140,9 @@ export function draw() {
     by_id("member-table").setAttribute("aria-rowcount", some.length + 1);
     set_text(by_id("member-count"),
              !state.known ? "Waiting for the agent."
-             : some.length === all.length ? (part.length < some.length ? `The first ${part.length} of ${plural(all.length, "member")}` : plural(all.length, "member"))
-             : some.length === 0 ? `None of ${plural(all.length, "member")}`
-             : `${some.length.toLocaleString("en")} of ${plural(all.length, "member")}` + (part.length < some.length ? `, the first ${part.length} of them here` : ""));
+             : some.length === all.length ? (part.length < some.length ? `Showing the first ${part.length} of ${plural(all.length, "member")}` : plural(all.length, "member"))
+             : some.length === 0 ? `0 of ${plural(all.length, "member")}`
+             : `${some.length.toLocaleString("en")} of ${plural(all.length, "member")}` + (part.length < some.length ? `, showing the first ${part.length}` : ""));
     const more = by_id("member-more");
     more.hidden = part.length === some.length;
     set_text(more, `Show ${Math.min(step, some.length - part.length)} more of ${(some.length - part.length).toLocaleString("en")}`);

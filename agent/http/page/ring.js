@@ -18,11 +18,11 @@ const look = (zones, zone) => zones.indexOf(zone) % patterns;
 function marks(ring, member, standing) {
     const now = standing.get(id_of(member));
     return [
-        !now ? "no member any more" : now.status === "alive" ? "" : now.status,
+        !now ? "not in the member list" : now.status === "alive" ? "" : now.status,
         member.held_out || now?.held_out ? "held out" : "",
         now?.drained ? "drained" : member.weight === 0 ? "weight 0" : "",
-        member.bad_weight ? "its weight tag is no weight" : "",
-        ring.leaving.includes(member.name) ? "leaves the ring" : "",
+        member.bad_weight ? "invalid weight tag" : "",
+        ring.leaving.includes(member.name) ? "leaving the ring" : "",
     ].filter(Boolean);
 }
 
@@ -40,7 +40,7 @@ export function draw() {
     by_id("ring-ask").hidden = !ring || !!state.past;
     draw_agreement();
     if (!ring) {
-        const why = state.past?.ring_error ?? "Not known yet.";
+        const why = state.past?.ring_error ?? "Waiting for the agent.";
         if (drawn !== why)
             place.replaceChildren(el("p", {class: "quiet"}, shown(why)));
         drawn = why;
@@ -94,7 +94,7 @@ export function start() {
 function draw_agreement() {
     const place = by_id("ring-agreement");
     const about = !state.past && agreement?.fingerprint === state.ring?.fingerprint ? agreement : null;
-    const lines = asking ? ["Asking all agents."] : !about ? [] : about.error ? [`✕ ${shown(about.error)}`] : in_words(about.status);
+    const lines = asking ? ["Querying all agents."] : !about ? [] : about.error ? [`✕ ${shown(about.error)}`] : in_words(about.status);
     if (place.textContent !== lines.join(""))
         place.replaceChildren(...lines.map((line) => el("p", {}, el("bdi", {}, line))));
 }
@@ -103,9 +103,9 @@ function in_words({agree, differ, silent}) {
     const all = differ.length + silent.length === 0;
     return [
         `${all ? "✓ All" : "✕ Not all"} agents use this ring: ${all ? plural(agree.length, "agent") : `${agree.length} of ${agree.length + differ.length + silent.length}`}.`,
-        ...differ.slice(0, 12).map((other) => `${shown(other.name)} ${other.fingerprint ? `uses ${other.fingerprint.slice(0, 8)}${other.pending ? ", and is about to change" : ""}` : "has no such ring"}.`),
-        differ.length > 12 ? `And ${differ.length - 12} more use another one.` : "",
-        silent.length ? `No answer: ${names(silent)}.` : "",
+        ...differ.slice(0, 12).map((other) => `${shown(other.name)} ${other.fingerprint ? `uses ${other.fingerprint.slice(0, 8)}${other.pending ? " and has a change pending" : ""}` : "has no such ring"}.`),
+        differ.length > 12 ? `${differ.length - 12} more not shown.` : "",
+        silent.length ? `No response from ${names(silent)}.` : "",
     ].filter(Boolean);
 }
 
@@ -116,7 +116,7 @@ function picture(ring, members) {
     const owners = members.filter((each) => each.share > 0)
         .sort((a, b) => zones.indexOf(a.zone) - zones.indexOf(b.zone) || (a.name < b.name ? -1 : 1));
     if (owners.length === 0)
-        return [el("p", {class: "quiet"}, "Nobody owns a key: no member of this ring has a weight.")];
+        return [el("p", {class: "quiet"}, "Keys have no owner: this ring has no member with a weight above 0.")];
     const total = owners.reduce((sum, each) => sum + each.share, 0);
     const arcs = [], labels = [];
     let from = 0;
@@ -131,14 +131,14 @@ function picture(ring, members) {
         from = to;
     }
     const first = owners.reduce((a, b) => (b.share > a.share ? b : a));
-    const summary = `Ring ${shown(ring.ring)}: ${plural(owners.length, "member")} own all keys` +
+    const summary = `Ring ${shown(ring.ring)}: ${plural(owners.length, "member owns", "members own")} all keys` +
         (zones.length > 1 ? `, in ${zones.length} zones` : "") +
-        `; the largest share is ${percent(first.share)}, of ${shown(first.name)}. The table says it of each.`;
+        `. ${shown(first.name)} has the largest share, ${percent(first.share)}. The table lists every share.`;
     return [svg("svg", {viewBox: "-190 -128 380 256", class: "ring", role: "img", "aria-label": summary},
                 svg("defs", {}, zones.slice(0, patterns).map((_, i) => pattern(i))), arcs, labels,
                 svg("text", {class: "ring-name", y: -8}, short(shown(ring.ring), 16)),
                 svg("text", {class: "ring-print", y: 10}, ring.fingerprint.slice(0, 8)),
-                svg("text", {class: "ring-print", y: 27}, state.past ? "as it was" : ring.pending ? "about to change" : "settled"))];
+                svg("text", {class: "ring-print", y: 27}, state.past ? "past state" : ring.pending ? "about to change" : "settled"))];
 }
 
 const at = (turn, radius) => {
@@ -195,7 +195,7 @@ function about_to_move(ring) {
     if (!ring.pending)
         return [];
     return [el("p", {class: "moving-note"}, el("strong", {}, "About to change "), el("span", {id: "ring-pending"}),
-               ring.moving !== null ? `: ${percent(ring.moving)} of the keys move` : "",
+               ring.moving !== null ? `: ${percent(ring.moving)} of the keys will move` : "",
                ring.leaving.length ? `. Leaving: ${names(ring.leaving)}` : "",
                ring.joining.length ? `. Joining: ${names(ring.joining)}` : "", ".")];
 }
@@ -213,8 +213,8 @@ function apart(ring, members) {
 
 function table(members) {
     const rows = members.toSorted((a, b) => b.share - a.share || (a.name < b.name ? -1 : 1));
-    const head = ["Member", "Zone", "Weight", "Share", "Remarks"];
-    return el("table", {}, el("caption", {class: "unseen"}, "Members of the ring, by their share of the keys"),
+    const head = ["Member", "Zone", "Weight", "Share", "Notes"];
+    return el("table", {}, el("caption", {class: "unseen"}, "Ring members, sorted by share of keys"),
               el("thead", {}, el("tr", {}, head.map((title, i) => el("th", {scope: "col", class: i === 2 || i === 3 ? "number" : null}, title)))),
               el("tbody", {}, rows.map((each) => el("tr", {},
                   el("th", {scope: "row", class: "name"}, el("bdi", {}, shown(each.name))), el("td", {}, el("bdi", {}, shown(each.zone) || "–")),

@@ -8,10 +8,10 @@ const most = 200;  // members that are shown
 function line(member, above) {
     const name = el("bdi", {class: "name"}, shown(member.member));
     if (member.depth === 0)
-        return [name, el("span", {class: "hint"}, " sent it")];
+        return [name, el("span", {class: "hint"}, " (sender)")];
     if (member.after_ms === null)
-        return [name, " ✕ no answer"];
-    const from = member.by_serf ? ", by way of serf agent " : ", from ";
+        return [name, " ✕ no response"];
+    const from = member.by_serf ? ", via Serf agent " : ", from ";
     return [name, ` ${milliseconds(member.after_ms)}`,
             member.from === above ? null : el("span", {class: "hint"}, from, el("bdi", {}, shown(member.from)))];
 }
@@ -32,9 +32,9 @@ function tree(members) {
 
 function draw(trace) {
     const silent = trace.members.filter((each) => each.after_ms === null).length;
-    const words = [`${moment(trace.time)} UTC: `, plural(trace.members.length - silent, "agent"), " had it",
-                   silent ? `, no answer from ${silent}` : "",
-                   trace.members.length > most ? `; the first ${most} are shown` : ""];
+    const words = [`${moment(trace.time)} UTC: `, plural(trace.members.length - silent, "agent"), " received the message",
+                   silent ? `, ${silent} did not respond` : "",
+                   trace.members.length > most ? `; showing the first ${most}` : ""];
     by_id("trace-tree").replaceChildren(el("p", {class: "hint"}, words.join("")), tree(trace.members));
     by_id("trace").hidden = false;
 }

@@ -1,4 +1,5 @@
 // What is said, in words. Pure.
+import {became_voter, tag_changes} from "./tags.js";
 
 // A peer's text as it is shown: what would be invisible, or would turn the text around it, is
 // written out.
@@ -47,17 +48,17 @@ export const status_of = (name) => statuses[name] ?? {rank: 5, sign: "·"};
 
 // The words of the agent's own log. Nobody named is the agent that tells it.
 export const by_whom = (cause) => (cause.by ? shown(cause.by) : "this agent");
-const silent = (cause) => `no answer to probes from ${by_whom(cause)}`;
+const silent = (cause) => `no response to probes from ${by_whom(cause)}`;
 const causes = {
     "probe-failed": silent,
     "timed-out": silent,
-    accused: (cause) => `accused by ${by_whom(cause)}`,
-    "declared-dead": (cause) => `declared dead by ${by_whom(cause)}`,
-    "push-pull": (cause) => (cause.by ? `learned from ${shown(cause.by)}` : "learned in an exchange of everything known"),
-    relapsing: () => "it is accused again and again, and much of what it sends or is sent is lost",
-    refuted: () => "it says itself that it is alive",
-    restart: () => "found after a restart of this agent",
-    resync: () => "found after a gap in the history",
+    accused: (cause) => `reported by ${by_whom(cause)}`,
+    "declared-dead": (cause) => `declared failed by ${by_whom(cause)}`,
+    "push-pull": (cause) => (cause.by ? `learned by push/pull with ${shown(cause.by)}` : "learned by push/pull"),
+    relapsing: () => "it keeps refuting suspicions, which indicates heavy packet loss",
+    refuted: () => "it announced that it is alive",
+    restart: () => "noticed after this agent restarted",
+    resync: () => "noticed after a gap in the history",
 };
 
 // Why, as far as the change says.
@@ -65,38 +66,36 @@ export function why(change) {
     const cause = change.cause ?? {};
     const words = causes[cause.kind]?.(cause) ?? "";
     const others = (cause.others ?? []).map(shown);
-    return [words, others.length ? `confirmed by ${others.join(", ")}` : ""].filter(Boolean).join("; ");
+    const voter = became_voter(change) ? "it runs with --voter, and either votes or is a spare" : "";
+    return [words, others.length ? `confirmed by ${others.join(", ")}` : "", voter].filter(Boolean).join("; ");
 }
 
-function new_tags(change) {
-    const before = change.tags_before;
-    if (!before)
-        return "";
-    const now = change.tags ?? {};
-    const keys = [...new Set([...Object.keys(before), ...Object.keys(now)])].filter((k) => before[k] !== now[k]);
-    return keys.filter((k) => k !== "muster").map((k) => (Object.hasOwn(now, k) ? `${k}=${now[k]}` : `no ${k}`)).map(shown).join(", ");
-}
+// "web-1 rejoined (previous status: left) and became a voter"
+const with_tags = (change, name, ...phrases) => `${name} ${[...phrases, ...tag_changes(change)].map(shown).join(" and ")}`;
+
+// An election without voters has no terms.
+export const term_of = (change) => (change.term ? ` (term ${change.term})` : "");
 
 const sentences = {
     start: (c, name) => `${name} started${c.version ? `, version ${shown(c.version)}` : ""}`,
-    "member-join": (c, name) => (c.from === "none" ? `${name} joined` : `${name} is back`),
+    "member-join": (c, name) => (c.from === "none" ? `${name} joined` : with_tags(c, name, `rejoined (previous status: ${c.from})`)),
     "member-leave": (_, name) => `${name} left`,
     "member-failed": (_, name) => `${name} failed`,
-    "member-update": (c, name) => (new_tags(c) ? `${name} has other tags: ${new_tags(c)}` : `${name} told more of itself`),
-    "member-reap": (_, name) => `${name} was forgotten`,
+    "member-update": (c, name) => (tag_changes(c).length ? with_tags(c, name) : `${name} was updated (address ${shown(c.addr)}, port ${c.port})`),
+    "member-reap": (_, name) => `${name} was removed from the member list`,
     "member-suspect": (_, name) => `${name} is suspected`,
-    "member-cleared": (_, name) => `${name} is no longer suspected`,
-    conflict: (c, name) => `another host, ${shown(c.other)}, claims the name ${name}`,
+    "member-cleared": (c, name) => with_tags(c, name, "is no longer suspected"),
+    conflict: (c, name) => `name conflict: the host at ${shown(c.other)} also claims the name ${name}`,
     user: (c) => `user event ${shown(c.name)}`,
-    "leader-acquired": (c) => `this agent leads, in term ${c.term}`,
-    "leader-lost": (c) => `this agent leads no longer (term ${c.term})`,
-    "new-leader": (c) => `${shown(c.leader)} leads, in term ${c.term}`,
-    "quorum-lost": () => "the quorum is lost",
-    "quorum-regained": () => "there is a quorum again",
-    "ring-changed": (c) => `ring ${shown(c.ring)} uses other members`,
-    gap: (c) => (c.hook ? `hook ${shown(c.hook)} was not given ${plural(c.lost, "event")}` : `${plural(c.lost, "change")} could not be kept`),
-    "members-missing": (c) => `only ${c.alive} of ${c.known} known members are there`,
-    "members-back": (c) => `${c.alive} of ${c.known} known members are there again`,
+    "leader-acquired": (c) => `this agent became leader${term_of(c)}`,
+    "leader-lost": (c) => `this agent is no longer leader${term_of(c)}`,
+    "new-leader": (c) => `${shown(c.leader)} became leader${term_of(c)}`,
+    "quorum-lost": () => "this agent lost the quorum",
+    "quorum-regained": () => "this agent regained the quorum",
+    "ring-changed": (c) => `ring "${shown(c.ring)}" changed${c.difference ? `: ${shown(c.difference)}` : ""}`,
+    gap: (c) => (c.hook ? `hook "${shown(c.hook)}" lost ${plural(c.lost, "event")} because its queue was full` : `${plural(c.lost, "change")} could not be written to the history`),
+    "members-missing": (c) => `only ${c.alive} of ${c.known} known members are reachable`,
+    "members-back": (c) => `${c.alive} of ${c.known} known members are reachable again`,
 };
 export const events = Object.keys(sentences);
 
