@@ -29,50 +29,53 @@ struct ScalarMetric {
 };
 constexpr std::array scalar_metrics{
     ScalarMetric{"muster_health_score", Type::Gauge,
-                 "How badly this agent hears the others (Lifeguard's awareness); 0 is healthy.",
+                 "Local health score (Lifeguard awareness). 0 is healthy, and higher is worse.",
                  "serf", "health_score"},
     ScalarMetric{"muster_members_returned_total", Type::Counter,
-                 "Members that were failed here and came back.", "changes", "returned"},
-    ScalarMetric{
-        "muster_members_flapped_total", Type::Counter,
-        "Members that came back, and had failed and come back within the 15 minutes before, too.",
-        "changes", "flapped"},
+                 "Times that a failed member rejoined.", "changes", "returned"},
+    ScalarMetric{"muster_members_flapped_total", Type::Counter,
+                 "Times that a failed member rejoined within 15 minutes of its previous rejoin.",
+                 "changes", "flapped"},
     ScalarMetric{"muster_failures_refuted_total", Type::Counter,
-                 "Of those that came back, who had never ended: without a new life, and to stay.",
+                 "Times that a failed member came back without a restart and stayed alive.",
                  "changes", "failures_refuted"},
     ScalarMetric{"muster_view_index", Type::Gauge,
-                 "The index of the view, raised by each change of it.", "index", ""},
+                 "Index of the member list, which increases with every change.", "index", ""},
     ScalarMetric{"muster_refutations_total", Type::Counter,
-                 "Suspicions of this agent that it has refuted.", "probing", "refutations"},
+                 "Times that this agent refuted a suspicion about itself.", "probing",
+                 "refutations"},
     ScalarMetric{"muster_stalls_total", Type::Counter,
-                 "Pauses of this agent that it has noticed, after which it accused nobody.",
+                 "Stalls that this agent detected in itself. Probes that overlap a stall cause no "
+                 "suspicion.",
                  "probing", "stalls"},
     ScalarMetric{"muster_coordinate_resets_total", Type::Counter,
-                 "Times that this agent's network coordinate began anew.", "serf",
-                 "coordinate_resets"},
+                 "Resets of this agent's network coordinate.", "serf", "coordinate_resets"},
     ScalarMetric{"muster_events_missed_total", Type::Counter,
-                 "User events that came too late to be told here.", "events", "missed"},
+                 "User events that arrived too late to be delivered.", "events", "missed"},
     ScalarMetric{"muster_log_lines_dropped_total", Type::Counter,
-                 "Log lines that nobody read in time.", "agent", "log_lines_dropped"},
-    ScalarMetric{"muster_journal_changes_total", Type::Counter, "Changes handed to the history.",
+                 "Log lines dropped because the log's reader was too slow.", "agent",
+                 "log_lines_dropped"},
+    ScalarMetric{"muster_journal_changes_total", Type::Counter, "Changes submitted to the history.",
                  "journal", "recorded"},
     ScalarMetric{"muster_journal_lost_total", Type::Counter,
-                 "Changes left out of the history because it was written too slowly.", "journal",
+                 "Changes dropped from the history because writes could not keep up.", "journal",
                  "lost"},
-    ScalarMetric{"muster_journal_failures_total", Type::Counter,
-                 "Writes of the history that failed.", "journal", "failures"},
+    ScalarMetric{"muster_journal_failures_total", Type::Counter, "Failed writes to the history.",
+                 "journal", "failures"},
     ScalarMetric{"muster_journal_size_bytes", Type::Gauge,
-                 "The file of the history, without its log.", "journal", "bytes"},
+                 "Size of the history database, excluding its write-ahead log.", "journal",
+                 "bytes"},
     ScalarMetric{"muster_state_writes_total", Type::Counter,
-                 "Writes of the state kept over restarts.", "store", "writes"},
-    ScalarMetric{"muster_state_failures_total", Type::Counter, "Such writes that failed.", "store",
-                 "failures"},
-    ScalarMetric{"muster_api_connections", Type::Gauge,
-                 "Clients of the local API that are connected.", "api", "connections"},
-    ScalarMetric{"muster_api_requests_total", Type::Counter, "Requests of the local API.", "api",
+                 "Writes of the state that is saved across restarts.", "store", "writes"},
+    ScalarMetric{"muster_state_failures_total", Type::Counter,
+                 "Failed writes of the state that is saved across restarts.", "store", "failures"},
+    ScalarMetric{"muster_api_connections", Type::Gauge, "Open connections to the local API.", "api",
+                 "connections"},
+    ScalarMetric{"muster_api_requests_total", Type::Counter, "Requests to the local API.", "api",
                  "requests"},
     ScalarMetric{"muster_api_records_dropped_total", Type::Counter,
-                 "Records of streams whose client did not read them.", "api", "records_dropped"},
+                 "Stream records dropped because the client read too slowly.", "api",
+                 "records_dropped"},
 };
 
 // A metric family whose samples are several statistics, distinguished by one label.
@@ -91,7 +94,7 @@ struct LabelledMetric {
 constexpr std::array labelled_metrics{
     LabelledMetric{"muster_member_changes_total",
                    Type::Counter,
-                   "Changes of members that this agent has reported.",
+                   "Member events reported by this agent, by type.",
                    "change",
                    {{{"join", "changes", "member_join"},
                      {"leave", "changes", "member_leave"},
@@ -102,30 +105,31 @@ constexpr std::array labelled_metrics{
                      {"cleared", "changes", "member_cleared"}}}},
     LabelledMetric{"muster_lamport_time",
                    Type::Gauge,
-                   "Serf's clocks as this agent has them: who has heard all shows the highest.",
+                   "Serf's Lamport clocks on this agent. An agent that has missed messages may "
+                   "show lower values.",
                    "clock",
                    {{{"member", "serf", "member_time"},
                      {"event", "serf", "event_time"},
                      {"query", "serf", "query_time"}}}},
     LabelledMetric{"muster_packets_total",
                    Type::Counter,
-                   "Datagrams.",
+                   "UDP packets received and sent.",
                    "direction",
                    {{{"in", "packets", "received"}, {"out", "packets", "sent"}}}},
     LabelledMetric{"muster_packet_bytes_total",
                    Type::Counter,
-                   "Bytes of datagrams.",
+                   "Bytes received and sent in UDP packets.",
                    "direction",
                    {{{"in", "packets", "received_bytes"}, {"out", "packets", "sent_bytes"}}}},
     LabelledMetric{
         "muster_packets_unsent_total",
         Type::Counter,
-        "Datagrams that could not be sent.",
+        "UDP packets that could not be sent, by reason.",
         "reason",
         {{{"buffer_full", "packets", "send_buffer_full"}, {"error", "packets", "send_failed"}}}},
     LabelledMetric{"muster_streams_total",
                    Type::Counter,
-                   "Exchanges over TCP, by how they went.",
+                   "TCP streams between agents, by outcome.",
                    "outcome",
                    {{{"accepted", "streams", "accepted"},
                      {"opened", "streams", "opened"},
@@ -134,7 +138,7 @@ constexpr std::array labelled_metrics{
                      {"evicted", "streams", "evicted"}}}},
     LabelledMetric{"muster_queue_messages",
                    Type::Gauge,
-                   "Messages that wait to be gossiped.",
+                   "Messages waiting to be gossiped, by queue.",
                    "queue",
                    {{{"members", "packets", "queued"},
                      {"intents", "serf", "intent_queue"},
@@ -165,8 +169,9 @@ double number(const MetricsInput& input, std::string_view section, std::string_v
 // Counts successful probes by the path of the ack, and the other probes by outcome.
 void probes(const MetricsInput& input, MetricsText& out) {
     out.family("muster_probes_total", Type::Counter,
-               "Probes of members that have ended: answered directly, after others were asked to "
-               "try too, or by TCP; failed; or forgiven, as this agent itself had stalled.");
+               "Completed probes, by outcome and by the path of the ack. The path relayed means "
+               "that indirect probes had been requested. The outcome forgiven means that this "
+               "agent had stalled.");
     for (const std::string_view path : {"direct", "relayed", "tcp"})
         out.sample(number(input, "probing", "probes_" + std::string(path)),
                    {{"outcome", "answered"}, {"path", path}});
@@ -182,8 +187,9 @@ void messages(const MetricsInput& input, MetricsText& out) {
         std::string_view suffix;
     };
     static constexpr std::array families{
-        Family{"muster_messages_total", "Messages in datagrams, by kind.", ""},
-        Family{"muster_message_bytes_total", "Bytes of those messages.", "_bytes"}};
+        Family{"muster_messages_total", "Messages in UDP packets, by kind.", ""},
+        Family{"muster_message_bytes_total", "Bytes of messages in UDP packets, by kind.",
+               "_bytes"}};
     for (const Family& family : families) {
         out.family(family.metric, Type::Counter, family.help);
         for (const auto& [direction, prefix] :
@@ -200,7 +206,8 @@ void messages(const MetricsInput& input, MetricsText& out) {
 }
 
 void stream_bytes(const MetricsInput& input, MetricsText& out) {
-    out.family("muster_stream_bytes_total", Type::Counter, "Bytes over TCP, by kind of message.");
+    out.family("muster_stream_bytes_total", Type::Counter,
+               "Bytes in TCP streams, by kind of message.");
     for (const auto& [direction, prefix] :
          {std::pair("in", "received_"), std::pair("out", "sent_")}) {
         for (const swim::MessageType type : swim::stream_messages) {
@@ -224,11 +231,12 @@ void fingerprint(std::string_view digits, MetricsText::Labels labels, MetricsTex
 
 void agreement(const MetricsInput& input, MetricsText& out) {
     out.family("muster_view_fingerprint", Type::Gauge,
-               "Equal at agents that agree who is alive, with address, tags and incarnation.");
+               "Hash of the live members with their addresses, tags and incarnations. It is equal "
+               "on agents that agree.");
     fingerprint(api::stat(input.stats, "view", "fingerprint"), {}, out);
     if (const auto behind = api::stat_number(input.stats, "view", "behind_ms")) {
         out.family("muster_convergence_lag_seconds", Type::Gauge,
-                   "For how long a message that goes round now and then is overdue here.");
+                   "How long the periodic gossip beacon is overdue at this agent.");
         out.sample(static_cast<double>(*behind) / 1000);
     }
     const auto by_ring = [&](std::string_view section, const auto& emit) {
@@ -238,17 +246,17 @@ void agreement(const MetricsInput& input, MetricsText& out) {
         for (const auto& [ring, value] : found->second)
             emit(ring, value);
     };
-    out.family("muster_ring_fingerprint", Type::Gauge,
-               "The low 48 bits of a ring's fingerprint: equal at agents that use the same.");
+    out.family(
+        "muster_ring_fingerprint", Type::Gauge,
+        "Low 48 bits of the ring's fingerprint. It is equal on agents that use the same ring.");
     by_ring("ring_fingerprints", [&](std::string_view ring, std::string_view value) {
         fingerprint(value, {{"ring", ring}}, out);
     });
-    out.family("muster_ring_members", Type::Gauge, "Members that a ring uses.");
+    out.family("muster_ring_members", Type::Gauge, "Members in the ring.");
     by_ring("ring_members", [&](std::string_view ring, std::string_view value) {
         out.sample(value, {{"ring", ring}});
     });
-    out.family("muster_ring_changes_total", Type::Counter,
-               "How often what a ring uses has changed.");
+    out.family("muster_ring_changes_total", Type::Counter, "Changes to the ring.");
     by_ring("ring_changes", [&](std::string_view ring, std::string_view value) {
         out.sample(value, {{"ring", ring}});
     });
@@ -270,7 +278,7 @@ void counters_by_reason(const MetricsInput& input, std::string_view section,
 // The "up_to_N_us" statistics count each bucket separately. Prometheus buckets are cumulative.
 void round_trips(const MetricsInput& input, MetricsText& out) {
     out.family("muster_probe_round_trip_seconds", Type::Histogram,
-               "How long the answers to direct probes took.");
+               "Round-trip time of direct probes.");
     double cumulative = 0;
     for (const Duration bound : swim::ProbeCounts::bounds) {
         const auto us = bound / std::chrono::microseconds(1);
@@ -287,7 +295,7 @@ void loop_lag(const MetricsInput& input, MetricsText& out) {
     static constexpr std::array<unsigned, 12> bounds{1,   2,   5,   10,   20,   50,
                                                      100, 200, 500, 1000, 2000, 5000};
     out.family("muster_loop_lag_seconds", Type::Histogram,
-               "How late the agent's own loop came to what was due.");
+               "How late the agent's event loop handled its timers.");
     std::uint64_t cumulative = 0;
     for (const unsigned bound : bounds) {
         cumulative +=
@@ -307,20 +315,23 @@ void leadership(const MetricsInput& input, MetricsText& out) {
     const api::ReadLeader& leader = input.leader;
     if (leader.mode == "off")
         return;
-    out.family("muster_leader_known", Type::Gauge, "1: this agent knows who leads.");
+    out.family("muster_leader_known", Type::Gauge,
+               "1 if this agent knows the leader, otherwise 0.");
     out.sample(leader.leader ? 1 : 0);
-    out.family("muster_leader_self", Type::Gauge, "1: this host leads.");
+    out.family("muster_leader_self", Type::Gauge, "1 if this host is the leader, otherwise 0.");
     out.sample(leader.self ? 1 : 0);
     if (leader.mode != "quorum")
         return;
-    out.family("muster_leader_term", Type::Gauge, "The newest term that is known.");
+    out.family("muster_leader_term", Type::Gauge, "Latest election term known to this agent.");
     out.sample(static_cast<double>(leader.term.value_or(0)));
     out.family("muster_leader_lease_seconds", Type::Gauge,
-               "What is left of this host's own lease; 0 where it does not lead.");
+               "Time left on this host's leader lease, or 0 if it is not the leader.");
     out.sample(leader.self ? static_cast<double>(leader.lease_ms) / 1000 : 0);
-    out.family("muster_quorum", Type::Gauge, "1: enough voters are reachable from here.");
+    out.family("muster_quorum", Type::Gauge,
+               "1 if this agent can reach a quorum of voters, otherwise 0.");
     out.sample(leader.needed > 0 && leader.reachable >= leader.needed ? 1 : 0);
-    out.family("muster_voters", Type::Gauge, "Voters: all, needed for a quorum, reachable.");
+    out.family("muster_voters", Type::Gauge,
+               "Number of voters: all, needed for a quorum, and reachable.");
     out.sample(static_cast<double>(leader.voters.size()), {{"kind", "all"}});
     out.sample(static_cast<double>(leader.needed), {{"kind", "needed"}});
     out.sample(static_cast<double>(leader.reachable), {{"kind", "reachable"}});
@@ -329,26 +340,29 @@ void leadership(const MetricsInput& input, MetricsText& out) {
 void hooks(const MetricsInput& input, MetricsText& out) {
     if (input.hooks.empty())
         return;
-    out.family("muster_hook_runs_total", Type::Counter, "Runs of hooks, by how they ended.");
+    out.family("muster_hook_runs_total", Type::Counter, "Hook runs, by outcome.");
     for (const api::ReadHook& hook : input.hooks) {
         out.sample(static_cast<double>(hook.done), {{"hook", hook.name}, {"outcome", "done"}});
         out.sample(static_cast<double>(hook.failed), {{"hook", hook.name}, {"outcome", "failed"}});
     }
     out.family("muster_hook_events_total", Type::Counter,
-               "Events that a hook was not, or not at last, given: set aside, lost, skipped.");
+               "Events that a hook did not process: dead (moved to the dead letters), lost (its "
+               "queue was full) or skipped.");
     for (const api::ReadHook& hook : input.hooks) {
         out.sample(static_cast<double>(hook.given_up), {{"hook", hook.name}, {"fate", "dead"}});
         out.sample(static_cast<double>(hook.lost), {{"hook", hook.name}, {"fate", "lost"}});
         out.sample(static_cast<double>(hook.skipped), {{"hook", hook.name}, {"fate", "skipped"}});
     }
-    out.family("muster_hook_waiting", Type::Gauge, "Events that wait for a hook, or run.");
+    out.family("muster_hook_waiting", Type::Gauge,
+               "Events that are queued or running for the hook.");
     for (const api::ReadHook& hook : input.hooks)
         out.sample(static_cast<double>(hook.waiting), {{"hook", hook.name}});
     out.family("muster_hook_oldest_seconds", Type::Gauge,
-               "How long the oldest event that waits for a hook has waited.");
+               "Age of the hook's oldest pending event.");
     for (const api::ReadHook& hook : input.hooks)
         out.sample(static_cast<double>(hook.oldest_ms) / 1000, {{"hook", hook.name}});
-    out.family("muster_hook_stopped", Type::Gauge, "1: the hook keeps failing, and is stopped.");
+    out.family("muster_hook_stopped", Type::Gauge,
+               "1 if the hook's circuit breaker has tripped after repeated failures, otherwise 0.");
     for (const api::ReadHook& hook : input.hooks)
         out.sample(hook.breaker == "closed" ? 0 : 1, {{"hook", hook.name}});
 }
@@ -356,7 +370,7 @@ void hooks(const MetricsInput& input, MetricsText& out) {
 // Reports whether the journal and the state file can be written.
 void writable(const MetricsInput& input, MetricsText& out) {
     out.family("muster_writable", Type::Gauge,
-               "1: the file can be written. The state is kept over restarts.");
+               "1 if the file (the journal or the saved state) can be written, otherwise 0.");
     const std::string journal = api::stat(input.stats, "journal", "state");
     const std::string state = api::stat(input.stats, "store", "state");
     out.sample(journal == "ok" ? 1 : 0, {{"file", "journal"}});
@@ -368,14 +382,15 @@ void writable(const MetricsInput& input, MetricsText& out) {
 
 std::string metrics(const MetricsInput& input) {
     MetricsText out;
-    out.family("muster_build_info", Type::Gauge, "Which muster this is; always 1.");
+    out.family("muster_build_info", Type::Gauge,
+               "Always 1. The version label contains the muster version.");
     std::string version = api::stat(input.stats, "runtime", "version");
     constexpr std::string_view program = "muster ";
     if (version.starts_with(program))
         version.erase(0, program.size());
     out.sample(1, {{"version", version}});
     if (const auto uptime = format::parse_duration(api::stat(input.stats, "agent", "uptime"))) {
-        out.family("muster_uptime_seconds", Type::Gauge, "Since the agent's start.");
+        out.family("muster_uptime_seconds", Type::Gauge, "Time since the agent started.");
         out.sample(seconds(*uptime));
     }
     members(input, out);
@@ -401,10 +416,10 @@ std::string metrics(const MetricsInput& input) {
     messages(input, out);
     stream_bytes(input, out);
     counters_by_reason(input, "rejected", "muster_rejected_total",
-                       "Packets and streams that were refused, by reason.", "", out);
+                       "Rejected packets and streams, by reason.", "", out);
     counters_by_reason(input, "api", "muster_api_refused_total",
-                       "Clients and requests of the local API that were refused, by reason.",
-                       "refused_", out);
+                       "Refused connections and requests to the local API, by reason.", "refused_",
+                       out);
     loop_lag(input, out);
     leadership(input, out);
     writable(input, out);
