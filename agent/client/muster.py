@@ -74,7 +74,7 @@ class _Line:
     def open(self, *ends):
         """True: it is connected. False: one of these ends has passed, or stop() was called. Raises Error if we may not connect."""
         if self.process != os.getpid():
-            raise Error("it is of the process that forked this one, which has to make its own")
+            raise Error("this object belongs to the parent process: create a new one after fork()")
         while not self.connection and not self.stopped.is_set():
             self.stopped.wait(_left(*ends, self.next_try))
             if self.stopped.is_set() or time.monotonic() < self.next_try:
@@ -102,8 +102,8 @@ class _Line:
         if self.connection:
             self.connection.close()
         if isinstance(trouble, ConnectionError):
-            trouble = "the agent has closed the connection" + (
-                "" if self.heard else " at once (has it too many clients? its log says so)")
+            trouble = "the agent closed the connection" + (
+                "" if self.heard else " immediately (it may have too many clients; check its log)")
         self.connection, self.trouble = None, str(trouble)
         self.pause = min(max(2 * self.pause, FIRST_PAUSE), LAST_PAUSE)
         self.next_try = time.monotonic() + self.pause
@@ -213,7 +213,7 @@ class Watch:
     def __init__(self, on="", after="", path=None, patience=10.0):
         match = re.fullmatch(r"(?:(.*):)?([0-9]+)", str(after))
         if after != "" and not match:
-            raise Error(f"'{after}' is no cursor")
+            raise Error(f"invalid cursor '{after}': use a value of Watch.cursor, a change number or an empty string")
         self._journal, self._next = (match[1] or "", int(match[2]) + 1) if match else ("", None)
         if match and match[1] is None and self._next == 1:
             self._next = 0      # the oldest, without a gap before it
@@ -307,8 +307,8 @@ class Ring:
         """members: (name, weight, zone), all of them bytes but the weight. before: a ring of which most is the same."""
         points = vnodes * sum(weight for _, weight, _ in members) if algorithm == "vnodes" else 0
         if len(members) > 65535 or points > 1 << 25:     # agent/ring/member_set.h
-            raise _Refused(f"the ring would have {len(members)} members and {points} points, more than 65535 or {1 << 25}: "
-                           "give it a filter, lower weights, or fewer vnodes on every host")
+            raise _Refused(f"the ring would have {len(members)} members and {points} points (limits: 65535 and {1 << 25}): "
+                           "add a filter, lower the weights, or lower vnodes on every host")
         self.replicas, self.self = replicas, name
         self._walks, self._members = algorithm == "vnodes", sorted(members)
         self._zones = {member: zone for member, weight, zone in self._members if weight}
@@ -376,7 +376,7 @@ class _Copy:
             members = [(_bytes(member, "Name"), member["Weight"], _bytes(member, "Zone")) for member in told["Members"]]
             ring = Ring(told["Algorithm"], told["Vnodes"], members, told["Replicas"], _text(_bytes(told, "Node")), before)
             if ring.fingerprint != told["Fingerprint"]:
-                raise _Refused(f"the agent computes the ring {self.name} in a way that this file does not know")
+                raise _Refused(f"cannot reproduce the fingerprint of the agent's ring '{told['Ring']}' (muster.py may be older than the agent)")
             with self.changed:
                 self.ring = ring
                 self.changed.notify_all()
@@ -605,7 +605,7 @@ def lead(name, timeout=None, path=None, patience=10.0):
         except OSError as error:
             line.broke(error)
         if _left(end) == 0:
-            raise TimeoutError(f"this host does not lead: {line.trouble or reply['Error']}")
+            raise TimeoutError(f"timed out waiting for leadership: {line.trouble or reply['Error']}")
         if not line.trouble:        # also after a pause of ours
             silence = _end(patience)
         elif _left(silence) == 0:

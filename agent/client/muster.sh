@@ -1,52 +1,53 @@
-# muster for shell scripts, sh and bash alike: `. /usr/share/muster/muster.sh`. Over the command
-# muster, whose exit statuses they have: 0 yes or done, 1 an error, 3 not in time, 4 the answer is no.
-# docs/clients.md has examples. muster_watch goes on when the agent is restarted; questions are errors
-# while it is away.
+# Shell functions for muster, for sh and bash. Load them with `. /usr/share/muster/muster.sh`.
+#
+# They wrap the muster command and return its exit codes: 0 success, 1 error, 2 usage error,
+# 3 timeout, 4 the answer is no. muster_watch survives a restart of the agent. Queries fail while
+# the agent is down. See docs/clients.md for examples.
 # shellcheck shell=sh
 
-# muster_members [OPTION...]: the names of the members that are up, one a line. Options are those of
-# `muster members`: --tag role=web
+# muster_members [OPTION...]: prints the names of the members that are up, one per line. Accepts the
+# options of `muster members`, such as --tag role=web.
 muster_members() {
-    _muster_said=$(muster members --status 'alive|suspect|leaving' "$@" --format json) || return
-    # Tags, too, may have the key "name"; they are no list.
-    printf '%s\n' "$_muster_said" | sed 's/[[,]{"name":"/\
+    _muster_output=$(muster members --status 'alive|suspect|leaving' "$@" --format json) || return
+    # A tag may also be called "name", but only a member's object follows a bracket or a comma.
+    printf '%s\n' "$_muster_output" | sed 's/[[,]{"name":"/\
 /g' | sed 1d | _muster_texts
 }
 
-# muster_self: the name of this host's member.
+# muster_self: prints the local member's name.
 muster_self() {
-    _muster_said=$(muster info --format json) || return
-    printf '%s\n' "$_muster_said" | sed -n 's/^{"node":"//p' | _muster_texts
+    _muster_output=$(muster info --format json) || return
+    printf '%s\n' "$_muster_output" | sed -n 's/^{"node":"//p' | _muster_texts
 }
 
-# muster_leader: the name of who leads.
+# muster_leader: prints the leader's name.
 muster_leader() {
-    _muster_said=$(muster leader --format json) || return
-    printf '%s\n' "$_muster_said" | sed -n 's/^{"mode":"[^"]*","fenced":[a-z]*,"leader":"//p' | _muster_texts
+    _muster_output=$(muster leader --format json) || return
+    printf '%s\n' "$_muster_output" | sed -n 's/^{"mode":"[^"]*","fenced":[a-z]*,"leader":"//p' | _muster_texts
 }
 
-# muster_owners KEY [OPTION...]: who owns it, one a line, the first first. Options are those of
-# `muster ring owners`: -n 2. A key that begins with - stands at the end, after --
+# muster_owners KEY [OPTION...]: prints the key's owners, one per line, primary first. Accepts the
+# options of `muster ring owners`, such as -n 2. Put a key that starts with - last, after --.
 muster_owners() {
-    _muster_said=$(muster ring owners --format json "$@") || return
-    printf '%s\n' "$_muster_said" | sed -E 's/.*,"owners":\[//; s/"(([^"\]|\\.)*)",?/\1"\
+    _muster_output=$(muster ring owners --format json "$@") || return
+    printf '%s\n' "$_muster_output" | sed -E 's/.*,"owners":\[//; s/"(([^"\]|\\.)*)",?/\1"\
 /g' | _muster_texts
 }
 
-# muster_mine [--ring NAME] [--] KEY...: those of them whose first owner is this host, one a line. After -- a key may
-# begin with -
+# muster_mine [--ring NAME] [--] KEY...: prints the keys whose primary owner is this host, one per
+# line. Returns 4 if there are none. Use -- if a key starts with -.
 muster_mine() {
     _muster_ring='' _muster_keys=''
     [ "${1-}" != --ring ] || { _muster_ring=$2 && shift 2; }
     [ "${1-}" != -- ] || { _muster_keys=-- && shift; }
-    # As JSON has it, as in what it is compared with.
+    # Keep the name JSON-escaped, because it is compared with JSON output.
     _muster_self=$(muster info --format json) &&
         _muster_self=$(printf '%s\n' "$_muster_self" | sed -nE 's/^\{"node":"(([^"\]|\\.)*)".*/\1/p') &&
-        _muster_said=$(muster ring owners --format json ${_muster_ring:+--ring "$_muster_ring"} $_muster_keys "$@") || return
-    # A line answers for each argument, and the arguments are the keys themselves: JSON writes some otherwise.
-    [ "$(printf '%s\n' "$_muster_said" | wc -l)" -eq $# ] ||
-        { echo "muster_mine: only keys may follow, with -- before one that begins with -, and --ring NAME stands before them" >&2 && return 2; }
-    printf '%s\n' "$_muster_said" | {
+        _muster_output=$(muster ring owners --format json ${_muster_ring:+--ring "$_muster_ring"} $_muster_keys "$@") || return
+    # The output has one line per key. Print the keys from the arguments, because JSON escapes some characters.
+    [ "$(printf '%s\n' "$_muster_output" | wc -l)" -eq $# ] ||
+        { echo "usage: muster_mine [--ring NAME] [--] KEY... (use -- if a key starts with -)" >&2 && return 2; }
+    printf '%s\n' "$_muster_output" | {
         _muster_status=4
         for _muster_key; do
             IFS= read -r _muster_line
@@ -58,18 +59,20 @@ muster_mine() {
     }
 }
 
-# muster_wait DURATION CONDITION...: until it is so. Conditions are those of `muster wait`:
-# muster_wait 30s --members 3
+# muster_wait DURATION CONDITION...: waits up to DURATION for the conditions of `muster wait`.
+# Example: muster_wait 30s --members 3
 muster_wait() {
     _muster_time=$1
     shift
     muster wait --timeout "$_muster_time" "$@" >/dev/null
 }
 
-# muster_watch [--from SEQ] FILE EVENTS COMMAND [ARGUMENT...]: runs COMMAND for each event (member-failed,user:deploy; or all), in order,
-# with MUSTER_EVENT, MUSTER_MEMBER and the rest of docs/hooks.md. FILE keeps how far it has come, over restarts of the
-# script, too; while there is no such file it begins with the change SEQ (0: the oldest), or with what happens next.
-# COMMAND that fails is tried again. In bash it may be a function.
+# muster_watch [--from SEQ] FILE EVENTS COMMAND [ARGUMENT...]: runs COMMAND for each event, in order.
+# EVENTS is "all" or a list such as member-failed,user:deploy. COMMAND gets MUSTER_EVENT, MUSTER_MEMBER
+# and the other variables in docs/hooks.md, and is retried if it fails. In bash it may be a function.
+#
+# FILE stores the position, so a restarted script resumes where it stopped. If FILE does not exist, the
+# watch starts at change SEQ (0 is the oldest), or at the next change if --from is not given.
 muster_watch() {
     _muster_from=
     [ "${1-}" != --from ] || { _muster_from=$2 && shift 2; }
@@ -79,16 +82,17 @@ muster_watch() {
     muster watch ${_muster_from:+--from "$_muster_from"} --cursor "$_muster_file" --on "$_muster_events" -- "$@"
 }
 
-# muster_as_leader COMMAND [ARGUMENT...]: runs it while this host leads, with its term in MUSTER_TERM, and ends it
-# before another host can lead. In bash it may be a function. On one host only one command of a name runs.
+# muster_as_leader COMMAND [ARGUMENT...]: runs COMMAND while this host is leader, and stops it before
+# another host can become leader. MUSTER_TERM contains the term. In bash COMMAND may be a function. Only
+# one command with a given name runs on a host at a time.
 muster_as_leader() {
     _muster_name=${1##*/}
     _muster_exported "$1" && set -- bash -c '"$@"' bash "$@"
     muster run --as-leader --name "$_muster_name" -- "$@"
 }
 
-# Of each line the text that it begins with, up to its quote: as it was before it became JSON, but for control characters.
-# What is no UTF-8 follows in base64.
+# Prints the JSON string at the start of each line (its opening quote is already removed). Unescapes
+# everything except control characters. Invalid UTF-8 is decoded from the base64 field that follows it.
 _muster_texts() {
     sed -nE 's/^([^"\]|\\.)*","[a-z]*_base64":"([^"]*)".*/=\2/p; t
         /^([^"\]|\\.)*"/{ s/^(([^"\]|\\.)*)".*/-\1/; s/\\(["\/])/\1/g; p; }' |
@@ -100,7 +104,7 @@ _muster_texts() {
         done
 }
 
-# Whether it is a function of this bash. If so, the bash that muster starts has it, with all others.
+# Succeeds if $1 is a bash function. In that case it exports all functions for the bash that muster starts.
 # shellcheck disable=SC3044,SC3045
 _muster_exported() {
     [ -n "${BASH_VERSION:-}" ] && [ "$(type -t "$1")" = function ] || return

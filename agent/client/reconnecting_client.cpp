@@ -51,7 +51,7 @@ ReconnectingClient::ReconnectingClient(const Options& options)
       timeout_(options.patience),
       wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
     if (!wake_)
-        throw client::Error("cannot make an eventfd (are too many files open?)");
+        throw client::Error("cannot create an eventfd (are too many files open?)");
 }
 
 // Waits for input on `descriptor` (-1 for none), for the deadline, or for stop().
@@ -105,8 +105,8 @@ bool ReconnectingClient::await_handshake(Deadline deadline) {
     } else if (const auto error = client_->finish_handshake()) {
         record_failure(*error);
     } else if (!client_->extended()) {
-        record_failure({"what answers at " + client_->peer() +
-                        " is an agent of Serf: it has no rings, leader and history"});
+        record_failure({"the agent at " + client_->peer() +
+                        " is a Serf agent, but this library requires musterd"});
     } else {
         ready_ = ever_connected_ = true;
     }

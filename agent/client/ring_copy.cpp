@@ -26,9 +26,8 @@ ring::SharedMembers members_of(const api::ReadRingExport& exported) {
 Result<RingCopy> copy_ring(const api::ReadRingExport& exported, const RingCopy& before) {
     ring::SharedMembers set = members_of(exported);
     if (ring::fingerprint_text(set->fingerprint()) != exported.fingerprint)
-        return muster::Error{"the agent computes the ring " + exported.ring +
-                             " in a way that this library does not know (is it older than the "
-                             "agent?)"};
+        return muster::Error{"cannot reproduce the agent's ring '" + exported.ring +
+                             "' (this library may be older than the agent)"};
     Result<ring::SharedRing> ring = before ? ring::Ring::build(std::move(set), *before->ring)
                                            : ring::Ring::build(std::move(set));
     if (!ring)

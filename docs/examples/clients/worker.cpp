@@ -1,6 +1,8 @@
-// worker CURSOR KEY...: says which of the keys are this host's, again whenever that changes, and
-// tells every change of the cluster once, over restarts of the agent and of itself. Build it with
-// CMakeLists.txt beside it, or:
+// Usage: worker CURSOR KEY...
+//
+// Prints the keys that this host owns, at startup and whenever the ring changes. Also prints every
+// change in the cluster. The file CURSOR stores the position, so the output resumes after a restart
+// of the agent or of this program. Build it with the CMakeLists.txt in this directory, or with:
 //
 //     c++ -std=c++17 worker.cpp -o worker $(pkg-config --cflags --libs muster-client)
 #include <muster/client.h>
@@ -15,7 +17,7 @@
 
 namespace client = muster::client;
 
-static void say_mine(const client::Ring& ring, const std::vector<std::string>& keys) {
+static void print_my_keys(const client::Ring& ring, const std::vector<std::string>& keys) {
     std::cout << "mine:";
     for (const std::string& key : keys) {
         if (ring.is_mine(key))
@@ -24,32 +26,32 @@ static void say_mine(const client::Ring& ring, const std::vector<std::string>& k
     std::cout << std::endl;
 }
 
-static void tell(const client::News& news) {
+static void print_change(const client::News& news) {
     if (const auto* change = std::get_if<client::Change>(&news))
         std::cout << change->seq << ' ' << change->event << ' ' << change->subject << std::endl;
     else
-        std::cout << "gap: what is known of the cluster is to be looked at anew" << std::endl;
+        std::cout << "gap: changes were missed, so reload the cluster state" << std::endl;
 }
 
 static std::string read_cursor(const std::string& file) {
     if (!std::filesystem::exists(file))
-        return "0";  // all that is kept
+        return "0";  // start from the oldest retained change
     std::string cursor;
-    std::ifstream kept(file);
-    if (!std::getline(kept, cursor) || cursor.empty())  // which would be: from now on
-        throw std::runtime_error(file + " is empty: what was told is not known (remove it to be "
-                                        "told all that is kept)");
+    std::ifstream in(file);
+    if (!std::getline(in, cursor) || cursor.empty())  // an empty cursor would skip to the present
+        throw std::runtime_error(file +
+                                 " is empty (remove it to start from the oldest retained change)");
     return cursor;
 }
 
-// As a whole: a kill or a full disk leaves the one before.
+// Replaces the file atomically, so that a kill or a full disk leaves the previous cursor intact.
 static void write_cursor(const std::string& file, const std::string& cursor) {
     const std::string next = file + ".new";
-    std::ofstream kept(next);
-    kept << cursor << '\n';
-    kept.close();
-    if (!kept || std::rename(next.c_str(), file.c_str()) != 0)
-        throw std::runtime_error("cannot write " + next + " and make it " + file);
+    std::ofstream out(next);
+    out << cursor << '\n';
+    out.close();
+    if (!out || std::rename(next.c_str(), file.c_str()) != 0)
+        throw std::runtime_error("cannot write " + next + " and rename it to " + file);
 }
 
 int main(int count, char** arguments) try {
@@ -63,16 +65,16 @@ int main(int count, char** arguments) try {
 
     const client::LiveRing live;
     client::Ring ring = live.now();
-    say_mine(ring, keys);
+    print_my_keys(ring, keys);
     client::Watch watch("all", cursor);
     for (;;) {
         if (const auto news = watch.next(std::chrono::milliseconds(100))) {
-            tell(*news);
-            // Where it matters, this stands in one transaction with what the news has led to.
+            print_change(*news);
+            // For exactly-once processing, save the cursor in one transaction with the effects.
             write_cursor(file, watch.cursor());
         }
         if (const client::Ring now = live.now(); now.fingerprint() != ring.fingerprint())
-            say_mine(ring = now, keys);
+            print_my_keys(ring = now, keys);
     }
 } catch (const std::exception& error) {
     std::cerr << "worker: " << error.what() << '\n';

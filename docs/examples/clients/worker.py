@@ -12,7 +12,7 @@ def read_cursor(file):
     with open(file) as kept:
         cursor = kept.read().strip()
     if not cursor:      # which would be: from now on
-        sys.exit(f"worker: {file} is empty: what was told is not known (remove it to be told all that is kept)")
+        sys.exit(f"worker: {file} is empty (remove it to start from the oldest retained change)")
     return cursor
 
 

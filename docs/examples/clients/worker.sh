@@ -1,5 +1,5 @@
 #!/bin/bash
-# worker.sh CURSOR KEY...: what worker.cpp does, in a shell.
+# worker.sh CURSOR KEY...: the shell version of worker.cpp.
 set -u
 # shellcheck source=/dev/null
 . "${MUSTER_SH:-/usr/share/muster/muster.sh}"
@@ -7,7 +7,7 @@ file=$1
 shift
 export KEYS="$*"
 
-say_mine() {
+print_my_keys() {
     local mine
     # shellcheck disable=SC2086
     mine=$(muster_mine -- $KEYS) || [ $? = 4 ] || return
@@ -15,13 +15,14 @@ say_mine() {
     echo mine: $mine
 }
 
-# One that fails, as the agent is away, is called again for the same event: so it tells that at the end.
-told() {
-    [ "$MUSTER_EVENT" != ring-changed ] || say_mine || return
+# If this handler fails, for example while the agent is down, it is retried with the same event.
+# It therefore prints the event last.
+on_event() {
+    [ "$MUSTER_EVENT" != ring-changed ] || print_my_keys || return
     echo "$MUSTER_SEQ $MUSTER_EVENT ${MUSTER_MEMBER:-${MUSTER_USER_EVENT:-}}"
 }
 
-# The agent may be starting still: a question is an error then.
-until say_mine; do sleep 1; done
-# From the oldest change on: one of the ring that comes between these two lines is told, too.
-muster_watch --from 0 "$file" all told
+# Queries fail while the agent is still starting.
+until print_my_keys; do sleep 1; done
+# Start from the oldest change, so that a ring change between these two commands is not missed.
+muster_watch --from 0 "$file" all on_event

@@ -48,7 +48,7 @@ def main():
     device = own_device()
     subprocess.run(["ip", "address", "add", f"{address}/32", "dev", DEVICE], check=True)
     subprocess.run(["ip", "link", "set", DEVICE, "up"], check=True)
-    print(f"{address} is here, term {os.environ.get('MUSTER_TERM', 'unknown')}", flush=True)
+    print(f"{address} was added to this host (term {os.environ.get('MUSTER_TERM', 'unknown')})", flush=True)
     began, told = time.monotonic(), 0
     while True:
         tell_neighbours(wire, mac, address)
@@ -57,7 +57,7 @@ def main():
         if signal.sigtimedwait(ending, max(0, began + next_time - time.monotonic())):
             break
     os.close(device)
-    print(f"{address} is here no more", flush=True)
+    print(f"{address} was removed from this host", flush=True)
 
 
 main()

@@ -86,5 +86,5 @@ TEST_CASE("a ring that comes out otherwise than the agent's is refused") {
     ring.algorithm = "jump";
     const Result<RingCopy> copy = copy_ring(ring, nullptr);
     REQUIRE_FALSE(copy);
-    CHECK_THAT(copy.error().text, Catch::Matchers::Contains("does not know"));
+    CHECK_THAT(copy.error().text, Catch::Matchers::Contains("cannot reproduce the agent's ring"));
 }

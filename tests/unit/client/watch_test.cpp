@@ -105,7 +105,7 @@ TEST_CASE("what the agent refuses is said at once, and an agent that is away whe
     const Journal journal(agent);
     agent.start();
     CHECK_THROWS_WITH(Watch("query", "", at(agent)), Catch::Matchers::Contains("query"));
-    CHECK_THROWS_WITH(Watch("", "x", at(agent)), Catch::Matchers::Contains("'x' is no cursor"));
+    CHECK_THROWS_WITH(Watch("", "x", at(agent)), Catch::Matchers::Contains("invalid cursor 'x'"));
     CHECK_THROWS_WITH(Watch("", "", {.socket = "/nowhere", .patience = 0s}),
                       "no agent answers at /nowhere (is musterd running?)");
 }
