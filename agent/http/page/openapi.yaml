@@ -3,104 +3,104 @@ info:
   title: muster
   version: "1"
   description: >-
-    What one agent says of its cluster, for reading. Keys are added over time, never changed; what a
-    client does not know it should pass over. Names and tags are bytes: what is not UTF-8 is replaced, and
-    has its true bytes beside it in base64, under the key with `_base64` after it.
+    Read-only access to one agent's view of the cluster. Keys may be added but never change, so clients
+    should ignore unknown keys. Names and tags are bytes. Invalid UTF-8 is replaced, and the original bytes
+    are returned in base64 under the same key with the suffix `_base64`.
 paths:
   /v1/members:
     get:
-      summary: The members, as this agent sees them, saw them, or will see them
+      summary: List current or past members, or wait for a change
       parameters:
-        - {name: index, in: query, description: "Answers once the view's index is beyond this one", schema: {type: integer, minimum: 0}}
-        - {name: wait, in: query, description: "And so long for that at most (30s; 5m is the most); then the view as it is", schema: {type: string}}
-        - {name: at, in: query, description: "As it was: after the change of this number, at this time (RFC 3339), or so long ago (10m)", schema: {type: string}}
-        - {name: name, in: query, description: "Only the member of this name", schema: {type: string}}
+        - {name: index, in: query, description: "Wait until the view's index exceeds this value", schema: {type: integer, minimum: 0}}
+        - {name: wait, in: query, description: "Timeout for `index` (default 30s, maximum 5m), after which the current view is returned", schema: {type: string}}
+        - {name: at, in: query, description: "Return past members: a change number, a timestamp (RFC 3339) or an age (10m)", schema: {type: string}}
+        - {name: name, in: query, description: "Only the member with this name", schema: {type: string}}
         - {name: status, in: query, schema: {type: string, enum: [alive, suspect, leaving, left, failed]}}
-        - {name: tag.KEY, in: query, description: "Only members whose tag KEY is this; may be given for several keys", schema: {type: string}}
+        - {name: tag.KEY, in: query, description: "Only members whose tag KEY has this value; may be given for several keys", schema: {type: string}}
       responses:
         "200": {description: Members, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/leader:
     get:
-      summary: Who leads
+      summary: Get the leader and the voters
       responses:
         "200": {description: The leader, content: {application/json: {schema: {$ref: "#/components/schemas/Leader"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/coordinates:
     get:
-      summary: Where members stand, and how far each is from this agent
+      summary: List network coordinates and estimated round-trip times
       responses:
         "200": {description: Coordinates, content: {application/json: {schema: {$ref: "#/components/schemas/Coordinates"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/trace:
     get:
-      summary: The last traces that were asked for at this agent, the newest first
+      summary: List this agent's recent traces, newest first
       responses:
         "200": {description: Traces, content: {application/json: {schema: {$ref: "#/components/schemas/Traces"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/ring:
     get:
-      summary: A consistent-hash ring
+      summary: Get a consistent-hash ring
       parameters:
-        - {name: ring, in: query, description: "Its name; left out: the first one", schema: {type: string}}
-        - {name: at, in: query, description: "As it was: a change's number, a time, or so long ago", schema: {type: string}}
+        - {name: ring, in: query, description: "Ring name; defaults to the ring `default`, or else the first ring", schema: {type: string}}
+        - {name: at, in: query, description: "Return a past ring: a change number, a timestamp (RFC 3339) or an age (10m)", schema: {type: string}}
       responses:
         "200": {description: The ring, content: {application/json: {schema: {$ref: "#/components/schemas/Ring"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/ring/status:
     get:
-      summary: Which agents use the same ring; all are asked, at most every 5 s
+      summary: Check which agents use the same ring; queries the cluster at most every 5 s
       parameters:
-        - {name: ring, in: query, description: "Its name; left out: the first one", schema: {type: string}}
+        - {name: ring, in: query, description: "Ring name; defaults to the ring `default`, or else the first ring", schema: {type: string}}
       responses:
-        "200": {description: Who agrees, content: {application/json: {schema: {$ref: "#/components/schemas/RingStatus"}}}}
+        "200": {description: Ring agreement, content: {application/json: {schema: {$ref: "#/components/schemas/RingStatus"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/history:
     get:
-      summary: What this agent saw change
+      summary: List the changes that this agent recorded
       parameters:
-        - {name: from, in: query, description: "The first change wanted", schema: {type: integer, minimum: 0}}
-        - {name: since, in: query, description: "None before this time, or so long ago", schema: {type: string}}
+        - {name: from, in: query, description: "Number of the first change", schema: {type: integer, minimum: 0}}
+        - {name: since, in: query, description: "Only changes since this timestamp or age", schema: {type: string}}
         - {name: member, in: query, schema: {type: string}}
-        - {name: limit, in: query, description: "At most 1000", schema: {type: integer, minimum: 0}}
+        - {name: limit, in: query, description: "Maximum number of changes, at most 1000", schema: {type: integer, minimum: 0}}
       responses:
-        "200": {description: Changes in their order, content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}}
+        "200": {description: Changes in order, content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/explain:
     get:
-      summary: Why a member stands as it does, and what to do
+      summary: Explain a member's status and suggest what to do
       parameters:
         - {name: member, in: query, required: true, schema: {type: string}}
       responses:
-        "200": {description: Its story, content: {application/json: {schema: {$ref: "#/components/schemas/Story"}}}}
+        "200": {description: The explanation, content: {application/json: {schema: {$ref: "#/components/schemas/Story"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/info:
     get:
-      summary: How this agent is; what `muster info` prints
+      summary: Get this agent's statistics, as in `muster info`
       responses:
         "200": {description: Statistics, content: {application/json: {schema: {$ref: "#/components/schemas/Info"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/watch:
     get:
-      summary: Changes as they come, as server-sent events
+      summary: Stream changes as server-sent events
       description: >-
-        Each event's name is that of the change, its data the change, its id `JOURNAL:SEQ`. A client that
-        comes again with `Last-Event-ID` goes on after it. What is kept no longer is told as an event `gap`.
+        Each event has the change's event name, the change as its data, and the id `JOURNAL:SEQ`. Send
+        `Last-Event-ID` to resume after that change. Expired changes are reported as a `gap` event.
       parameters:
-        - {name: from, in: query, description: "The first change wanted; left out: from now on", schema: {type: integer, minimum: 0}}
-        - {name: on, in: query, description: "Only these, as a hook's `on`: member-failed, user:deploy", schema: {type: string}}
+        - {name: from, in: query, description: "Number of the first change; 0 is the oldest; defaults to new changes only", schema: {type: integer, minimum: 0}}
+        - {name: on, in: query, description: "Event filter, as in a hook's `on`: member-failed, user:deploy", schema: {type: string}}
       responses:
         "200": {description: Events, content: {text/event-stream: {schema: {type: string}}}}
         default: {$ref: "#/components/responses/Refused"}
-  /healthz/live: {get: {summary: The agent's loop goes round, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
-  /healthz/ready: {get: {summary: It is a member and stays one, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
-  /healthz/startup: {get: {summary: "It has met others, or has tried for a minute", responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
-  /metrics: {get: {summary: "Prometheus's text format", responses: {"200": {description: Metrics, content: {text/plain: {schema: {type: string}}}}}}}
+  /healthz/live: {get: {summary: Check that the event loop responds, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
+  /healthz/ready: {get: {summary: Check that the agent has joined and is neither leaving nor drained, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
+  /healthz/startup: {get: {summary: "Check that the agent has joined or has tried for a minute", responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
+  /metrics: {get: {summary: "Get metrics in the Prometheus text format", responses: {"200": {description: Metrics, content: {text/plain: {schema: {type: string}}}}}}}
 components:
   responses:
-    Refused: {description: What was wrong and what to do, content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
-    Well: {description: It is, content: {text/plain: {schema: {type: string}}}}
-    Unwell: {description: "It is not: a sentence why", content: {text/plain: {schema: {type: string}}}}
+    Refused: {description: The request failed, content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
+    Well: {description: The check passed, content: {text/plain: {schema: {type: string}}}}
+    Unwell: {description: "The check failed; the body gives the reason", content: {text/plain: {schema: {type: string}}}}
   schemas:
     Error:
       type: object
@@ -186,7 +186,7 @@ components:
               height: {type: number}
               adjustment: {type: number}
               error: {type: number}
-              place_ms: {type: array, nullable: true, items: {type: number}, minItems: 2, maxItems: 2, description: "On a map: x and y"}
+              place_ms: {type: array, nullable: true, items: {type: number}, minItems: 2, maxItems: 2, description: "Position on a two-dimensional map: x and y"}
               rtt_ms: {type: number, nullable: true}
             additionalProperties: false
       additionalProperties: false
@@ -224,7 +224,7 @@ components:
       properties:
         ring: {type: string}
         fingerprint: {$ref: "#/components/schemas/Fingerprint"}
-        since: {type: string, format: date-time, nullable: true, description: "null: of a former one nobody knows"}
+        since: {type: string, format: date-time, nullable: true, description: "Null for a past ring"}
         algorithm: {type: string}
         vnodes: {type: integer}
         replicas: {type: integer}
@@ -267,7 +267,7 @@ components:
             properties:
               name: {type: string}
               name_base64: {type: string}
-              fingerprint: {type: string, nullable: true, description: "null: it has no such ring"}
+              fingerprint: {type: string, nullable: true, description: "Null if the member has no such ring"}
               pending: {type: string, nullable: true}
               pending_ms: {type: integer, nullable: true}
               held: {type: array, items: {type: string}}
