@@ -63,7 +63,7 @@ struct DeliveryOutcome {
     unsigned attempts = 0;
     std::int64_t next_ns = 0;
     int status = 0;        // exit status of the last attempt, as a shell reports it
-    std::string why = {};  // human-readable: "exit status 3", "timed out after 60s"
+    std::string why = {};  // human-readable: "exit code 3", "timed out after 60s"
     Bytes output = {};     // the tail of the hook's output
     std::int64_t at_ns = 0;
 };

@@ -1,5 +1,5 @@
 // Builds a hook's environment and input: Serf's variables and lines (docs/protocol/rpc.md section
-// 13.2), plus muster's own. docs/hooks.md lists them. Pure.
+// 13.2), plus muster's own. docs/muster-hooks.7 lists them. Pure.
 //
 // Data from the network never becomes an argument, a flag or a variable name. It appears only in
 // variable values and in the input. Variable names are fixed, or derived from this member's tags.

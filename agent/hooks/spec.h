@@ -1,5 +1,5 @@
-// The configuration of one hook, from a [[hook]] table or Serf's `--event-handler`. docs/hooks.md
-// describes each key.
+// The configuration of one hook, from a [[hook]] table or Serf's `--event-handler`.
+// docs/muster.toml.5 describes each key.
 #pragma once
 
 #include <cstdint>

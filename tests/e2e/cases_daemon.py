@@ -178,7 +178,7 @@ def who_is_alive_or_unknown_is_not_forced_to_leave(run):
     agent, other = cluster.form("muster", "muster")
     for prune in ((), ("--prune",)):
         check_says(agent.cli("force-leave", *prune, other.name), 1, f"{other.name} is alive: run `muster leave` there")
-        check_says(agent.cli("force-leave", *prune, "no-such"), 1, "no member is called no-such")
+        check_says(agent.cli("force-leave", *prune, "no-such"), 1, "no member is named no-such")
     check_equal({name: row[2] for name, row in agent.table().items()}, dict.fromkeys((agent.name, other.name), "alive"),
                 "the members")
     other.kill()

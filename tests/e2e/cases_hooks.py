@@ -77,7 +77,7 @@ def hooks_that_hang_flood_fork_and_fail_hold_up_nothing_but_themselves(run):
     check_equal(len(hanging.left()), 1, "the one that hangs still does, one at a time")
     wait_until(lambda: len(forked.all()) == 10, 20, "ten calls of the hook whose child holds its output open")
     check_equal(len(forked.left()), 10, "whom it left behind is let live")
-    for name, why in (("fails", "exit status 3"), ("is-not-there", "exit status 127")):
+    for name, why in (("fails", "exit code 3"), ("is-not-there", "exit code 127")):
         wait_until(lambda: logged(agent, f"hook {name}", why, "set aside"), 20, f"a line about {name}")
         check(logged(agent, f"hook {name} keeps failing: it is stopped for"), f"the breaker of {name}")
     check(not logged(agent, "hook is-deaf:"), "who does not read has not failed")
@@ -98,7 +98,7 @@ def how_a_command_ended_is_known_though_a_parent_ignores_its_children(run):
     under = ["env", "--ignore-signal=CHLD"]
     agent = run.cluster().add("muster", under=under, config=hook("fails", "user:go", shell="exit 3", retries=0)).start()
     fire(agent, "go")
-    wait_until(lambda: logged(agent, "hook fails", "exit status 3"), 10, lambda: f"how the hook ended:\n{agent.log_tail()}")
+    wait_until(lambda: logged(agent, "hook fails", "exit code 3"), 10, lambda: f"how the hook ended:\n{agent.log_tail()}")
     done = run_in(None, *under, BINARIES["muster"], f"--api={agent.socket}", "run", "--as-leader", "--unfenced", "--", "sh", "-c", "exit 7")
     check_equal(done.returncode, 7, f"the status of muster run: {done.stderr}")
 
@@ -322,7 +322,7 @@ def a_query_is_answered_by_a_hook_that_succeeds_in_time(run):
     check_equal((call["SERF_EVENT"], call["SERF_QUERY_NAME"], call["MUSTER_QUERY_FROM"], call.input),
                 (b"query", b"echo", asking.name.encode(), b"$(touch x)\n"), "what a hook is given of a query")
     check(0 < int(call["MUSTER_QUERY_LEFT_MS"]) <= 3000, f"the time left: {call['MUSTER_QUERY_LEFT_MS']}")
-    for name, words in (("fails", "exit status 1"), ("large", "query large: response exceeds limit of 1024 bytes"), ("slow", "did not end within"),
+    for name, words in (("fails", "exit code 1"), ("large", "query large: response exceeds limit of 1024 bytes"), ("slow", "did not end within"),
                         ("patient", "did not end within 1 s")):
         check_equal(asked(asking, name, timeout="2s"), [], f"answers to {name}")
         wait_until(lambda: logged(answering, f"hook {name} did not answer the query {name}", words), 15,

@@ -44,14 +44,14 @@ def a_hook_that_fails_is_given_up_replayed_after_it_was_mended_and_dropped(run):
     letters = wait_until(lambda: [two for two in [dead(agent, "page")] if len(two) == 2], 20, "two dead letters")[0]
     for letter in letters:
         check_equal([letter[key] for key in ("hook", "event", "subject", "attempts", "status", "why", "output")],
-                    ["page", "user", "deploy", 1, 3, "exit status 3", "trying\nno route\n"], "a dead letter")
+                    ["page", "user", "deploy", 1, 3, "exit code 3", "trying\nno route\n"], "a dead letter")
     first, second = (letter["seq"] for letter in letters)
     text = agent.cli("hooks", "list", "--dead").stdout
-    check(f"page  {first} " in text and "exit status 3  no route\n" in text, f"the same for people:\n{text}")
+    check(f"page  {first} " in text and "exit code 3  no route\n" in text, f"the same for people:\n{text}")
     status = lines(agent, "status", "page")[0]
     check_equal([status[key] for key in ("failed", "dead", "waiting", "done", "last_status", "last_why")],
-                [2, 2, 0, 0, 3, "exit status 3"], "the status")
-    check("exit status 3" in agent.cli("hooks", "status").stdout, "the last failure, for people")
+                [2, 2, 0, 0, 3, "exit code 3"], "the status")
+    check("exit code 3" in agent.cli("hooks", "status").stdout, "the last failure, for people")
     write_program(program, f'echo "$MUSTER_SEQ $MUSTER_ATTEMPT" >>{done_with}; cat >>{done_with}; echo "paged $MUSTER_HOOK"')
     done = agent.cli("hooks", "replay", "page", str(first), "999999")
     check_equal(done.returncode, 4, f"a number that was not given up: {done}")
@@ -74,7 +74,7 @@ def a_test_of_a_hook_says_how_it_went(run):
     write_program(program, "echo no route >&2; exit 3")
     bad = agent.cli("hooks", "test", "page")
     check_equal((bad.returncode, bad.stdout, bad.stderr),
-                (4, "no route\n", "muster: hook page failed: exit status 3\n"), "a bad test")
+                (4, "no route\n", "muster: hook page failed: exit code 3\n"), "a bad test")
     check_equal(dead(agent), [], "a test that failed is not kept")
     unknown = agent.cli("hooks", "test", "pager")
     check_equal((unknown.returncode, unknown.stderr),

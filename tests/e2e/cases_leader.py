@@ -326,7 +326,7 @@ def a_command_is_gone_before_its_lease_whatever_becomes_of_agent_and_guard(run):
 @case(budget=120, needs="root")
 def a_command_that_lost_its_leadership_says_how(run):
     _, cluster, agents = voters_of(run, 3)
-    for how, words in (("resign", "leadership is being given up"), ("drain", "leadership is being given up"),
+    for how, words in (("resign", "the leader is resigning"), ("drain", "the leader is resigning"),
                        ("quorum", "1 of 3 voters reachable")):
         leader = leader_of(agents)
         log = f"{run.directory}/{how}"

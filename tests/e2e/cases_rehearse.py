@@ -30,7 +30,7 @@ def every_scenario_runs_on_the_shipped_example_and_answers_in_json(run):
             check_equal(report["false_positives"]["late"], 0, "the members that were back and reported gone")
         check(report["detection"]["first_ms"] <= report["detection"]["last_ms"], "the first report is the first")
         check_equal(report["broken"], [], f"the broken invariants of {scenario}")
-        check("all agree" in done.stderr, f"progress is told: {done.stderr}")
+        check("converged" in done.stderr and "not converged" not in done.stderr, f"progress is told: {done.stderr}")
 
 
 @case(budget=60)

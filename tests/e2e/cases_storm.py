@@ -195,7 +195,7 @@ def storm(run, kinds):
     holds_for(lambda: all(heard(stream) == names for stream in streams), 3, "an event after the storm, once everywhere")
     for agent in cluster.of("muster"):
         log = agent.log()
-        check("internal error" not in log and "does not hold" not in log, f"an invariant was broken at {agent}")
+        check("internal error" not in log and "aborting to avoid" not in log, f"an invariant was broken at {agent}")
     print(f"    {len(raging.history)} faults: {', '.join(raging.history)}")
 
 

@@ -87,7 +87,7 @@ def a_majority_that_is_lost_for_good_is_recovered_by_command(run):
         done = left[0].cli("voters", "recover", *(a.name for a in left), timeout=40)
         said.append(f"{time.time():.3f} {done.returncode} {done.stdout}{done.stderr}")
         return done.returncode == 0
-    wait_until(recovered, 60, lambda: f"the recovery accepted, once what was promised is over: {[s for s in said if 'is heard' not in s]}")
+    wait_until(recovered, 60, lambda: f"the recovery accepted, once what was promised is over: {[s for s in said if 'is still reachable' not in s]}")
     second = leader_of(left, 20)
     check(term_of(second) >= term + 2**20, f"term {term_of(second)} fences whatever the old set may still do in {term}")
     wait_for_voters(second, [a.name for a in left])
@@ -129,7 +129,7 @@ def two_clusters_that_meet_say_so_and_one_is_reset(run):
                lambda: f"each leader telling of the other: {asked(ours, 'leader')}, {asked(theirs, 'leader')}")
     check(leads(ours) and leads(theirs), "each goes on leading its own: terms are never mixed")
     check(term_of(ours) and "another cluster of voters is seen" in ours.cli("leader").stdout, "the text says so")
-    check("another cluster" in ours.log() or "two clusters" in ours.log().lower(), "so does the log")
+    check("voter cluster conflict" in ours.log(), "so does the log")
     check("--force" in theirs.cli("leader", "reset").stderr, "a leader is not reset by mistake")
     for agent in agents[3:]:
         done = agent.cli("leader", "reset", "--force", timeout=40)

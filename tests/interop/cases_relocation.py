@@ -85,7 +85,7 @@ def a_copy_of_a_living_musterds_disk_does_it_no_harm(run):
     command = [f"--data-dir={clone_state}" if word == "--ephemeral" else word for word in clone.command([])]
     clone.command = lambda seeds: command
     clone.start()
-    wait_until(lambda: "its data directory is a copy" in clone.log(), 20, "the copy saying so")
+    wait_until(lambda: "the data directory is a copy" in clone.log(), 20, "the copy saying so")
     holds_for(lambda: all(agent.table()[original.name][:3:2] == (original.ip, "alive") for agent in cluster.agents), 10,
               "the original alive where it was")
     for stream in watching:

@@ -112,7 +112,7 @@ TEST_CASE("two hosts of one name that meet are told what is wrong") {
     sim.run_for(10s);
     REQUIRE(sim.node(second).unreachable_seeds().size() == 1);
     CHECK_THAT(sim.node(second).unreachable_seeds()[0].error,
-               Catch::Contains("another host there has this agent's name"));
+               Catch::Contains("the agent at that address has this agent's name"));
 }
 
 TEST_CASE("a second host that claims a name changes nothing, and is reported") {

@@ -184,10 +184,10 @@ TEST_CASE("a name whose holder vanished is refused with what frees it, while ano
     }
     const Reply refused = election.ask(leader, election::Hold{3, "job", false, false});
     CHECK(refused.held);
-    CHECK(
-        refused.error ==
-        "the last holder of \"job\" vanished, and what it sent last may still arrive: it is free "
-        "in the next term (to begin one: `muster leader resign`, which ends what else runs here)");
+    CHECK(refused.error ==
+          "the last holder of \"job\" disappeared and its requests may still be in flight, so the "
+          "name is blocked until the next term (`muster leader resign` starts one, but stops this "
+          "leader's other commands)");
     sim.leader_request(leader, election::Resign{});
     REQUIRE(sim.run_until([&] { return !election.view(leader).self; }, 10s));
     const HostId next = election.elect();

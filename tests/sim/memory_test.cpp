@@ -258,7 +258,7 @@ TEST_CASE("a copy of a living member's disk says nothing in its name") {
     bool said = false;
     for (const Notice& notice : sim.host(copy).notices) {
         said = said || (notice.level == Notice::Level::Error &&
-                        notice.text.find("its data directory is a copy") != std::string::npos);
+                        notice.text.find("the data directory is a copy") != std::string::npos);
     }
     CHECK(said);
     for (HostId host = 0; host < 4; ++host) {

@@ -239,7 +239,7 @@ TEST_CASE("of two hosts with one name, the one that the cluster knows stays") {
     bool said = false;
     for (const Notice& notice : sim.host(twin).notices) {
         said = said || (notice.level == Notice::Level::Error &&
-                        notice.text.find("this agent ends") != std::string::npos);
+                        notice.text.find("exits without leaving") != std::string::npos);
     }
     CHECK(said);
     sim.run_for(2min);

@@ -103,9 +103,8 @@ TEST_CASE("a rolling restart is reported by those who stay, and by nobody as a f
 TEST_CASE("what happens is told as it happens") {
     std::vector<std::string> said;
     run("mass-crash", 5, 1, &said);
-    CHECK(said == std::vector<std::string>{"5 members start and join", "all agree",
-                                           "1 member is killed", "all faults have ended",
-                                           "all agree"});
+    CHECK(said == std::vector<std::string>{"starting 5 members", "converged", "1 member is killed",
+                                           "all faults have ended", "converged"});
 }
 
 TEST_CASE("a configuration that cannot work is told from one that does") {

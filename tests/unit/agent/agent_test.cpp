@@ -166,7 +166,7 @@ TEST_CASE("joining oneself is no join") {
     CHECK(outcome->joined == 0);
     REQUIRE(outcome->failed.size() == 1);
     CHECK(outcome->failed[0].seed == own);
-    CHECK(outcome->failed[0].error == "that is this agent itself");
+    CHECK(outcome->failed[0].error == "that is this agent's own address");
 }
 
 TEST_CASE("a join of nobody tells why, in the words that were given") {

@@ -59,7 +59,7 @@ TEST_CASE("that a host is on its own list is no failure, unless nobody else is o
     done.succeeded = 0;
     const PendingJoin alone({{"h1", {at("10.0.0.1")}, ""}}, is_self);
     CHECK(alone.peers().empty());
-    CHECK(text(alone.outcome(done)) == "0\nh1 -> that is this agent itself");
+    CHECK(text(alone.outcome(done)) == "0\nh1 -> that is this agent's own address");
 }
 
 TEST_CASE("a join that was refused as a whole says so for each seed") {

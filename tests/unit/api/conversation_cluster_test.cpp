@@ -251,7 +251,7 @@ TEST_CASE("a query that nobody could answer is refused before it is asked") {
         {R"("Name":"q","Timeout":-1)", "the timeout of a query is at most 24h"},
         {R"("Name":"q","Timeout":86400000000001)", "the timeout of a query is at most 24h"},
         {R"("Name":"q","FilterTags":{"role":"("})",
-         "the expression for tag 'role', '(', is not valid: missing ): ("},
+         "the regex for tag 'role', '(', is not valid: missing ): ("},
         {R"("Name":"q","RelayFactor":256)",
          "query: field RelayFactor: expected at most 255, found 256"},
         {R"("Name":"q","Payload":{})", "query: field Payload: expected text, found a map"},

@@ -81,7 +81,7 @@ TEST_CASE("a wrong line of JSON is answered, and the next one is carried out") {
         {R"({"Command":"force-leave","Node":7,"Seq":4})",
          R"({"Seq":4,"Error":"force-leave: field Node: expected text, found a number"})"},
         {R"({"Command":"members-filtered","Name":"(","Seq":4})",
-         R"({"Seq":4,"Error":"the expression for the name, '(', is not valid: missing ): (",)"
+         R"({"Seq":4,"Error":"the regex for the name, '(', is not valid: missing ): (",)"
          R"("Index":1,"Members":[]})"},
         {R"({"Command":"stream","Type":"bogus","Seq":4})",
          R"({"Seq":4,"Error":"Invalid event filter"})"},

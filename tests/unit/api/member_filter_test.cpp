@@ -69,7 +69,7 @@ TEST_CASE("a wrong expression is an error that names it") {
         return filter.error().text;
     };
     CHECK(error({.status = "("}, Matching::Whole) ==
-          "the expression for the status, '(', is not valid: missing ): (");
+          "the regex for the status, '(', is not valid: missing ): (");
     CHECK_THAT(error({.tags = {{"ro\x1b"
                                 "le",
                                 "*"}}},
@@ -82,11 +82,11 @@ TEST_CASE("a wrong expression is an error that names it") {
 TEST_CASE("expressions are limited in length, number and complexity") {
     CHECK(MemberFilter::compile({.name = Bytes(1024, 'a')}, Matching::Serf));
     CHECK(MemberFilter::compile({.name = Bytes(1025, 'a')}, Matching::Serf).error().text ==
-          "the expression for the name has 1025 bytes, the limit is 1024");
+          "the regex for the name has 1025 bytes, the limit is 1024");
     CHECK_FALSE(MemberFilter::compile({.name = "((a{100}){100}){100}"}, Matching::Serf));
-    CHECK(MemberFilter::compile({.name = "(\\pL{50}){20}"}, Matching::Whole).error().text ==
-          "the expression for the name, '(\\pL{50}){20}', is too complex (are there large "
-          "repetitions in it?)");
+    CHECK(
+        MemberFilter::compile({.name = "(\\pL{50}){20}"}, Matching::Whole).error().text ==
+        "the regex for the name, '(\\pL{50}){20}', is too complex (avoid large repetition counts)");
     CHECK(MemberFilter::compile({.name = ".{0,100}\\pL+"}, Matching::Whole));
     FilterRequest many;
     for (int i = 0; i < 17; ++i)

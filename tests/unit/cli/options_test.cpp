@@ -177,7 +177,7 @@ TEST_CASE("a wrong command line says what is wrong, and where help is") {
         {Arguments{"wait", "--members", "2"}, "--timeout is required"},
         {Arguments{"wait", "--members", "x", "--timeout", "1s"}, "x"},
         {Arguments{"wait", "--members", "-1", "--timeout", "1s"},
-         "'-1' is not a whole number from 0 on"},
+         "'-1' is not a non-negative integer"},
         {Arguments{"wait", "--members", "2", "--timeout", "1x"}, "'1x' is not a duration"},
         {Arguments{"wait", "--member", "n1", "--timeout", "1s"}, "'n1' is not NAME=STATUS"},
         {Arguments{"wait", "--member", "n1=bogus", "--timeout", "1s"},

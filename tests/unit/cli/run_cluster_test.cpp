@@ -198,7 +198,7 @@ TEST_CASE("a query that is refused is an error") {
     CHECK(muster_at(agent, {"query", "_serf_conflict"}).errors ==
           "muster: Queries cannot contain the '_serf_' prefix\n");
     CHECK(muster_at(agent, {"query", "q", "--filter-tag", "role=("}).errors ==
-          "muster: the expression for tag 'role', '(', is not valid: missing ): (\n");
+          "muster: the regex for tag 'role', '(', is not valid: missing ): (\n");
 }
 
 TEST_CASE("a client may go while its query runs") {

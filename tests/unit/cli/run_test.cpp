@@ -33,8 +33,7 @@ TEST_CASE("a wrong expression is the agent's error") {
     agent.start();
     const Outcome outcome = muster_at(agent, {"members", "--name", "("});
     CHECK(outcome.status == ExitStatus::Error);
-    CHECK(outcome.errors ==
-          "muster: the expression for the name, '(', is not valid: missing ): (\n");
+    CHECK(outcome.errors == "muster: the regex for the name, '(', is not valid: missing ): (\n");
     CHECK(outcome.output.empty());
 }
 

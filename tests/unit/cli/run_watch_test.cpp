@@ -259,10 +259,9 @@ TEST_CASE("a command is run for each event, with what a hook is given, until it 
     const Outcome watched = muster_at(agent, asked);
     CHECK(watched.status == ExitStatus::Error);
     CHECK(watched.output.empty());
-    CHECK(
-        watched.errors ==
-        "muster: /bin/sh has failed for change 45 (exit status 1), after 1 try: ending before it, "
-        "so that nothing is left out (the next start tries it again; see --on-failure)\n");
+    CHECK(watched.errors ==
+          "muster: /bin/sh has failed for change 45 (exit code 1), after 1 try: ending before it, "
+          "so that nothing is left out (the next start tries it again; see --on-failure)\n");
     const Lines record = lines_of(folder / "record");
     REQUIRE(record.size() == 45);
     for (std::size_t i = 0; i < record.size(); ++i) {
@@ -290,9 +289,9 @@ TEST_CASE("a command that fails is tried again as often as is asked, with the sa
         Lines{"watch", "--cursor", folder / "c", "--name", "page", "--from=2", "--retries=1"} +
             noting(folder / "record", "$MUSTER_KEY $MUSTER_ATTEMPT", "2"));
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("(exit status 1): trying again in ") &&
+    CHECK_THAT(watched.errors, Contains("(exit code 1): trying again in ") &&
                                    Contains(" s, 1 of 1\n") &&
-                                   Contains("(exit status 1), after 2 tries: ending before it"));
+                                   Contains("(exit code 1), after 2 tries: ending before it"));
     CHECK(lines_of(folder / "record") == Lines{"j1:page:2 1", "j1:page:2 2"});
     CHECK((*read_cursor(folder / "c"))->seq == 1);
 }
@@ -312,7 +311,7 @@ TEST_CASE("an event for which the command keeps failing is left out if that is a
         muster_at(agent, {"watch", "--cursor", folder / "state/c", "--from=1", "--retries=0",
                           "--on-failure=skip", "--", "/bin/sh", "-c", away});
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("for change 2 (exit status 1), after 1 try: left out, as "
+    CHECK_THAT(watched.errors, Contains("for change 2 (exit code 1), after 1 try: left out, as "
                                         "--on-failure is skip\nmuster: cannot write the cursor "));
     CHECK(lines_of(folder / "record") == Lines{"1", "2", "3"});
 }
@@ -370,7 +369,7 @@ TEST_CASE("a command that is not there has failed too") {
         muster_at(agent, {"watch", "--from=1", "--retries=0", "--", "/no/such/program"});
     CHECK(watched.status == ExitStatus::Error);
     CHECK_THAT(watched.errors,
-               Contains("/no/such/program has failed for change 1 (exit status 127)"));
+               Contains("/no/such/program has failed for change 1 (exit code 127)"));
 }
 
 TEST_CASE("what makes no sense about a watch on the command line is usage, in words") {

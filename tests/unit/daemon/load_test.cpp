@@ -216,7 +216,7 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
          "m.toml:2: swim.probe_interval must be a duration in quotes, such as \"500ms\", not a "
          "whole number"},
         {"[swim]\nprobe_interval = \"soon\"\n",
-         "m.toml:2: swim.probe_interval: 'soon' is not a duration (write it like 500ms, 3s, 2m, 1h "
+         "m.toml:2: swim.probe_interval: 'soon' is not a duration (examples: 500ms, 3s, 2m, 1h "
          "or 1h30m)"},
         {"[swim]\ngossip_nodes = 1.5\n",
          "m.toml:2: swim.gossip_nodes must be a whole number, not a number with a fraction"},
@@ -232,8 +232,7 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
          "m.toml:1: advertise: '0.0.0.0:7946' is a wildcard, no address that others could send to "
          "(give one of this host, or leave it out)"},
         {"join = [\"h1\", \"h 2\"]\n",
-         "m.toml:1: join: 'h 2' is not a seed (write HOST, HOST:PORT, an address, or "
-         "[IPV6]:PORT)"},
+         "m.toml:1: join: 'h 2' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
         {"tag = [\"role\"]\n", "m.toml:1: tag: 'role' is not a tag (write KEY=VALUE)"},
         {"profile = \"slow\"\n",
          "m.toml:1: profile: 'slow' is not a profile (lan, wan, local or fast)"},
@@ -295,12 +294,11 @@ TEST_CASE("what does not fit the wire is refused with its size") {
 }
 
 TEST_CASE("all that is wrong is said, not only the first thing") {
-    CHECK(
-        with_file("nodee = 1\nbind = 7\n[swim]\nprobe_interval = \"x\"\n").errors() ==
-        "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
-        "m.toml:2: bind must be a string, not a whole number\n"
-        "m.toml:4: swim.probe_interval: 'x' is not a duration (write it like 500ms, 3s, 2m, 1h or "
-        "1h30m)");
+    CHECK(with_file("nodee = 1\nbind = 7\n[swim]\nprobe_interval = \"x\"\n").errors() ==
+          "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
+          "m.toml:2: bind must be a string, not a whole number\n"
+          "m.toml:4: swim.probe_interval: 'x' is not a duration (examples: 500ms, 3s, 2m, 1h or "
+          "1h30m)");
 }
 
 TEST_CASE("a file that cannot be read, or is no TOML, is refused") {
@@ -358,7 +356,8 @@ TEST_CASE("a wrong command line is said to be one") {
     const auto row = GENERATE(values<Row>({
         {{"--bnd=::1"}, "unknown flag --bnd (did you mean --bind?)"},
         {{"--join", "--ephemeral"},
-         "--join has no value before --ephemeral (if that is its value: --join=--ephemeral)"},
+         "--join has no value before --ephemeral (to use that as the value, write "
+         "--join=--ephemeral)"},
         {{"--config", ""}, "--config has no value (is a variable empty?)"},
         {{"--keyring", ""}, "--keyring has no value (is a variable empty?)"},
         {{"--join", "a", "--join", ""}, "--join has no value (is a variable empty?)"},
@@ -442,8 +441,7 @@ TEST_CASE("keys that cannot be used are refused, and never repeated") {
     CHECK(world.errors() == "m.toml:1: encrypt_key: key size must be 16, 24 or 32 bytes");
     world.file = "encrypt_key = 'secretsecret!'";
     CHECK(world.errors() ==
-          "m.toml:1: encrypt_key: expected a key of 16, 24 or 32 bytes in base64, with its "
-          "padding");
+          "m.toml:1: encrypt_key: expected a key of 16, 24 or 32 bytes in padded base64");
     world.file = "encrypt_key = ['c2VjcmV0IHNlY3JldA==']";
     CHECK(world.errors().find("c2Vj") == std::string::npos);
     world.file = "encrypt_key = 'YmJiYmJiYmJiYmJiYmJiYg=='\nkeyring = '/k'";

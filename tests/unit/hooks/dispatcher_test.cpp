@@ -172,7 +172,7 @@ TEST_CASE("a hook that fails is tried again, then set aside with what it wrote, 
     const history::DeadLetter letter = world.dead().front();
     CHECK(letter.output == "broken\n");
     CHECK(letter.status == 1);
-    CHECK(letter.why == "exit status 1");
+    CHECK(letter.why == "exit code 1");
     CHECK(letter.delivery.subject == "n1");
 
     std::ofstream(directory.path + "/mended") << "yes";
@@ -374,7 +374,7 @@ TEST_CASE("a query is answered by what the hook writes, if it ends well and in t
     CHECK(world.answers.front() == "how\n\nload query\n");
     ask("bad");
     world.until([&] { return world.notes.size() == 1; });
-    CHECK(world.notes.back() == "hook bad did not answer the query bad: exit status 3");
+    CHECK(world.notes.back() == "hook bad did not answer the query bad: exit code 3");
     ask("slow");
     ask("nobody's");
     world.pass(11s);

@@ -124,15 +124,15 @@ TEST_CASE("the gap of one hook is for no other") {
 TEST_CASE("a wrong expression is named by its key") {
     Spec wanted = spec("*");
     wanted.member = "(";
-    CHECK(error(wanted) == "member: the expression for the name, '(', is not valid: missing ): (");
+    CHECK(error(wanted) == "member: the regex for the name, '(', is not valid: missing ): (");
     wanted.member = std::string(1025, 'a');
-    CHECK(error(wanted) == "member: the expression for the name has 1025 bytes, the limit is 1024");
+    CHECK(error(wanted) == "member: the regex for the name has 1025 bytes, the limit is 1024");
     wanted.member = "((a{100}){100}){100}";
-    CHECK_THAT(error(wanted), Catch::Matchers::StartsWith("member: the expression for the name, "));
+    CHECK_THAT(error(wanted), Catch::Matchers::StartsWith("member: the regex for the name, "));
     wanted.member = "";
     wanted.tags = {{"ro\x1b", "*"}};
     CHECK(error(wanted) ==
-          "tags: the expression for tag 'ro\\x1b', '*', is not valid: no argument for repetition "
+          "tags: the regex for tag 'ro\\x1b', '*', is not valid: no argument for repetition "
           "operator: *");
     wanted.tags.clear();
     for (int i = 0; i < 17; ++i)
