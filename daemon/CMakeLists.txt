@@ -5,6 +5,7 @@ add_library(muster_daemon STATIC
     config/event_handler.cpp
     config/files.cpp
     config/flags.cpp
+    config/help.cpp
     config/hook_tables.cpp
     config/import_serf.cpp
     config/keyring_source.cpp

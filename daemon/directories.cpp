@@ -27,7 +27,7 @@ std::optional<Error> make_directory(const std::string& path, unsigned mode,
     if (error == std::errc::file_exists && stat(path.c_str(), &found) == 0 &&
         S_ISDIR(found.st_mode))
         return std::nullopt;
-    return Error{"cannot make the directory " + path + ": " + error.message() + " (" + hint + ")"};
+    return Error{"cannot create directory " + path + ": " + error.message() + " (" + hint + ")"};
 }
 
 }  // namespace muster

@@ -68,9 +68,9 @@ std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
         return std::nullopt;
     if (const std::optional<Error> error =
             store::save_keyring(settings.agent.keyring_file, settings.agent.keyring))
-        return Error{"cannot keep the credential's keys: " + error->text};
-    log.info("the first keys are those of the credential keyring; from now on those in " +
-             settings.agent.keyring_file + " are used");
+        return Error{"cannot save the keys from the systemd credential: " + error->text};
+    log.info("keyring " + settings.agent.keyring_file +
+             " was created from the systemd credential, and is used from now on");
     return std::nullopt;
 }
 
@@ -98,7 +98,7 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
         std::string all;
         for (const std::string& error : loaded.errors)
             all += (all.empty() ? "" : "; ") + error;
-        return Error{"the configuration is wrong, and nothing of it was taken over: " + all};
+        return Error{"the configuration is invalid and was not applied: " + all};
     }
     const Settings& settings = loaded.settings;
     return ReloadedConfig{settings.agent.hooks, settings.agent.node.tags, settings.log.level,
@@ -114,7 +114,7 @@ void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {
         case ShutdownMode::Leave:
             return agent.leave();
         case ShutdownMode::Immediate:
-            log.warn("a second signal: ending without the rest of the leave");
+            log.warn("received a second signal: exiting immediately");
             return agent.stop(1);
     }
 }

@@ -166,18 +166,17 @@ std::string to_json(const sim::Report& report, double events_per_second) {
 
 std::optional<Error> validate_rehearsal(const RehearseFlags& flags, std::size_t voters) {
     if (sim::find_scenario(flags.scenario) == nullptr) {
-        return Error{(flags.scenario.empty() ? "which scenario? (--scenario NAME)"
-                                             : "there is no scenario '" + flags.scenario + "'") +
-                     std::string("; there are:") + known_scenarios()};
+        return Error{(flags.scenario.empty() ? "--scenario is required"
+                                             : "unknown scenario '" + flags.scenario + "'") +
+                     std::string("; choose one of:") + known_scenarios()};
     }
     if (flags.nodes < sim::min_nodes || flags.nodes > sim::max_nodes) {
-        return Error{"a rehearsal has from " + std::to_string(sim::min_nodes) + " to " +
-                     std::to_string(sim::max_nodes) + " members, not " +
-                     std::to_string(flags.nodes) + " (see --nodes)"};
+        return Error{"--nodes: must be from " + std::to_string(sim::min_nodes) + " to " +
+                     std::to_string(sim::max_nodes) + ", got " + std::to_string(flags.nodes)};
     }
     if (voters > flags.nodes) {
-        return Error{std::to_string(flags.nodes) + " members have no room for the " +
-                     std::to_string(voters) + " voters of the configuration (see --nodes)"};
+        return Error{"--nodes: must be at least the number of voters (" + std::to_string(voters) +
+                     "), got " + std::to_string(flags.nodes)};
     }
     return std::nullopt;
 }

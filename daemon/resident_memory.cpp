@@ -81,7 +81,7 @@ MemoryTrimTimer::MemoryTrimTimer()
     const itimerspec times{.it_interval = {.tv_sec = interval, .tv_nsec = 0},
                            .it_value = {.tv_sec = first, .tv_nsec = 0}};
     if (fd_ < 0 || timerfd_settime(fd_, 0, &times, nullptr) != 0)
-        throw std::system_error(errno, std::generic_category(), "cannot make a timer");
+        throw std::system_error(errno, std::generic_category(), "cannot create a timer");
 }
 
 MemoryTrimTimer::~MemoryTrimTimer() {

@@ -24,14 +24,13 @@ Result<hooks::Spec> parse_event_handler(const std::string& text) {
     const std::string command = has_filter ? text.substr(equals + 1) : text;
     const std::string prefix = "'" + format::printable(text) + "': ";
     if (command.find_first_not_of(" \t\n") == std::string::npos)
-        return Error{prefix + "there is no command in it (write EVENT=COMMAND, or COMMAND alone)"};
+        return Error{prefix + "the command is empty (use EVENTS=COMMAND or COMMAND)"};
     if (command.find('\0') != std::string::npos)
-        return Error{prefix + "a command cannot hold a zero byte"};
+        return Error{prefix + "the command contains a NUL byte"};
     const Result<hooks::EventSet> on = hooks::EventSet::parse(spec.on_text);
     if (!on) {
         return Error{prefix + on.error().text +
-                     "; what stands before the first '=' are its events: a command with one is "
-                     "written *=COMMAND"};
+                     "; if the '=' is part of the command, write *=COMMAND"};
     }
     spec.on = *on;
     spec.shell = true;

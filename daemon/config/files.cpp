@@ -53,7 +53,7 @@ Result<std::string> read_whole_file(const std::string& path) {
     while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) {
         text.append(buffer, size);
         if (text.size() > max_file_size)
-            return Error{path + " is larger than 1 MiB: this is no configuration"};
+            return Error{path + " exceeds the 1 MiB limit for configuration files"};
     }
     if (std::ferror(file.get()) != 0)
         return cannot_read(path);
@@ -75,9 +75,7 @@ Result<std::vector<std::string>> toml_files_in(const std::string& directory) {
         if (is_config_file_name(entry->d_name))
             names.emplace_back(entry->d_name);
         if (names.size() > max_files)
-            return Error{directory +
-                         " holds more than 1000 files: this is no configuration (see "
-                         "--config)"};
+            return Error{directory + " exceeds the limit of 1000 configuration files"};
         errno = 0;
     }
     if (errno != 0)

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "agent/format/suggest.h"
+#include "daemon/config/help.h"
 
 namespace muster {
 
@@ -35,41 +36,43 @@ std::string unknown_argument_error(const std::string& argument,
 // Returns the error for an empty flag value, which usually comes from an unset shell variable.
 // Ignoring the flag would start an agent without its configuration, keys or label.
 std::string empty_value_error(const std::string& flag) {
-    return flag + " has no value (is a variable empty?)";
+    return flag + " has no value (check for an empty shell variable)";
+}
+
+// Rewords the errors in which CLI11 uses its own terms.
+std::string parse_error_text(const std::string& text) {
+    constexpr std::string_view conversion = "Could not convert: ";
+    const std::string flag = text.substr(0, text.find(':'));
+    if (text.ends_with(" missing"))
+        return flag + " requires a value";
+    if (text.starts_with(flag + ": At Most"))
+        return flag + " can be given only once";
+    if (text.starts_with(conversion))
+        return "invalid value: " + text.substr(conversion.size());
+    return text;
+}
+
+std::string report_format_error(const std::string& text) {
+    return text == "text" || text == "json" ? "" : "must be text or json, got '" + text + "'";
 }
 
 // `rehearse` also accepts all other flags. They define the configuration to simulate.
 CLI::App* add_rehearse_command(CLI::App& app, RehearseFlags& rehearse_flags, std::string& format) {
-    CLI::App* const command = app.add_subcommand(
-        "rehearse", "run this configuration as a cluster in a simulator, and say how it does");
+    CLI::App* const command = app.add_subcommand("rehearse");
     command->fallthrough();
     command->set_help_flag();
-    command->get_formatter()->column_width(32);
-    command
-        ->add_option("--scenario", rehearse_flags.scenario,
-                     "what goes wrong; a wrong one lists them")
-        ->option_text("NAME");
-    command->add_option("--nodes", rehearse_flags.nodes, "how many members, 3 to 2000 (500)")
-        ->option_text("N")
-        ->check(format::whole_number_error);
-    command
-        ->add_option("--seed", rehearse_flags.seed,
-                     "of all chance: the same gives the same run (1)")
-        ->option_text("S")
-        ->check(format::whole_number_error);
-    command->add_option("--format", format, "how the report is written (text)")
-        ->option_text("text|json")
-        ->check(CLI::IsMember({"text", "json"}));
+    command->add_option("--scenario", rehearse_flags.scenario);
+    command->add_option("--nodes", rehearse_flags.nodes)->check(format::whole_number_error);
+    command->add_option("--seed", rehearse_flags.seed)->check(format::whole_number_error);
+    command->add_option("--format", format)->check(report_format_error);
     return command;
 }
 
 CLI::App* add_import_command(CLI::App& app, std::vector<std::string>& files) {
-    CLI::App* const command = app.add_subcommand(
-        "import-serf", "print a Serf agent's JSON configuration as one for musterd");
+    CLI::App* const command = app.add_subcommand("import-serf");
     command->fallthrough();
     command->set_help_flag();
-    command->add_option("files", files, "the JSON files, in Serf's order; - is standard input")
-        ->option_text("FILE...");
+    command->add_option("files", files);
     return command;
 }
 
@@ -78,51 +81,42 @@ CLI::App* add_import_command(CLI::App& app, std::vector<std::string>& files) {
 FlagValues read_flags(const std::vector<std::string>& arguments,
                       const std::vector<Option>& options) {
     FlagValues out;
-    CLI::App app{"The muster agent: joins a cluster, and knows who is in it.", "musterd"};
+    CLI::App app{"", "musterd"};
     app.allow_extras();
-    app.get_formatter()->column_width(32);
     std::vector<std::vector<std::string>> values(options.size());
     bool help = false;
     app.set_help_flag();
-    const CLI::Option* const config_flag =
-        app.add_option("--config", out.config, "the TOML file; its keys are the flags' words")
-            ->option_text("FILE");
+    const CLI::Option* const config_flag = app.add_option("--config", out.config);
     std::vector<CLI::Option*> flags(options.size(), nullptr);
     for (std::size_t i = 0; i < options.size(); ++i) {
         const Option& option = options[i];
         if (!option.has_flag())
             continue;
-        const std::string text(option.help);
         if (option.value.kind == ValueKind::Switch) {
-            flags[i] = app.add_flag(option.flag(), text);
+            flags[i] = app.add_flag(option.flag());
             continue;
         }
         const bool repeatable =
             option.value.kind == ValueKind::List || option.value.kind == ValueKind::Pairs;
-        flags[i] = app.add_option(option.flag(), values[i], text)
-                       ->option_text(option.argument)
+        flags[i] = app.add_option(option.flag(), values[i])
                        ->expected(1)
                        ->allow_extra_args(false)
                        ->multi_option_policy(repeatable ? CLI::MultiOptionPolicy::TakeAll
                                                         : CLI::MultiOptionPolicy::TakeLast);
     }
-    app.add_flag("--validate", out.validate, "check the configuration, and stop");
-    app.add_flag("--version", out.version, "print the version, and stop");
-    app.add_flag("--help,-h", help, "print this, and stop");
+    app.add_flag("--validate", out.validate);
+    app.add_flag("--version", out.version);
+    app.add_flag("--help,-h", help);
     RehearseFlags rehearse_flags;
     std::string format;
     const CLI::App* const rehearse = add_rehearse_command(app, rehearse_flags, format);
     const CLI::App* const import_command = add_import_command(app, out.serf_files);
     app.require_subcommand(0, 1);
-    app.footer(
-        "Every flag has a key of the same words in the file (--rpc-addr: rpc_addr) and a\n"
-        "variable (MUSTER_RPC_ADDR). The flag wins over the variable, and that over the "
-        "file.");
     try {
         std::vector<std::string> reversed(arguments.rbegin(), arguments.rend());
         app.parse(reversed);
     } catch (const CLI::ParseError& error) {
-        out.errors.push_back(std::string(error.what()) + " (see --help)");
+        out.errors.push_back(parse_error_text(error.what()) + " (see --help)");
         return out;
     }
     if (config_flag->count() > 0 && out.config.empty())
@@ -132,11 +126,11 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         out.rehearsal = rehearse_flags;
     }
     if (import_command->parsed() && out.serf_files.empty() && !help)
-        out.errors.emplace_back("import-serf: name the JSON files to read (see --help)");
+        out.errors.emplace_back("import-serf requires at least one JSON file (see --help)");
     if (help)
-        out.help = rehearse->parsed()         ? rehearse->help()
-                   : import_command->parsed() ? import_command->help()
-                                              : app.help();
+        out.help = rehearse->parsed()         ? rehearse_help()
+                   : import_command->parsed() ? import_serf_help()
+                                              : main_help(options);
     for (const std::string& argument : app.remaining(/*recurse=*/true))
         out.errors.push_back(unknown_argument_error(argument, options));
     for (std::size_t i = 0; i < options.size(); ++i) {

@@ -88,10 +88,9 @@ public:
         const bool is_unavailable =
             mode == election::Mode::Off || (mode == election::Mode::View && needs_voters);
         if (is_unavailable && (needs_voters || spec_.only == Spec::Only::Leader)) {
-            fail("only", std::string("it would never run, as there is no ") +
+            fail("only", std::string("the hook would never run, because there is no ") +
                              (needs_voters ? "quorum" : "leader") + " with election.mode = \"" +
-                             (mode == election::Mode::Off ? "off" : "view") +
-                             "\" (leave one of them out)");
+                             (mode == election::Mode::Off ? "off" : "view") + "\"");
         }
     }
 
@@ -125,25 +124,21 @@ private:
     void read_name() {
         const std::string& name = spec_.name;
         if (find("name") == nullptr) {
-            fail("name",
-                 "a [[hook]] needs one (what waits to be run is kept under it, also while "
-                 "the file changes)");
+            fail("name", "is required");
         } else if (!is_valid_hook_name(name)) {
             fail("name",
-                 "'" + format::printable(name) + "' is not possible (1 to " +
-                     std::to_string(hooks::max_name_size) +
-                     " of the letters a to z and A to Z, digits, '-', '_' and '.', of which "
-                     "'-' and '.' do not come first)");
+                 "must be 1 to " + std::to_string(hooks::max_name_size) +
+                     " ASCII letters, digits, '-', '_' or '.', and must not start with '-' or '.'");
         } else if (name.starts_with(event_handler_prefix)) {
-            fail("name", "names that begin with '" + std::string(event_handler_prefix) +
-                             "' are those of event_handler (choose another one)");
+            fail("name", "the prefix '" + std::string(event_handler_prefix) +
+                             "' is reserved for event_handler");
         }
     }
 
     void read_events() {
         const Values* const on = find("on");
         if (on == nullptr)
-            return fail("on", "for which events? (such as on = \"member-join, member-failed\")");
+            return fail("on", "is required (for example, on = \"member-join, member-failed\")");
         const Result<hooks::EventSet> events = hooks::EventSet::parse(*on);
         if (!events)
             return fail("on", events.error().text);
@@ -156,10 +151,10 @@ private:
         const Values* const run = find("run");
         const Values* const shell = find("shell");
         if (run != nullptr && shell != nullptr)
-            return fail("shell", "it stands beside run: one hook has one command (leave one out)");
+            return fail("shell", "cannot be combined with run");
         if (run == nullptr && shell == nullptr)
             return fail("run",
-                        "what is to be run? (run = [\"PROGRAM\", \"ARGUMENT\"], or shell = "
+                        "a command is required (run = [\"PROGRAM\", \"ARGUMENT\"], or shell = "
                         "\"COMMAND\")");
         const char* const key = run != nullptr ? "run" : "shell";
         spec_.shell = shell != nullptr;
@@ -168,9 +163,9 @@ private:
                                        : run->empty() ? BytesView()
                                                       : BytesView(run->front());
         if (first.find_first_not_of(" \t\n") == std::string_view::npos)
-            return fail(key, "it names no program");
+            return fail(key, "the command is empty");
         if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_nul))
-            fail(key, "a command cannot hold a zero byte");
+            fail(key, "the command contains a NUL byte");
     }
 
     // Splits each value of `key` at its first '='. Errors do not quote an environment entry,
@@ -181,9 +176,9 @@ private:
         for (const std::string& pair : values != nullptr ? *values : Values()) {
             const std::size_t equals = pair.find('=');
             if (equals == std::string::npos || equals == 0)
-                fail(key, (key == "environment" ? "what stands there"
-                                                : "'" + format::printable(pair) + "'") +
-                              " is not one (write " + example + ")");
+                fail(key,
+                     std::string("must be a table such as ") + example +
+                         (key == "environment" ? "" : ", got '" + format::printable(pair) + "'"));
             else
                 out[pair.substr(0, equals)] = pair.substr(equals + 1);
         }
@@ -204,8 +199,7 @@ private:
             }
             all += (all.empty() ? "" : ", ") + std::string(choice);
         }
-        fail(key,
-             "'" + format::printable(values->front()) + "' is not one of its words (" + all + ")");
+        fail(key, "must be one of " + all + ", got '" + format::printable(values->front()) + "'");
     }
 
     void read_filters() {
@@ -238,8 +232,8 @@ private:
         const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
         if (error != std::errc{} || end != text.data() + text.size() || number < min ||
             number > max)
-            return fail(key, "'" + text + "' is not possible (a whole number from " +
-                                 std::to_string(min) + " to " + std::to_string(max) + ")");
+            return fail(key, "must be an integer from " + std::to_string(min) + " to " +
+                                 std::to_string(max) + ", got '" + text + "'");
         target = static_cast<T>(number);
     }
 
@@ -257,9 +251,9 @@ private:
         if (!duration)
             return fail(key, duration.error().text);
         if (*duration < min || *duration > max)
-            return fail(key, "'" + values->front() + "' is not possible (from " +
-                                 format::duration_to_string(min) + " to " +
-                                 format::duration_to_string(max) + ")");
+            return fail(key, "must be from " + format::duration_to_string(min) + " to " +
+                                 format::duration_to_string(max) + ", got '" + values->front() +
+                                 "'");
         target = *duration;
     }
 
@@ -276,22 +270,21 @@ private:
             const std::string prefix = "'" + format::printable(name) + "' ";
             if (!is_valid_variable_name(name))
                 fail("environment", prefix +
-                                        "is not the name of a variable (letters, digits and "
-                                        "'_', of which no digit comes first)");
+                                        "is not a valid variable name (use letters, digits and "
+                                        "'_', and do not start with a digit)");
             else if (hooks::is_reserved(name))
-                fail("environment", prefix +
-                                        "is for musterd to set: choose a name that does not "
-                                        "begin with SERF_ or MUSTER_");
+                fail("environment",
+                     prefix + "is reserved: names must not start with SERF_ or MUSTER_");
             else if (has_nul(value))
-                fail("environment", prefix + "has a zero byte in its value, which no variable can");
+                fail("environment", prefix + "has a NUL byte in its value");
         }
         const Values* const directory = find("directory");
         if (directory == nullptr)
             return;
         spec_.directory = directory->front();
         if (!spec_.directory.starts_with('/') || has_nul(spec_.directory))
-            fail("directory", "'" + format::printable(spec_.directory) +
-                                  "' is not a path from the root (write it with a / first)");
+            fail("directory",
+                 "must be an absolute path, got '" + format::printable(spec_.directory) + "'");
     }
 
     // Rejects combinations of keys that conflict or would have no effect.
@@ -304,9 +297,8 @@ private:
                   std::pair("json", spec_.json != Json::None)}) {
                 if (is_used)
                     fail(key,
-                         "its events hold queries, which are given one by one and at once, as "
-                         "Serf gives them (leave it out, or name the events of on without "
-                         "query)");
+                         "cannot be used with queries (remove it, or list only other events in "
+                         "'on')");
             }
         }
         if (!matches_any(on, has_member)) {
@@ -324,9 +316,7 @@ private:
                 fail("debounce", no_member_events_error);
         } else if (!on.has_queries() && spec_.batch > Duration::zero() &&
                    spec_.debounce > Duration::zero()) {
-            fail("debounce",
-                 "it does nothing beside batch, which gathers the events of members too, and gives "
-                 "all of them (leave one of them out)");
+            fail("debounce", "cannot be combined with batch");
         }
         check_pauses();
     }
@@ -337,15 +327,14 @@ private:
         for (const auto& [key, pause] :
              {std::pair("batch", spec_.batch), std::pair("debounce", spec_.debounce)}) {
             if (pause >= hooks::max_wait_for_leader)
-                fail(key, format::duration_to_string(pause) +
-                              " is too long with only = \"leader\", where an "
-                              "event is done with after " +
-                              format::duration_to_string(hooks::max_wait_for_leader));
+                fail(key, "must be less than " +
+                              format::duration_to_string(hooks::max_wait_for_leader) +
+                              " with only = \"leader\", got " + format::duration_to_string(pause));
         }
     }
 
     static constexpr char no_member_events_error[] =
-        "it is about members, and none of the hook's events is (leave it out, or see on)";
+        "applies only to member events, and 'on' lists none";
 
     const ConfigTable& table_;
     Spec spec_;
@@ -357,23 +346,15 @@ private:
 const std::vector<Option>& hook_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"hook", "name", "its name", {Text}},
-        {"hook", "on", "its events", {Words}},
-        {"hook", "run", "program and arguments", {List}},
-        {"hook", "shell", "a command for /bin/sh", {Text}},
-        {"hook", "member", "an expression for the member's name", {Text}},
-        {"hook", "tags", "expressions for the member's tags", {Pairs}},
-        {"hook", "whose", "anybody, self or others", {Text}},
-        {"hook", "only", "where it is run", {Text}},
-        {"hook", "timeout", "after which it is ended", {Time}},
-        {"hook", "retries", "after the first try", {Number}},
-        {"hook", "concurrency", "how many run at once", {Number}},
-        {"hook", "queue", "how many may wait", {Number}},
-        {"hook", "batch", "what comes within it is given in one call", {Time}},
-        {"hook", "debounce", "a member must be quiet for so long", {Time}},
-        {"hook", "json", "where JSON goes", {Text}},
-        {"hook", "environment", "more variables", {Pairs}},
-        {"hook", "directory", "where it is run", {Text}},
+        {"hook", "name", {Text}},          {"hook", "on", {Words}},
+        {"hook", "run", {List}},           {"hook", "shell", {Text}},
+        {"hook", "member", {Text}},        {"hook", "tags", {Pairs}},
+        {"hook", "whose", {Text}},         {"hook", "only", {Text}},
+        {"hook", "timeout", {Time}},       {"hook", "retries", {Number}},
+        {"hook", "concurrency", {Number}}, {"hook", "queue", {Number}},
+        {"hook", "batch", {Time}},         {"hook", "debounce", {Time}},
+        {"hook", "json", {Text}},          {"hook", "environment", {Pairs}},
+        {"hook", "directory", {Text}},
     };
     return options;
 }
@@ -393,7 +374,7 @@ std::vector<hooks::Spec> parse_hook_tables(const std::vector<ConfigTable>& table
             if (other != specs.end()) {
                 const ConfigTable& first =
                     *accepted[static_cast<std::size_t>(other - specs.begin())];
-                reader.fail("name", "there are two of this name (the first stands at " +
+                reader.fail("name", "duplicate name (first defined at " +
                                         first.origin.relative_to(table.origin) + ")");
             }
             specs.push_back(*spec);
@@ -403,9 +384,9 @@ std::vector<hooks::Spec> parse_hook_tables(const std::vector<ConfigTable>& table
     }
     if (specs.size() > hooks::max_hooks) {
         const Origin& origin = accepted[hooks::max_hooks]->origin;
-        errors.push_back(origin.file + ":" + std::to_string(origin.line) + ": there are " +
-                         std::to_string(specs.size()) + " hooks, at most " +
-                         std::to_string(hooks::max_hooks) + " are possible");
+        errors.push_back(origin.file + ":" + std::to_string(origin.line) + ": at most " +
+                         std::to_string(hooks::max_hooks) + " hooks are allowed, got " +
+                         std::to_string(specs.size()));
     }
     return specs;
 }

@@ -35,11 +35,12 @@ const Keys& serf_keys() {
         {"tags", {Tags, "tag", ""}},
         {"tags_file",
          {Text, "tag",
-          "what it holds now stands in [tag], which counts anew at each start: change those tags "
-          "there; others that `muster tags set` gives are kept in the data_dir"}},
+          "musterd does not use this file: edit the tags in [tag], which is applied at every "
+          "start; other tags set with `muster tags set` are stored in data_dir"}},
         {"bind", {Text, "bind", ""}},
         {"advertise", {Text, "advertise", ""}},
-        {"interface", {Text, "", "give the address of the interface with bind, or with advertise"}},
+        {"interface",
+         {Text, "", "not supported: set bind or advertise to the interface's address"}},
         {"encrypt_key", {Text, "encrypt_key", ""}},
         {"keyring_file", {Text, "keyring", ""}},
         {"log_level", {Text, "log_level", ""}},
@@ -47,25 +48,25 @@ const Keys& serf_keys() {
         {"rpc_auth", {Text, "rpc_auth", ""}},
         {"event_handlers", {List, "event_handler", ""}},
         {"start_join",
-         {List, "join", "where Serf ends when nobody answers, musterd goes on and tries again"}},
+         {List, "join", "Serf exits if no seed responds, but musterd keeps running and retries"}},
         {"retry_join", {List, "join", ""}},
         {"retry_interval", {Text, "cluster.seed_retry_max", ""}},
-        {"retry_max_attempts", {Number, "", "musterd tries for as long as it runs"}},
+        {"retry_max_attempts", {Number, "", "not supported: musterd retries indefinitely"}},
         {"rejoin_after_leave", {Switch, "cluster.rejoin_after_leave", ""}},
         {"profile", {Text, "profile", ""}},
         {"profile_path",
          {Text, "",
-          "write what that file holds into [swim], where the keys have Serf's names but "
-          "tcp_timeout for stream_timeout and awareness_max for awareness_max_mult"}},
+          "copy the file's settings to [swim], renaming stream_timeout to tcp_timeout and "
+          "awareness_max_mult to awareness_max"}},
         {"snapshot_path",
          {Text, "",
-          "musterd keeps its own state in data_dir, and does not read Serf's: its first start "
-          "finds the cluster by join"}},
+          "musterd stores its state in data_dir and does not read Serf's snapshot: set join for "
+          "the first start"}},
         {"reconnect_timeout", {Text, "cluster.reconnect_timeout", ""}},
         {"tombstone_timeout", {Text, "cluster.tombstone_timeout", ""}},
         {"reconnect_interval",
          {Text, "",
-          "musterd tries failed members again at a falling rate: see "
+          "musterd reconnects to failed members with exponential backoff: see "
           "cluster.retry_first and cluster.retry_max"}},
         {"disable_name_resolution", {Switch, "cluster.name_conflict_resolution", ""}},
         {"enable_compression", {Switch, "swim.compression", ""}},
@@ -75,26 +76,26 @@ const Keys& serf_keys() {
         {"broadcast_timeout", {Text, "cluster.broadcast_timeout", ""}},
         {"leave_on_terminate", {Switch, "service.leave_on_shutdown", ""}},
         {"skip_leave_on_interrupt",
-         {Switch, "", "leave_on_shutdown in [service] is for SIGTERM and SIGINT alike"}},
-        {"replay_on_join", {Switch, "", "only a join by hand has it: `muster join --replay`"}},
+         {Switch, "", "service.leave_on_shutdown applies to both SIGTERM and SIGINT"}},
+        {"replay_on_join",
+         {Switch, "", "available only for a manual join: `muster join --replay`"}},
         {"discover",
          {Text, "",
-          "there is no mDNS: name some hosts with join, or one DNS name that stands for "
-          "all of them"}},
-        {"mdns", {Group, "", "there is no mDNS: name some hosts with join"}},
-        {"validate_node_names", {Switch, "", "it has no effect in Serf's agent, either"}},
-        {"disable_coordinates", {Switch, "", "musterd always has coordinates"}},
+          "mDNS is not supported: set join to some hosts, or to a DNS name that resolves to them"}},
+        {"mdns", {Group, "", "mDNS is not supported: set join to some hosts"}},
+        {"validate_node_names", {Switch, "", "ignored, as it is by Serf's agent"}},
+        {"disable_coordinates",
+         {Switch, "", "not supported: network coordinates are always enabled"}},
         {"protocol",
-         {Number, "",
-          "musterd announces the protocols that Serf's agent announces when "
-          "nothing is set"}},
+         {Number, "", "not supported: musterd advertises Serf's default protocol versions"}},
         {"enable_syslog",
-         {Switch, "", "the log goes to standard error, which systemd gives to the journal"}},
+         {Switch, "", "not supported: musterd logs to standard error or the systemd journal"}},
         {"syslog_facility",
-         {Text, "", "the log goes to standard error, which systemd gives to the journal"}},
+         {Text, "", "not supported: musterd logs to standard error or the systemd journal"}},
         {"statsite_addr",
-         {Text, "", "musterd sends nothing: it is asked, at /metrics of http_addr"}},
-        {"statsd_addr", {Text, "", "musterd sends nothing: it is asked, at /metrics of http_addr"}},
+         {Text, "", "musterd does not push metrics: set http_addr and scrape /metrics"}},
+        {"statsd_addr",
+         {Text, "", "musterd does not push metrics: set http_addr and scrape /metrics"}},
     };
     return keys;
 }
@@ -104,7 +105,7 @@ const char* expected_type(SerfKind kind) {
         case SerfKind::Text:
             return "a string";
         case SerfKind::Number:
-            return "a whole number";
+            return "an integer";
         case SerfKind::Switch:
             return "true or false";
         case SerfKind::List:
@@ -175,16 +176,15 @@ public:
                              static_cast<std::ptrdiff_t>(std::min(error.byte, file.text.size()));
             return fail(
                 file.name + ":" + std::to_string(1 + std::count(file.text.begin(), end, '\n')),
-                "this is no JSON from here on (a comma too many, or one missing?)");
+                "invalid JSON (check for an extra or missing comma)");
         }
         if (!parsed.is_object())
-            return fail(file.name, "this is no JSON object, as Serf's agent reads them");
+            return fail(file.name, "must contain a JSON object");
         for (const auto& [written, value] : parsed.items()) {
             const std::string key = to_lower(written);  // Serf ignores case
             const auto known = serf_keys().find(key);
             if (known == serf_keys().end())
-                fail(file.name,
-                     "'" + written + "' is no key of Serf's agent" + suggestion_for(key));
+                fail(file.name, "unknown Serf key '" + written + "'" + suggestion_for(key));
             else if (!has_serf_type(known->second.kind, value))
                 fail(file.name, key + " must be " + expected_type(known->second.kind));
             else
@@ -195,7 +195,7 @@ public:
     ImportResult take() {
         read_tags_file();
         if (merged_.contains("encrypt_key") && merged_.contains("keyring_file"))
-            fail("encrypt_key", "it cannot stand beside keyring_file, as with Serf");
+            fail("encrypt_key", "cannot be combined with keyring_file");
         if (out_.errors.empty())
             write();
         return std::move(out_);
@@ -229,16 +229,16 @@ private:
         if (named == merged_.end())
             return;
         if (merged_.contains("tags"))
-            return fail("tags_file", "it cannot stand beside tags, as with Serf");
+            return fail("tags_file", "cannot be combined with tags");
         const Result<std::string> text = read_file_(named->second.get<std::string>());
         if (!text) {
             out_.notes.push_back("tags_file: " + text.error().text +
-                                 "; what it holds is not in [tag]");
+                                 "; its tags were not imported");
             return;
         }
         SerfJson tags = SerfJson::parse(*text, nullptr, /*allow_exceptions=*/false);
         if (!has_serf_type(SerfKind::Tags, tags))
-            return fail(named->second.get<std::string>(), "this is no JSON object of tags");
+            return fail(named->second.get<std::string>(), "must contain a JSON object of strings");
         merged_["tags"] = std::move(tags);
     }
 
@@ -263,7 +263,7 @@ private:
     }
 
     void write() {
-        out_.toml = "# Made by `musterd import-serf` of the configuration of a Serf agent.\n";
+        out_.toml = "# Generated by `musterd import-serf` from a Serf agent's configuration.\n";
         put("node_name");
         put("bind");
         put("advertise");
@@ -271,7 +271,7 @@ private:
         write_rpc();
         put("profile");
         put("encrypt_key",
-            "A secret: this file must be readable by musterd alone. `keyring` can be rotated.");
+            "Secret: make this file readable only by musterd. To rotate keys, use `keyring`.");
         write_keyring();
         write_log_level();
         write_handlers();
@@ -282,14 +282,13 @@ private:
         if (find("leave_on_terminate") == nullptr) {
             out_.toml += "\n[service]\n#leave_on_shutdown = false\n";
             out_.notes.emplace_back(
-                "leave_on_terminate: at SIGTERM a Serf agent goes without a leave unless it is "
-                "told otherwise, and musterd leaves: set leave_on_shutdown in [service] to false "
-                "if a shutdown is to count as a failure");
+                "leave_on_terminate: by default, musterd leaves the cluster on SIGTERM and Serf "
+                "does not: set service.leave_on_shutdown to false to report a shutdown as a "
+                "failure");
         } else if (never_leaves() && find("skip_leave_on_interrupt") == nullptr) {
             out_.notes.emplace_back(
-                "leave_on_terminate: a Serf agent that is stopped by SIGINT, as some units do, "
-                "leaves all the same, and musterd does not: take leave_on_shutdown out if a stop "
-                "is to be a leave");
+                "leave_on_terminate: Serf still leaves the cluster on SIGINT, which some units "
+                "send, but musterd will not: remove leave_on_shutdown to leave on every stop");
         }
         for (const auto& [key, value] : merged_) {
             const SerfKey& known = serf_keys().at(key);
@@ -315,7 +314,7 @@ private:
         const std::string path = "/var/lib/muster/keyring";
         line("keyring", path);
         out_.notes.push_back(
-            "keyring_file: bring it to where musterd.service can replace it: install -D -m 600 -o "
+            "keyring_file: copy it to where musterd.service can update it: install -D -m 600 -o "
             "muster " +
             file->get<std::string>() + " " + path);
     }
@@ -331,8 +330,7 @@ private:
         if (!all.empty())
             return line("join", all);
         out_.toml += "#join = [\"10.0.0.1\"]\n";
-        out_.notes.emplace_back(
-            "join: the configuration names nobody to join: set it, or run `muster join`");
+        out_.notes.emplace_back("join: no seeds are configured: set join, or run `muster join`");
     }
 
     // Serf serves RPC by default, but musterd does so only if rpc_addr is set.
@@ -340,10 +338,9 @@ private:
         constexpr char serf_default[] = "127.0.0.1:7373";
         if (find("rpc_addr") == nullptr && find("rpc_auth") == nullptr) {
             out_.toml += "#rpc_addr = " + toml_string(serf_default) + "\n";
-            out_.notes.push_back(std::string("rpc_addr: Serf's agent serves its RPC on ") +
+            out_.notes.push_back(std::string("rpc_addr: by default, Serf serves RPC on ") +
                                  serf_default +
-                                 " unless it is told otherwise: set rpc_addr if Serf's tools are "
-                                 "to go on");
+                                 " and musterd does not: set rpc_addr to keep using Serf's tools");
             return;
         }
         line("rpc_addr", find("rpc_addr") == nullptr ? SerfJson(serf_default) : *find("rpc_addr"));
@@ -359,13 +356,13 @@ private:
 
     void write_handlers() {
         put("event_handlers",
-            "Run as Serf's agent runs them; a [[hook]] does more (muster-hooks(7)).");
+            "Serf-style handlers. For filters and retries, use [[hook]]: see muster-hooks(7).");
         if (find("event_handlers") == nullptr)
             return;
         out_.notes.emplace_back(
-            "event_handlers: musterd.service runs them as its own user, without the rights of root "
-            "(musterd-hook@.service is for what needs them), and members that are as they were "
-            "before a restart are no member-join: name `start` too where a handler needs the whole "
+            "event_handlers: musterd.service runs handlers as the muster user (use "
+            "musterd-hook@.service if one needs root); a restart does not fire member-join for "
+            "unchanged members, so add the `start` event to handlers that need the full member "
             "list");
     }
 

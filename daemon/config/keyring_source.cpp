@@ -25,8 +25,8 @@ std::string credential_path(const Environment& environment) {
 std::string unused_credential_warning(const swim::Keyring& used, const std::string& file,
                                       const Result<swim::Keyring>& credential) {
     if (!credential) {
-        return credential.error().text + ": it is not used, since " + file +
-               " has the keys (take the credential out, or correct it)";
+        return credential.error().text + "; the systemd credential is ignored because " + file +
+               " exists (fix or remove the credential)";
     }
     const auto keys = credential->keys();
     const auto missing = std::count_if(keys.begin(), keys.end(), [&](const swim::Key& key) {
@@ -35,10 +35,9 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
     });
     if (missing == 0)
         return "";
-    return "the credential keyring has " + std::to_string(missing) +
-           (missing == 1 ? " key" : " keys") + " that " + file +
-           " has not: rotated away, and not used (put today's keys into the credential, or take it "
-           "out)";
+    return "the systemd credential has " + std::to_string(missing) +
+           (missing == 1 ? " key" : " keys") + " missing from " + file +
+           "; only the keys in that file are used (update or remove the credential)";
 }
 
 }  // namespace
@@ -48,8 +47,8 @@ std::optional<Error> find_keys(Settings& settings, const Environment& environmen
     if (!settings.agent.keyring.empty()) {
         if (!credential.empty() && settings.agent.keyring_file.empty())
             settings.notes.emplace_back(
-                "the credential keyring is not used, since encrypt_key is configured (leave one of "
-                "the two out)");
+                "the systemd credential is ignored because encrypt_key is set (remove one of "
+                "them)");
         return std::nullopt;
     }
     const bool is_named = !settings.agent.keyring_file.empty();

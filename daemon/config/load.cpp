@@ -153,8 +153,8 @@ private:
                 is_list ? split_at_commas(value) : std::vector<std::string>{value};
             if (option.value.kind == ValueKind::Switch && values[0] != "true" &&
                 values[0] != "false") {
-                out_.errors.push_back(origin.error_prefix(option) + ": '" + values[0] +
-                                      "' is neither true nor false");
+                out_.errors.push_back(origin.error_prefix(option) +
+                                      ": must be true or false, got '" + values[0] + "'");
                 continue;
             }
             values_.push_back({&option, std::move(values), origin});
@@ -178,7 +178,7 @@ private:
             if (format::edit_distance(name, suggestion) > 2)
                 continue;
             std::string warning = name;
-            warning += " is ignored: no option has this variable (did you mean ";
+            warning += " is ignored: unknown variable (did you mean ";
             out_.warnings.push_back(warning.append(suggestion).append("?)"));
         }
     }

@@ -23,6 +23,10 @@ namespace {
 using Values = std::vector<std::string>;
 using ParseError = std::optional<std::string>;  // nullopt on success
 
+std::string too_long_error(const std::string& text, std::size_t max) {
+    return "must be at most " + std::to_string(max) + " bytes, got " + std::to_string(text.size());
+}
+
 // Parsers for one field. Each leaves `out` unchanged on error.
 
 ParseError parse_string(const std::string& text, std::string& out) {
@@ -41,15 +45,15 @@ ParseError parse_bool(const std::string& text, bool& out) {
     return std::nullopt;
 }
 
-// Checks the option's range. `unit` is inserted into the error message.
+// Checks the option's range. `unit` follows the range in the error message.
 ParseError parse_uint(const Option& option, const std::string& text, std::uint64_t& out,
                       const char* unit = "") {
     std::uint64_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error != std::errc{} || end != text.data() + text.size() || number < option.value.min ||
         number > option.value.max)
-        return "'" + text + "' is not possible (" + unit + "a whole number from " +
-               std::to_string(option.value.min) + " to " + std::to_string(option.value.max) + ")";
+        return "must be an integer from " + std::to_string(option.value.min) + " to " +
+               std::to_string(option.value.max) + unit + ", got '" + text + "'";
     out = number;
     return std::nullopt;
 }
@@ -66,11 +70,9 @@ ParseError parse_address(const std::string& text, std::uint16_t fallback_port, T
 
 ParseError parse_node_name(const std::string& text, Bytes& out) {
     if (text.empty())
-        return "a node needs a name (leave it out for the host's name)";
-    if (text.size() > swim::max_name) {
-        return "the name has " + std::to_string(text.size()) + " bytes, at most " +
-               std::to_string(swim::max_name) + " are possible";
-    }
+        return "must not be empty (omit it to use the host name)";
+    if (text.size() > swim::max_name)
+        return too_long_error(text, swim::max_name);
     out = text;
     return std::nullopt;
 }
@@ -85,8 +87,8 @@ ParseError parse_advertise(const std::string& text, std::optional<Endpoint>& out
         return endpoint.error().text;
     if (endpoint->is_wildcard()) {
         return "'" + text +
-               "' is a wildcard, no address that others could send to (give one of this host, or "
-               "leave it out)";
+               "' is a wildcard address, which other members cannot connect to (use an address of "
+               "this host, or omit it)";
     }
     out = endpoint->plain();
     return std::nullopt;
@@ -104,11 +106,9 @@ ParseError parse_seeds(const Values& values, Values& out) {
 ParseError parse_socket_path(const std::string& text, std::string& out) {
     constexpr std::size_t max_path = 107;  // sun_path has 108 bytes, including the NUL
     if (text.empty())
-        return "a path is needed (leave it out for the usual one)";
-    if (text.size() > max_path) {
-        return "the path has " + std::to_string(text.size()) + " bytes, a socket's can have " +
-               std::to_string(max_path);
-    }
+        return "must not be empty (omit it to use the default socket)";
+    if (text.size() > max_path)
+        return too_long_error(text, max_path);
     out = text;
     return std::nullopt;
 }
@@ -119,10 +119,8 @@ ParseError parse_rpc_addr(const std::string& text, std::optional<Endpoint>& out)
 
 ParseError parse_label(const std::string& text, Bytes& out) {
     constexpr std::size_t max_label = 255;  // the length is one byte on the wire
-    if (text.size() > max_label) {
-        return "the label has " + std::to_string(text.size()) + " bytes, at most " +
-               std::to_string(max_label) + " are possible";
-    }
+    if (text.size() > max_label)
+        return too_long_error(text, max_label);
     out = text;
     return std::nullopt;
 }
@@ -142,14 +140,14 @@ ParseError parse_encrypt_key(const std::string& text, swim::Keyring& out) {
 ParseError parse_level(const std::string& text, LogLevel& out) {
     const std::optional<LogLevel> level = parse_log_level(text);
     if (!level)
-        return "'" + text + "' is not a level (trace, debug, info, warn or error)";
+        return "must be trace, debug, info, warn or error, got '" + text + "'";
     out = *level;
     return std::nullopt;
 }
 
 ParseError parse_log_format(const std::string& text, LogFormat& out) {
     if (text != "text" && text != "json")
-        return "'" + text + "' is not a format (text or json)";
+        return "must be text or json, got '" + text + "'";
     out = text == "json" ? LogFormat::Json : LogFormat::Text;
     return std::nullopt;
 }
@@ -162,7 +160,7 @@ ParseError parse_election_mode(const std::string& text, election::Mode& out) {
     else if (text == "off")
         out = election::Mode::Off;
     else
-        return "'" + text + "' is not a mode (quorum, view or off)";
+        return "must be quorum, view or off, got '" + text + "'";
     return std::nullopt;
 }
 
@@ -174,14 +172,14 @@ ParseError parse_election_timing(const std::string& text, election::Timing& out)
     else if (text == "fast")
         out = election::fast_timing;
     else
-        return "'" + text + "' is not a timing (standard, steady or fast)";
+        return "must be standard, steady or fast, got '" + text + "'";
     return std::nullopt;
 }
 
 ParseError parse_voters(const Values& values, Values& out) {
     if (values.size() > election::max_voters) {
-        return std::to_string(values.size()) + " voters are too many, at most " +
-               std::to_string(election::max_voters) + " are possible";
+        return "must list at most " + std::to_string(election::max_voters) + " voters, got " +
+               std::to_string(values.size());
     }
     out = values;
     return std::nullopt;
@@ -193,7 +191,7 @@ ParseError parse_cluster_id(const std::string& text, std::optional<election::Clu
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
     if (error != std::errc{} || end != text.data() + text.size() || text.size() != digits ||
         id == 0) {
-        return "'" + text + "' is not a cluster id (16 hex digits, as `muster leader` shows them)";
+        return "must be a cluster id of 16 hex digits (see `muster leader`), got '" + text + "'";
     }
     out = election::ClusterId{id};
     return std::nullopt;
@@ -375,9 +373,8 @@ OptionValue with_default(OptionValue::SetDefault set_default, OptionValue value)
     return value;
 }
 
-// Gives an option a flag. `argument` is its placeholder in --help. A switch has none.
-const char* with_flag(const char* argument = "") {
-    return argument;
+FlagHelp with_flag(FlagGroup group, const char* argument, const char* text) {
+    return {group, argument, text};
 }
 
 // Computed defaults.
@@ -427,9 +424,9 @@ OptionValue tags_value() {
         for (const std::string& value : values) {
             const std::size_t equals = value.find('=');
             if (equals == std::string::npos || equals == 0)
-                return "'" + value + "' is not a tag (write KEY=VALUE)";
+                return "must be KEY=VALUE, got '" + value + "'";
             if (std::string_view(value).substr(0, equals) == cluster::muster_tag_name)
-                return "the tag 'muster' is reserved for musterd itself: leave it out";
+                return "the tag 'muster' is reserved for musterd itself";
             settings.agent.node.tags[value.substr(0, equals)] = value.substr(equals + 1);
         }
         return std::nullopt;
@@ -466,7 +463,7 @@ OptionValue profile_value() {
             settings.profile = profile;
             return std::nullopt;
         }
-        return "'" + values.front() + "' is not a profile (lan, wan, local or fast)";
+        return "must be lan, wan, local or fast, got '" + values.front() + "'";
     };
     return {ValueKind::Text, parse, show_field<&Settings::profile>};
 }
@@ -494,7 +491,7 @@ OptionValue event_handlers_value() {
 // A number whose error message names the unit.
 OptionValue journal_size_value(std::uint64_t min, std::uint64_t max) {
     const auto parse = [](const Option& option, Settings& settings, const Values& values) {
-        return parse_uint(option, values.front(), settings.agent.retention.max_size, "bytes, ");
+        return parse_uint(option, values.front(), settings.agent.retention.max_size, " (bytes)");
     };
     return {ValueKind::Number, parse, show_field<&history::Retention::max_size>, min, max};
 }
@@ -510,14 +507,9 @@ std::string to_upper(std::string_view text) {
 
 }  // namespace
 
-Option::Option(const char* section_name, const char* key_name, const char* help_text,
-               const OptionValue& binding, const char* argument_name, const char* alias_name)
-    : section(section_name),
-      key(key_name),
-      help(help_text),
-      value(binding),
-      argument(argument_name),
-      alias(alias_name) {}
+Option::Option(const char* section_name, const char* key_name, const OptionValue& binding,
+               const FlagHelp& flag_help, const char* alias_name)
+    : section(section_name), key(key_name), value(binding), help(flag_help), alias(alias_name) {}
 
 std::string Option::flag() const {
     std::string out = "--" + std::string(key);
@@ -562,229 +554,163 @@ std::string quote_list(const std::vector<std::string>& values) {
     return text + "]";
 }
 
-// Each row is {section, key, help, value[, flag[, alias]]}. The default is the field's initializer
-// unless the row has with_default(). Help texts may repeat it in parentheses. tests/lint/example.sh
-// reads the section and key from the first line of each row.
+// Each row is {section, key, value[, flag[, alias]]}. The default is the field's initializer unless
+// the row has with_default(). docs/muster.toml.5 describes the keys. tests/lint/example.sh reads
+// the section and key from the first line of each row.
 std::vector<Option> all_options() {
     using ApiConfig = api::ServerConfig;
     using ClusterConfig = cluster::Config;
     using ElectionConfig = election::Config;
     using SwimConfig = swim::Config;
     return {
-        {"", "node", "the name of this member (the host's name)",
+        {"", "node",
          with_default(default_node_name,
                       text_field<&SwimConfig::name, parse_node_name>(show_node_name)),
-         with_flag("NAME")},
-        {"", "bind", "where to listen, UDP and TCP (0.0.0.0:7946, all addresses of this host)",
-         with_default(default_bind, text_field<&AgentConfig::bind, parse_bind>()),
-         with_flag("ADDR[:PORT]")},
-        {"", "advertise",
-         "the address that the others are told (the bind address; with a wildcard, that of the "
-         "route to the seeds)",
-         text_field<&AgentConfig::advertise, parse_advertise>(), with_flag("ADDR[:PORT]")},
-        {"", "join", "a member to join; repeatable", list_field<&AgentConfig::seeds, parse_seeds>(),
-         with_flag("HOST[:PORT]")},
-        {"", "tag", "a tag of this member; repeatable", tags_value(), with_flag("K=V"), "tags"},
+         with_flag(FlagGroup::Cluster, "NAME", "the name of this member (default: host name)")},
+        {"", "bind", with_default(default_bind, text_field<&AgentConfig::bind, parse_bind>()),
+         with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
+                   "gossip address, UDP and TCP (default: 0.0.0.0:7946)")},
+        {"", "advertise", text_field<&AgentConfig::advertise, parse_advertise>(),
+         with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
+                   "address that other members connect to (default: automatic)")},
+        {"", "join", list_field<&AgentConfig::seeds, parse_seeds>(),
+         with_flag(FlagGroup::Cluster, "HOST[:PORT]",
+                   "join the cluster through this seed (repeatable)")},
+        {"", "tag", tags_value(),
+         with_flag(FlagGroup::Cluster, "KEY=VALUE", "set a tag on this member (repeatable)"),
+         "tags"},
         {"", "api",
-         "the socket that `muster` talks to ($XDG_RUNTIME_DIR/muster.sock, or "
-         "/run/muster/muster.sock for root)",
          with_default(default_socket_path, text_field<&ApiConfig::path, parse_socket_path>()),
-         with_flag("PATH")},
-        {"", "rpc_addr", "serve Serf's RPC on TCP here too, for Serf's own tools",
-         text_field<&ApiConfig::rpc, parse_rpc_addr>(), with_flag("ADDR:PORT")},
-        {"", "rpc_auth", "the token that clients on rpc_addr must show",
-         text_field<&ApiConfig::auth_key>(show_rpc_auth)},
-        {"", "http_addr",
-         "serve metrics, health, JSON and a page by HTTP here, for reading (port 7374)",
-         http_addr_value(), with_flag("ADDR:PORT")},
-        {"", "http_names",
-         "host names by which HTTP may be asked for, beside addresses and localhost",
-         list_field<&http::Config::names>()},
-        {"", "http_files", "the files of HTTP's page (share/muster/page beside the program's bin)",
-         text_field<&http::Config::files>()},
-        {"", "event_rate", "user events that programs may fire here a second, 0: any number (200)",
-         number_field<&TokenBucket::Limits::rate>(0, 1'000'000)},
-        {"", "event_burst", "and how many of them at once (250)",
-         number_field<&TokenBucket::Limits::burst>(1, 1'000'000)},
+         with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
+        {"", "rpc_addr", text_field<&ApiConfig::rpc, parse_rpc_addr>(),
+         with_flag(FlagGroup::Clients, "ADDR[:PORT]",
+                   "also serve Serf's RPC over TCP (default port: 7373)")},
+        {"", "rpc_auth", text_field<&ApiConfig::auth_key>(show_rpc_auth)},
+        {"", "http_addr", http_addr_value(),
+         with_flag(FlagGroup::Clients, "ADDR[:PORT]",
+                   "serve metrics, JSON and the web page (default port: 7374)")},
+        {"", "http_names", list_field<&http::Config::names>()},
+        {"", "http_files", text_field<&http::Config::files>()},
+        {"", "event_rate", number_field<&TokenBucket::Limits::rate>(0, 1'000'000)},
+        {"", "event_burst", number_field<&TokenBucket::Limits::burst>(1, 1'000'000)},
         // The defaults of these two depend on each other, so load.cpp sets them.
-        {"", "data_dir", "where state is kept over restarts (/var/lib/muster for root)",
-         text_field<&AgentConfig::data_dir>(), with_flag("DIR")},
-        {"", "ephemeral", "keep no state at all", bool_field<&Settings::ephemeral>(), with_flag()},
+        {"", "data_dir", text_field<&AgentConfig::data_dir>(),
+         with_flag(FlagGroup::Storage, "DIR",
+                   "data directory (default for root: /var/lib/muster)")},
+        {"", "ephemeral", bool_field<&Settings::ephemeral>(),
+         with_flag(FlagGroup::Storage, "", "keep no state across restarts")},
         // Must precede the [swim] rows, which override it.
-        {"", "profile", "timing of the gossip (lan)", profile_value(),
-         with_flag("lan|wan|local|fast")},
-        {"", "label", "a cluster's label: packets with another one are refused",
-         text_field<&AgentConfig::label, parse_label>(show_label), with_flag("LABEL")},
-        {"", "keyring", "the cluster's keys: what is sent is encrypted, and nothing else taken in",
-         text_field<&AgentConfig::keyring_file>(), with_flag("FILE"), "keyring_file"},
-        {"", "encrypt_key", "the one key of a cluster that has no keyring",
-         text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key)},
-        {"", "event_handler",
-         "[EVENT[,EVENT...]=]COMMAND, run by /bin/sh for each such event, as Serf does; repeatable",
-         event_handlers_value(), with_flag("SPEC"), "event_handlers"},
-        {"", "log_level", "trace, debug, info, warn or error (info)",
-         text_field<&LogConfig::level, parse_level>(), with_flag("LEVEL")},
-        {"", "log_format", "how log lines are written (text)",
-         text_field<&LogConfig::format, parse_log_format>(), with_flag("text|json")},
+        {"", "profile", profile_value(),
+         with_flag(FlagGroup::Cluster, "lan|wan|local|fast",
+                   "probe and gossip timing (default: lan)")},
+        {"", "label", text_field<&AgentConfig::label, parse_label>(show_label),
+         with_flag(FlagGroup::Security, "LABEL",
+                   "accept only packets that carry this cluster label")},
+        {"", "keyring", text_field<&AgentConfig::keyring_file>(),
+         with_flag(FlagGroup::Security, "FILE", "encrypt gossip with the keys in this file"),
+         "keyring_file"},
+        {"", "encrypt_key", text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key)},
+        {"", "event_handler", event_handlers_value(),
+         with_flag(FlagGroup::Clients, "SPEC",
+                   "run a shell command on events: [EVENTS=]COMMAND (repeatable)"),
+         "event_handlers"},
+        {"", "log_level", text_field<&LogConfig::level, parse_level>(),
+         with_flag(FlagGroup::Logging, "LEVEL",
+                   "trace, debug, info, warn or error (default: info)")},
+        {"", "log_format", text_field<&LogConfig::format, parse_log_format>(),
+         with_flag(FlagGroup::Logging, "text|json", "log format (default: text)")},
 
         // Leader election. See docs/election.md.
-        {"", "voter", "vote for the cluster's leader, and be one; needs a data directory",
-         bool_field<&ElectionConfig::candidate>(), with_flag()},
-        {"", "expect", "found the cluster of voters when there are N of them",
-         number_field<&ElectionConfig::expect>(1, election::max_voters, show_expect),
-         with_flag("N")},
-        {"election", "mode",
-         "quorum, view or off; left out: quorum where there are voters, else view",
-         text_field<&ElectionConfig::mode, parse_election_mode>()},
-        {"election", "timing",
-         "of a cluster that is founded: standard (lease 800ms), steady (5s) or fast (150ms)",
-         text_field<&ElectionConfig::timing, parse_election_timing>()},
-        {"election", "voters",
-         "found the cluster with exactly these members, instead of with `expect`",
-         list_field<&ElectionConfig::list, parse_voters>()},
-        {"election", "priority",
-         "who is preferred as leader, the highest first; 0 votes and does not lead (100)",
-         number_field<&ElectionConfig::priority>(0, UINT8_MAX)},
-        {"election", "replace_after",
-         "replace a voter that was silent for so long by a spare; left out: never",
-         duration_field<&ElectionConfig::replace_after>()},
-        {"election", "cluster", "the only cluster of voters to belong to",
-         text_field<&ElectionConfig::cluster, parse_cluster_id>()},
+        {"", "voter", bool_field<&ElectionConfig::candidate>(),
+         with_flag(FlagGroup::Election, "",
+                   "vote and run in leader elections; requires a data directory")},
+        {"", "expect", number_field<&ElectionConfig::expect>(1, election::max_voters, show_expect),
+         with_flag(FlagGroup::Election, "N", "bootstrap the voter set once N voters have joined")},
+        {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>()},
+        {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>()},
+        {"election", "voters", list_field<&ElectionConfig::list, parse_voters>()},
+        {"election", "priority", number_field<&ElectionConfig::priority>(0, UINT8_MAX)},
+        {"election", "replace_after", duration_field<&ElectionConfig::replace_after>()},
+        {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>()},
 
-        {"journal", "keep", "how long changes are kept (720h)",
-         duration_field<&history::Retention::keep>()},
+        {"journal", "keep", duration_field<&history::Retention::keep>()},
         // An empty journal already takes up most of the minimum size.
         {"journal", "max_size",
-         "bytes of the history, beyond which its oldest changes go (67108864)",
          journal_size_value(std::uint64_t{64} << 10U, std::uint64_t{1} << 40U)},
 
-        {"service", "ready_timeout",
-         "how long a start with seeds waits for the first of the others (10s)",
-         duration_field<&ServiceSettings::ready_timeout>()},
-        {"service", "leave_on_shutdown",
-         "SIGTERM leaves the cluster; else it only hands leadership over (true)",
-         bool_field<&ServiceSettings::leave_on_shutdown>()},
+        {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>()},
+        {"service", "leave_on_shutdown", bool_field<&ServiceSettings::leave_on_shutdown>()},
 
         // The fields are documented in swim/config.h and swim/wire/seal.h.
-        {"swim", "tcp_timeout", "for a whole exchange over TCP",
-         duration_field<&SwimConfig::tcp_timeout>()},
-        {"swim", "indirect_checks", "members asked when a probe fails",
-         number_field<&SwimConfig::indirect_checks>(0, 64)},
-        {"swim", "retransmit_mult", "how often an update is sent on",
-         number_field<&SwimConfig::retransmit_mult>(1, 64)},
-        {"swim", "suspicion_mult", "the least time that a suspect has",
-         number_field<&SwimConfig::suspicion_mult>(1, 64)},
-        {"swim", "suspicion_max_timeout_mult", "the most, as a multiple of the least",
+        {"swim", "tcp_timeout", duration_field<&SwimConfig::tcp_timeout>()},
+        {"swim", "indirect_checks", number_field<&SwimConfig::indirect_checks>(0, 64)},
+        {"swim", "retransmit_mult", number_field<&SwimConfig::retransmit_mult>(1, 64)},
+        {"swim", "suspicion_mult", number_field<&SwimConfig::suspicion_mult>(1, 64)},
+        {"swim", "suspicion_max_timeout_mult",
          number_field<&SwimConfig::suspicion_max_timeout_mult>(1, 64)},
-        {"swim", "push_pull_interval", "between exchanges of everything; 0: off",
-         duration_field<&SwimConfig::push_pull_interval>()},
-        {"swim", "probe_timeout", "until others are asked to probe",
-         duration_field<&SwimConfig::probe_timeout>()},
-        {"swim", "probe_interval", "between probes; 0: off",
-         duration_field<&SwimConfig::probe_interval>()},
-        {"swim", "stream_pings", "probe over TCP when UDP is silent",
-         bool_field<&SwimConfig::stream_pings>()},
-        {"swim", "awareness_max", "the health score stays below it",
-         number_field<&SwimConfig::awareness_max>(1, 64)},
-        {"swim", "gossip_nodes", "members gossiped to at a time",
-         number_field<&SwimConfig::gossip_nodes>(1, 64)},
-        {"swim", "gossip_interval", "between rounds of gossip; 0: off",
-         duration_field<&SwimConfig::gossip_interval>()},
-        {"swim", "gossip_to_the_dead_time", "how long a dead member is still gossiped to",
-         duration_field<&SwimConfig::gossip_to_the_dead_time>()},
-        {"swim", "compression", "compress what grows smaller by it",
-         bool_field<&SwimConfig::compression>()},
+        {"swim", "push_pull_interval", duration_field<&SwimConfig::push_pull_interval>()},
+        {"swim", "probe_timeout", duration_field<&SwimConfig::probe_timeout>()},
+        {"swim", "probe_interval", duration_field<&SwimConfig::probe_interval>()},
+        {"swim", "stream_pings", bool_field<&SwimConfig::stream_pings>()},
+        {"swim", "awareness_max", number_field<&SwimConfig::awareness_max>(1, 64)},
+        {"swim", "gossip_nodes", number_field<&SwimConfig::gossip_nodes>(1, 64)},
+        {"swim", "gossip_interval", duration_field<&SwimConfig::gossip_interval>()},
+        {"swim", "gossip_to_the_dead_time", duration_field<&SwimConfig::gossip_to_the_dead_time>()},
+        {"swim", "compression", bool_field<&SwimConfig::compression>()},
         // The minimum fits a member with maximal tags and a long name. UDP limits the maximum.
-        {"swim", "packet_budget", "bytes that a packet is filled up to",
-         number_field<&SwimConfig::packet_budget>(1024, 65000)},
-        {"swim", "dead_node_reclaim_time", "until a dead member's name may move; 0: never",
-         duration_field<&SwimConfig::dead_node_reclaim_time>()},
-        {"swim", "max_members", "members beyond are refused",
-         number_field<&SwimConfig::max_members>(2, 1048576)},
-        {"swim", "buddy_system", "a probe tells its target that it is suspected",
-         bool_field<&SwimConfig::buddy_system>()},
-        {"swim", "confirm_suspicions", "the more suspect a member, the sooner it has failed",
-         bool_field<&SwimConfig::confirm_suspicions>()},
-        {"swim", "broadcast_at_once", "send news without waiting for a round",
-         bool_field<&SwimConfig::broadcast_at_once>()},
-        {"swim", "exchange_floods", "more news than gossip can carry: pass it on directly",
-         bool_field<&SwimConfig::exchange_floods>()},
-        {"swim", "accuse_first", "tell a suspect before the others",
-         bool_field<&SwimConfig::accuse_first>()},
-        {"swim", "second_opinion", "no death on one member's word, while others are heard",
-         bool_field<&SwimConfig::second_opinion>()},
-        {"swim", "notice_own_stall", "accuse nobody after a pause of our own",
-         bool_field<&SwimConfig::notice_own_stall>()},
-        {"swim", "correct_stale", "tell who is behind: of a refutation, of an earlier life",
-         bool_field<&SwimConfig::correct_stale>()},
-        {"swim", "probe_slots", "probe by a schedule that all agents share",
-         bool_field<&SwimConfig::probe_slots>()},
-        {"swim", "measured_timeout", "wait for an answer as long as answers take",
-         bool_field<&SwimConfig::measured_timeout>()},
-        {"swim", "verify_incoming", "with keys: refuse what is not encrypted",
-         bool_field<&swim::Verify::incoming>()},
-        {"swim", "verify_outgoing", "with keys: encrypt what is sent",
-         bool_field<&swim::Verify::outgoing>()},
+        {"swim", "packet_budget", number_field<&SwimConfig::packet_budget>(1024, 65000)},
+        {"swim", "dead_node_reclaim_time", duration_field<&SwimConfig::dead_node_reclaim_time>()},
+        {"swim", "max_members", number_field<&SwimConfig::max_members>(2, 1048576)},
+        {"swim", "buddy_system", bool_field<&SwimConfig::buddy_system>()},
+        {"swim", "confirm_suspicions", bool_field<&SwimConfig::confirm_suspicions>()},
+        {"swim", "broadcast_at_once", bool_field<&SwimConfig::broadcast_at_once>()},
+        {"swim", "exchange_floods", bool_field<&SwimConfig::exchange_floods>()},
+        {"swim", "accuse_first", bool_field<&SwimConfig::accuse_first>()},
+        {"swim", "second_opinion", bool_field<&SwimConfig::second_opinion>()},
+        {"swim", "notice_own_stall", bool_field<&SwimConfig::notice_own_stall>()},
+        {"swim", "correct_stale", bool_field<&SwimConfig::correct_stale>()},
+        {"swim", "probe_slots", bool_field<&SwimConfig::probe_slots>()},
+        {"swim", "measured_timeout", bool_field<&SwimConfig::measured_timeout>()},
+        {"swim", "verify_incoming", bool_field<&swim::Verify::incoming>()},
+        {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>()},
 
         // The fields are documented in agent/cluster/config.h.
-        {"cluster", "broadcast_timeout", "how long a leave waits to be heard",
-         duration_field<&ClusterConfig::broadcast_timeout>()},
-        {"cluster", "leave_propagate_delay", "and how long it stays after that",
+        {"cluster", "broadcast_timeout", duration_field<&ClusterConfig::broadcast_timeout>()},
+        {"cluster", "leave_propagate_delay",
          duration_field<&ClusterConfig::leave_propagate_delay>()},
-        {"cluster", "reap_interval", "between looks for members to forget",
-         duration_field<&ClusterConfig::reap_interval>()},
-        {"cluster", "recent_intent_timeout", "how long news of unknown members are kept",
+        {"cluster", "reap_interval", duration_field<&ClusterConfig::reap_interval>()},
+        {"cluster", "recent_intent_timeout",
          duration_field<&ClusterConfig::recent_intent_timeout>()},
-        {"cluster", "reconnect_timeout", "how long failed members are reported",
-         duration_field<&ClusterConfig::reconnect_timeout>()},
-        {"cluster", "tombstone_timeout", "how long members that left are reported",
-         duration_field<&ClusterConfig::tombstone_timeout>()},
-        {"cluster", "leaving_timeout", "after which a member that was said to leave has stayed",
-         duration_field<&ClusterConfig::leaving_timeout>()},
-        {"cluster", "forget_after", "how long failed members are tried again",
-         duration_field<&ClusterConfig::forget_after>()},
-        {"cluster", "rejoin_after_leave", "look for the members of before after a leave too",
-         bool_field<&ClusterConfig::rejoin_after_leave>()},
-        {"cluster", "retry_first", "before the first try; doubles",
-         duration_field<&ClusterConfig::retry_first>()},
-        {"cluster", "retry_max", "the longest wait between two tries",
-         duration_field<&ClusterConfig::retry_max>()},
-        {"cluster", "seed_retry_max", "the longest wait between two looks at the seeds",
-         duration_field<&ClusterConfig::seed_retry_max>()},
-        {"cluster", "event_buffer", "times of user events remembered",
-         number_field<&ClusterConfig::event_buffer>(1, 65536)},
-        {"cluster", "query_buffer", "times of queries remembered",
-         number_field<&ClusterConfig::query_buffer>(1, 65536)},
-        {"cluster", "queue_max", "messages waiting to be sent on",
-         number_field<&ClusterConfig::queue_max>(16, 1048576)},
-        {"cluster", "user_event_size_limit", "bytes of a user event of ours",
+        {"cluster", "reconnect_timeout", duration_field<&ClusterConfig::reconnect_timeout>()},
+        {"cluster", "tombstone_timeout", duration_field<&ClusterConfig::tombstone_timeout>()},
+        {"cluster", "leaving_timeout", duration_field<&ClusterConfig::leaving_timeout>()},
+        {"cluster", "forget_after", duration_field<&ClusterConfig::forget_after>()},
+        {"cluster", "rejoin_after_leave", bool_field<&ClusterConfig::rejoin_after_leave>()},
+        {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>()},
+        {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>()},
+        {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>()},
+        {"cluster", "event_buffer", number_field<&ClusterConfig::event_buffer>(1, 65536)},
+        {"cluster", "query_buffer", number_field<&ClusterConfig::query_buffer>(1, 65536)},
+        {"cluster", "queue_max", number_field<&ClusterConfig::queue_max>(16, 1048576)},
+        {"cluster", "user_event_size_limit",
          number_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling)},
-        {"cluster", "user_coalesce_period", "how long events are held back to be coalesced; 0: not",
-         duration_field<&ClusterConfig::user_coalesce_period>()},
+        {"cluster", "user_coalesce_period", duration_field<&ClusterConfig::user_coalesce_period>()},
         {"cluster", "user_quiescent_period",
-         "without another, they are told after so long; 0: at once",
          duration_field<&ClusterConfig::user_quiescent_period>()},
-        {"cluster", "query_size_limit", "bytes of a query of ours",
-         number_field<&ClusterConfig::query_size_limit>(128, 65000)},
-        {"cluster", "query_response_size_limit", "bytes of our answer to a query",
+        {"cluster", "query_size_limit", number_field<&ClusterConfig::query_size_limit>(128, 65000)},
+        {"cluster", "query_response_size_limit",
          number_field<&ClusterConfig::query_response_size_limit>(128, 65000)},
-        {"cluster", "query_timeout_mult", "how long a query takes, in rounds of gossip",
+        {"cluster", "query_timeout_mult",
          number_field<&ClusterConfig::query_timeout_mult>(1, 1024)},
-        {"cluster", "beacon_interval", "between beacons, where HTTP is served; 0: none",
-         duration_field<&ClusterConfig::beacon_interval>()},
-        {"cluster", "name_conflict_resolution", "end if the others hold our name to be another's",
+        {"cluster", "beacon_interval", duration_field<&ClusterConfig::beacon_interval>()},
+        {"cluster", "name_conflict_resolution",
          bool_field<&ClusterConfig::name_conflict_resolution>()},
-        {"cluster", "hold_out", "who failed and is back is believed once it stays",
-         bool_field<&ClusterConfig::hold_out>()},
-        {"cluster", "hold_time", "how long it must stay; doubles with each relapse",
-         duration_field<&ClusterConfig::hold_time>()},
-        {"cluster", "max_queries", "queries open at most, ours and heard ones",
-         number_field<&ClusterConfig::max_queries>(1, 1048576)},
-        {"cluster", "max_members", "members reported at most",
-         number_field<&ClusterConfig::max_members>(2, 1048576)},
-        {"cluster", "max_remembered", "failed members tried again at most",
-         number_field<&ClusterConfig::max_remembered>(0, 1048576)},
-        {"cluster", "max_intents_size", "bytes of news of unknown members kept",
+        {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>()},
+        {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>()},
+        {"cluster", "max_queries", number_field<&ClusterConfig::max_queries>(1, 1048576)},
+        {"cluster", "max_members", number_field<&ClusterConfig::max_members>(2, 1048576)},
+        {"cluster", "max_remembered", number_field<&ClusterConfig::max_remembered>(0, 1048576)},
+        {"cluster", "max_intents_size",
          number_field<&ClusterConfig::max_intents_size>(1024, 1073741824)},
     };
 }

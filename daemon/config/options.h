@@ -44,21 +44,29 @@ struct OptionValue {
     bool keeps_commas = false;         // the variable of this List holds a single value
 };
 
+// The sections of --help.
+enum class FlagGroup : std::uint8_t { Cluster, Security, Election, Storage, Clients, Logging };
+
+// A flag's line in --help.
+struct FlagHelp {
+    FlagGroup group = FlagGroup::Cluster;
+    std::string_view argument;  // placeholder, such as "NAME"; empty for a switch
+    std::string_view text;      // empty if the option has no flag
+};
+
 struct Option {
     // Deliberately not constexpr. A constant table would be full of relocated pointers, and would
     // therefore stay resident for the life of the process.
-    Option(const char* section_name, const char* key_name, const char* help_text,
-           const OptionValue& binding, const char* argument_name = nullptr,
-           const char* alias_name = "");
+    Option(const char* section_name, const char* key_name, const OptionValue& binding,
+           const FlagHelp& flag_help = {}, const char* alias_name = "");
 
     std::string_view section;  // the TOML table; empty for the top level
     std::string_view key;
-    std::string_view help;
     OptionValue value;
-    const char* argument;    // placeholder in --help, such as "NAME"; null if there is no flag
+    FlagHelp help;
     std::string_view alias;  // another key for this option; empty if there is none
 
-    bool has_flag() const { return argument != nullptr; }
+    bool has_flag() const { return !help.text.empty(); }
     std::string flag() const;            // "--rpc-addr"
     std::string variable() const;        // "MUSTER_RPC_ADDR", "MUSTER_SWIM_PROBE_INTERVAL"
     std::string alias_variable() const;  // "MUSTER_TAGS"; empty if there is no alias

@@ -23,8 +23,7 @@ std::optional<std::string> store_ring_value(const ConfigValue& setting,
         for (const std::string& pair : setting.values) {
             const std::size_t equals = pair.find('=');
             if (equals == std::string::npos)
-                return "filter: '" + pair +
-                       "' is not a tag and its value (write { role = \"web\" })";
+                return "filter: must be a table such as { role = \"web\" }, got '" + pair + "'";
             text.filter->emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
         }
     } else if (key == "settle") {
@@ -64,14 +63,10 @@ const Origin& origin_of_error(const std::string& error, const ConfigTable& table
 const std::vector<Option>& ring_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"ring", "name", "its name", {Text}},
-        {"ring", "filter", "tags and their exact values", {Pairs}},
-        {"ring", "algorithm", "vnodes or rendezvous", {Text}},
-        {"ring", "vnodes", "virtual nodes of a member", {Number}},
-        {"ring", "replicas", "owners of a key", {Number}},
-        {"ring", "zone_tag", "the tag that says a member's zone", {Text}},
-        {"ring", "weight_tag", "the tag that says a member's weight", {Text}},
-        {"ring", "settle", "how long it waits for quiet", {Time}},
+        {"ring", "name", {Text}},       {"ring", "filter", {Pairs}},
+        {"ring", "algorithm", {Text}},  {"ring", "vnodes", {Number}},
+        {"ring", "replicas", {Number}}, {"ring", "zone_tag", {Text}},
+        {"ring", "weight_tag", {Text}}, {"ring", "settle", {Time}},
     };
     return options;
 }
@@ -100,7 +95,7 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         if (other != rings.end()) {
             const ConfigTable& first = *accepted[static_cast<std::size_t>(other - rings.begin())];
             errors.push_back(location_prefix(table.origin) + "ring '" + ring->name +
-                             "': there are two of this name (the first stands at " +
+                             "': duplicate name (first defined at " +
                              first.origin.relative_to(table.origin) + ")");
             continue;
         }
@@ -108,9 +103,9 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         accepted.push_back(&table);
     }
     if (rings.size() > ring::max_rings)
-        errors.push_back(location_prefix(accepted[ring::max_rings]->origin) + "there are " +
-                         std::to_string(rings.size()) + " rings, at most " +
-                         std::to_string(ring::max_rings) + " are possible");
+        errors.push_back(location_prefix(accepted[ring::max_rings]->origin) + "at most " +
+                         std::to_string(ring::max_rings) + " rings are allowed, got " +
+                         std::to_string(rings.size()));
     return rings;
 }
 

@@ -38,7 +38,7 @@ const char* expected_type(ValueKind kind) {
         case ValueKind::Time:
             return "a duration in quotes, such as \"500ms\"";
         case ValueKind::Number:
-            return "a whole number";
+            return "an integer";
         case ValueKind::Switch:
             return "true or false";
         case ValueKind::List:
@@ -60,11 +60,11 @@ const char* actual_type(const toml::node& node) {
         case toml::node_type::string:
             return "a string";
         case toml::node_type::integer:
-            return "a whole number";
+            return "an integer";
         case toml::node_type::floating_point:
-            return "a number with a fraction";
+            return "a float";
         case toml::node_type::boolean:
-            return "true or false";
+            return "a boolean";
         default:
             return "a date or time";
     }
@@ -171,7 +171,7 @@ private:
             for (const auto& [key, value] : *node.as_table()) {
                 if (key.str().find('=') != std::string_view::npos)
                     return fail(line, option.full_key() + ": the name '" + std::string(key.str()) +
-                                          "' is not possible, as there is a '=' in it");
+                                          "' must not contain '='");
             }
         }
         std::optional<std::vector<std::string>> values = as_text(node, option.value.kind);
@@ -198,7 +198,7 @@ private:
         if (takes_list && node.as_array() != nullptr) {
             for (const toml::node& element : *node.as_array()) {
                 if (element.as_string() == nullptr)
-                    return fail_one(element, "each of " + option.full_key());
+                    return fail_one(element, "each element of " + option.full_key());
             }
         }
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
@@ -222,12 +222,12 @@ private:
             if (is_plausible_tag || find_option(options_, "", name) == nullptr)
                 continue;
             std::string error = "'" + name + "' in [" + std::string(section);
-            error.append("] (it belongs at the top of the file, before any [table]; a tag of that ")
-                .append("name is written there, as ")
+            error.append("] (it belongs at the top of the file, before any [table]; ")
+                .append("to set a tag with this name, write ")
                 .append(section)
                 .append(" = { ")
                 .append(name)
-                .append(" = \"...\" })");
+                .append(" = \"...\" } there)");
             fail(static_cast<unsigned>(key.source().begin.line), error);
         }
         return errors_.size() != before;
@@ -242,8 +242,7 @@ private:
                 return each.as_table() != nullptr;
             });
         if (!are_tables) {
-            return fail(line,
-                        section + " must be an array of tables, as [[" + section + "]] makes one");
+            return fail(line, section + " must be an array of tables (write [[" + section + "]])");
         }
         for (const toml::node& table : *tables) {
             TomlReader table_reader(name_, options);
@@ -300,7 +299,7 @@ FileValues read_toml(std::string_view text, const std::string& name,
     const toml::parse_result parsed = toml::parse(text);
     if (!parsed) {
         reader.fail(static_cast<unsigned>(parsed.error().source().begin.line),
-                    "this is not TOML: " + format::printable(parsed.error().description()));
+                    "invalid TOML: " + format::printable(parsed.error().description()));
         return reader.take();
     }
     reader.read(parsed.table(), "");

@@ -61,26 +61,25 @@ private:
 
     void require_positive(std::string_view key, Duration value) {
         if (value <= Duration::zero())
-            fail(key, "it must be longer than 0");
+            fail(key, "must be greater than 0");
     }
 
     void check_addresses() {
         const Settings& s = settings_;
         if (s.agent.api.rpc && !s.agent.api.rpc->is_loopback() && s.agent.api.auth_key.empty()) {
-            fail("rpc_addr", s.agent.api.rpc->to_string() +
-                                 " can be reached from other hosts, and no token is asked of them "
-                                 "(set rpc_auth, or use a loopback address)");
+            fail("rpc_addr",
+                 s.agent.api.rpc->to_string() +
+                     " is not a loopback address, so it requires a token (set rpc_auth)");
         }
         if (!s.agent.api.auth_key.empty() && !s.agent.api.rpc)
-            fail("rpc_auth",
-                 "the token protects nothing without rpc_addr (set that, or leave it out)");
+            fail("rpc_auth", "has no effect without rpc_addr");
         const bool is_dual_stack = s.agent.bind.is_wildcard() && !s.agent.bind.is_ipv4();
         if (s.agent.advertise && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
             !is_dual_stack) {
             fail("advertise", "bind",
-                 "nobody reaches " + s.agent.advertise->to_string() +
-                     " at a socket that is bound to " + s.agent.bind.to_string() +
-                     " (one is IPv4, the other IPv6)");
+                 "the advertise address " + s.agent.advertise->to_string() +
+                     " and the bind address " + s.agent.bind.to_string() +
+                     " must both be IPv4 or both be IPv6");
         }
     }
 
@@ -95,8 +94,7 @@ private:
     void check_storage() {
         if (settings_.ephemeral && !settings_.agent.data_dir.empty()) {
             fail("ephemeral", "data_dir",
-                 "nothing is to be kept, and " + name("data_dir") +
-                     " says where to keep it (leave one of the two out)");
+                 name("ephemeral") + " and " + name("data_dir") + " cannot be combined");
         }
     }
 
@@ -104,8 +102,7 @@ private:
         if (!settings_.agent.keyring_file.empty() &&
             origin_of("encrypt_key").source != Source::Default) {
             fail("encrypt_key", "keyring",
-                 "a single key is given, and " + name("keyring") +
-                     " has keys too (leave one of the two out)");
+                 name("encrypt_key") + " and " + name("keyring") + " cannot be combined");
         }
     }
 
@@ -116,7 +113,7 @@ private:
                  "probe_timeout (" + format::duration_to_string(c.probe_timeout) +
                      ") must be shorter than probe_interval (" +
                      format::duration_to_string(c.probe_interval) +
-                     "): no time would be left to ask others");
+                     ") to leave time for indirect probes");
         }
         require_positive("swim.probe_timeout", c.probe_timeout);
         require_positive("swim.tcp_timeout", c.tcp_timeout);
@@ -148,30 +145,27 @@ private:
         const election::Config& e = settings_.election();
         if (e.candidate && (settings_.ephemeral || settings_.agent.data_dir.empty())) {
             fail("voter", is_set("ephemeral") ? "ephemeral" : "",
-                 "a voter that keeps nothing would forget its votes and promises, and vote twice "
-                 "(give it --data-dir, or leave --voter out)");
+                 "a voter requires a data directory to store its votes (set --data-dir, or remove "
+                 "--voter)");
         }
         if (e.candidate && (e.mode == election::Mode::View || e.mode == election::Mode::Off)) {
             fail("voter", "election.mode",
-                 "nobody votes with [election] mode = \"" +
-                     std::string(e.mode == election::Mode::View ? "view" : "off") +
-                     "\" (leave one of the two out)");
+                 "voter cannot be combined with election.mode = \"" +
+                     std::string(e.mode == election::Mode::View ? "view" : "off") + "\"");
         }
         if (e.candidate && settings_.agent.node.swim.name.size() > election::max_name) {
             fail("voter", "node",
-                 "the name of a voter has at most " + std::to_string(election::max_name) +
-                     " bytes, " + settings_.agent.node.swim.name + " has " +
+                 "a voter's name must be at most " + std::to_string(election::max_name) +
+                     " bytes, but '" + settings_.agent.node.swim.name + "' has " +
                      std::to_string(settings_.agent.node.swim.name.size()) + " (see --node)");
         }
         if (e.expect != 0 && !e.list.empty()) {
-            fail("expect", "election.voters",
-                 "the voters to found with are listed, and counted as well (leave one of the two "
-                 "out)");
+            fail("expect", "election.voters", "expect and election.voters cannot be combined");
         }
         for (const std::string_view key :
              {std::string_view("expect"), std::string_view("election.voters")}) {
             if (is_set(key) && !e.candidate)
-                fail(key, "it is for a host that votes, and this one does not (see --voter)");
+                fail(key, "applies only to voters (set --voter)");
         }
         if (e.replace_after)
             require_positive("election.replace_after", *e.replace_after);
@@ -179,7 +173,7 @@ private:
         std::sort(names.begin(), names.end());
         const auto duplicate = std::adjacent_find(names.begin(), names.end());
         if (duplicate != names.end())
-            fail("election.voters", "\"" + *duplicate + "\" is named twice");
+            fail("election.voters", "\"" + *duplicate + "\" is listed twice");
     }
 
     const Settings& settings_;

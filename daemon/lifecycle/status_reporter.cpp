@@ -30,7 +30,7 @@ std::string status_text(const AgentStatus& agent_status) {
     std::string text = std::to_string(agent_status.alive) +
                        (agent_status.alive == 1 ? " member" : " members") + " alive";
     if (agent_status.known > agent_status.alive)
-        text += ", " + std::to_string(agent_status.known - agent_status.alive) + " not";
+        text += ", " + std::to_string(agent_status.known - agent_status.alive) + " unreachable";
     if (agent_status.mode == election::Mode::Off)
         return text;
     if (agent_status.leader) {
@@ -72,7 +72,7 @@ std::string StatusReporter::next(TimePoint now, const AgentStatus& agent_status)
     if (now >= next_status_) {
         std::string status = status_text(agent_status);
         if (!ready_)
-            status += "; looking for the others";
+            status += "; joining the cluster";
         if (status != last_status_) {
             append_line("STATUS=" + status, message);
             last_status_ = std::move(status);
@@ -106,7 +106,8 @@ std::string StatusReporter::reloading(std::uint64_t monotonic_us) {
 std::string StatusReporter::stopping(Duration timeout) {
     if (std::exchange(stopping_, true))
         return "";
-    return "STOPPING=1\nSTATUS=going\nEXTEND_TIMEOUT_USEC=" + microseconds_text(timeout + grace);
+    return "STOPPING=1\nSTATUS=shutting down\nEXTEND_TIMEOUT_USEC=" +
+           microseconds_text(timeout + grace);
 }
 
 }  // namespace muster

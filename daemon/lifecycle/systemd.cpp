@@ -33,7 +33,7 @@ SystemdService::SystemdService(const ServiceSettings& settings, const VariableLo
         return;
     timer_ = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     if (timer_ < 0)
-        throw std::system_error(errno, std::generic_category(), "cannot make a timer");
+        throw std::system_error(errno, std::generic_category(), "cannot create a timer");
     socket_.send(reporter_.starting());
 }
 
@@ -69,8 +69,8 @@ void SystemdService::tick(const Agent& agent) {
         reporter_.on_send_failed();
     if (reporter_.ready_alone() && !std::exchange(warned_alone_, true)) {
         log_.warn(
-            "ready without having met another member: none of the seeds has answered yet (they are "
-            "asked again; see service.ready_timeout)");
+            "agent reported ready without joining a cluster: no other member was reached within "
+            "service.ready_timeout (still retrying)");
     }
     wake_in(reporter_.poll_interval());
 }

@@ -45,7 +45,7 @@ TEST_CASE("a file in the place of a directory is an error that says what to do")
     std::ofstream(path) << "x";
     const auto error = make_directory(path, 0700, "see --data-dir");
     REQUIRE(error);
-    CHECK(error->text == "cannot make the directory " + path + ": File exists (see --data-dir)");
+    CHECK(error->text == "cannot create directory " + path + ": File exists (see --data-dir)");
     CHECK(make_directory(path + "/below", 0700, "see --data-dir"));
 }
 

@@ -151,9 +151,8 @@ TEST_CASE("the files of conf.d are read after the file beside them, in their ord
     host.files["/e/conf.d/20.toml"] =
         "[[hook]]\nname = \"one\"\non = \"conflict\"\nshell = \"x\"\n";
     CHECK(host.load().errors ==
-          std::vector<std::string>{
-              "/e/conf.d/20.toml:2: hook 'one': name: there are two of this name (the "
-              "first stands at /e/musterd.toml:3)"});
+          std::vector<std::string>{"/e/conf.d/20.toml:2: hook 'one': name: duplicate name (first "
+                                   "defined at /e/musterd.toml:3)"});
 }
 
 TEST_CASE("a change in any file of conf.d is seen, and only what is changed") {

@@ -57,34 +57,30 @@ TEST_CASE("what a voter cannot be is said, with what to do") {
     };
     const auto row = GENERATE(values<Row>({
         {"voter = true\nephemeral = true\n",
-         "m.toml:1: voter: a voter that keeps nothing would forget its votes and promises, and "
-         "vote twice (give it --data-dir, or leave --voter out)"},
+         "m.toml:1: voter: a voter requires a data directory to store its votes (set --data-dir, "
+         "or remove --voter)"},
         {"voter = true\n",
-         "m.toml:1: voter: a voter that keeps nothing would forget its votes and promises, and "
-         "vote twice (give it --data-dir, or leave --voter out)"},
+         "m.toml:1: voter: a voter requires a data directory to store its votes (set --data-dir, "
+         "or remove --voter)"},
         {"voter = true\ndata_dir = \"/d\"\n[election]\nmode = \"view\"\n",
-         "m.toml:1: voter: nobody votes with [election] mode = \"view\" (leave one of the two "
-         "out)"},
-        {"expect = 3\n",
-         "m.toml:1: expect: it is for a host that votes, and this one does not (see --voter)"},
+         "m.toml:1: voter: voter cannot be combined with election.mode = \"view\""},
+        {"expect = 3\n", "m.toml:1: expect: applies only to voters (set --voter)"},
         {"[election]\nvoters = [\"a\"]\n",
-         "m.toml:2: election.voters: it is for a host that votes, and this one does not (see "
-         "--voter)"},
+         "m.toml:2: election.voters: applies only to voters (set --voter)"},
         {"voter = true\nexpect = 3\ndata_dir = \"/d\"\n[election]\nvoters = [\"a\"]\n",
-         "m.toml:2: expect: the voters to found with are listed, and counted as well (leave one of "
-         "the two out)"},
+         "m.toml:2: expect: expect and election.voters cannot be combined"},
         {"voter = true\ndata_dir = \"/d\"\n[election]\nvoters = [\"a\", \"b\", \"a\"]\n",
-         "m.toml:4: election.voters: \"a\" is named twice"},
-        {"expect = 10\n", "m.toml:1: expect: '10' is not possible (a whole number from 1 to 9)"},
+         "m.toml:4: election.voters: \"a\" is listed twice"},
+        {"expect = 10\n", "m.toml:1: expect: must be an integer from 1 to 9, got '10'"},
         {"[election]\ntiming = \"slow\"\n",
-         "m.toml:2: election.timing: 'slow' is not a timing (standard, steady or fast)"},
+         "m.toml:2: election.timing: must be standard, steady or fast, got 'slow'"},
         {"[election]\nmode = \"bully\"\n",
-         "m.toml:2: election.mode: 'bully' is not a mode (quorum, view or off)"},
+         "m.toml:2: election.mode: must be quorum, view or off, got 'bully'"},
         {"[election]\ncluster = \"12\"\n",
-         "m.toml:2: election.cluster: '12' is not a cluster id (16 hex digits, as `muster leader` "
-         "shows them)"},
+         "m.toml:2: election.cluster: must be a cluster id of 16 hex digits (see `muster leader`), "
+         "got '12'"},
         {"[tag]\nmuster = \"1\"\n",
-         "m.toml:1: tag: the tag 'muster' is reserved for musterd itself: leave it out"},
+         "m.toml:1: tag: the tag 'muster' is reserved for musterd itself"},
     }));
     CHECK(errors({}, row.file) == row.error);
 }
@@ -92,7 +88,7 @@ TEST_CASE("what a voter cannot be is said, with what to do") {
 TEST_CASE("on the command line the flag is named") {
     const LoadedConfig loaded = load_with({"--voter", "--ephemeral"});
     REQUIRE(loaded.errors.size() == 1);
-    CHECK_THAT(loaded.errors[0], Catch::StartsWith("--voter: a voter that keeps nothing"));
+    CHECK_THAT(loaded.errors[0], Catch::StartsWith("--voter: a voter requires a data directory"));
 }
 
 TEST_CASE("tags leave room for the reserved one") {

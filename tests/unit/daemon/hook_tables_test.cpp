@@ -94,31 +94,31 @@ TEST_CASE("hooks are read in their order, with all of their keys") {
 
 TEST_CASE("a key that is wrong is said with file, line and key") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
-        {"retries = 101", "retries: '101' is not possible (a whole number from 0 to 100)"},
-        {"retries = -1", "retries: '-1' is not possible"},
-        {"concurrency = 0", "concurrency: '0' is not possible (a whole number from 1 to 64)"},
-        {"queue = 0", "queue: '0' is not possible (a whole number from 1 to 1000000)"},
-        {"timeout = \"0s\"", "timeout: '0s' is not possible (from 1ms to 24h)"},
-        {"timeout = \"25h\"", "timeout: '25h' is not possible"},
+        {"retries = 101", "retries: must be an integer from 0 to 100, got '101'"},
+        {"retries = -1", "retries: must be an integer from 0 to 100, got '-1'"},
+        {"concurrency = 0", "concurrency: must be an integer from 1 to 64, got '0'"},
+        {"queue = 0", "queue: must be an integer from 1 to 1000000, got '0'"},
+        {"timeout = \"0s\"", "timeout: must be from 1ms to 24h, got '0s'"},
+        {"timeout = \"25h\"", "timeout: must be from 1ms to 24h, got '25h'"},
         {"timeout = \"soon\"", "timeout: 'soon' is not a duration"},
-        {"whose = \"mine\"", "whose: 'mine' is not one of its words (anybody, self, others)"},
+        {"whose = \"mine\"", "whose: must be one of anybody, self, others, got 'mine'"},
         {"only = \"Leader\"",
-         "only: 'Leader' is not one of its words (always, leader, quorum, majority)"},
-        {"json = \"yes\"", "json: 'yes' is not one of its words (stdin, fd3)"},
+         "only: must be one of always, leader, quorum, majority, got 'Leader'"},
+        {"json = \"yes\"", "json: must be one of stdin, fd3, got 'yes'"},
         {"member = \"(\"", "member: the expression for the name, '(', is not valid: missing ): ("},
         {"tags = { role = \"[\" }", "tags: the expression for tag 'role', '[', is not valid"},
-        {"tags = [\"role\"]", "tags: 'role' is not one (write { role = \"web|db\" })"},
-        {"environment = [\"A:secret\"]", "environment: what stands there is not one (write { "},
-        {"environment = { \"1A\" = \"x\" }", "environment: '1A' is not the name of a variable"},
-        {"environment = { \"A B\" = \"x\" }", "environment: 'A B' is not the name of a variable"},
-        {"environment = { MUSTER_KEY = \"x\" }", "environment: 'MUSTER_KEY' is for musterd to set"},
-        {"environment = { SERF_EVENT = \"x\" }", "environment: 'SERF_EVENT' is for musterd to set"},
-        {"environment = { A = \"\\u0000\" }", "environment: 'A' has a zero byte in its value"},
-        {"directory = \"srv\"", "directory: 'srv' is not a path from the root"},
-        {"shell = \"true\"", "shell: it stands beside run: one hook has one command"},
-        {"batch = \"1s\"", "batch: its events hold queries, which are given one by one"},
-        {"debounce = \"1s\"", "debounce: its events hold queries"},
-        {"json = \"stdin\"", "json: its events hold queries"},
+        {"tags = [\"role\"]", "tags: must be a table such as { role = \"web|db\" }, got 'role'"},
+        {"environment = [\"A:secret\"]", "environment: must be a table such as { NAME "},
+        {"environment = { \"1A\" = \"x\" }", "environment: '1A' is not a valid variable name"},
+        {"environment = { \"A B\" = \"x\" }", "environment: 'A B' is not a valid variable name"},
+        {"environment = { MUSTER_KEY = \"x\" }", "environment: 'MUSTER_KEY' is reserved"},
+        {"environment = { SERF_EVENT = \"x\" }", "environment: 'SERF_EVENT' is reserved"},
+        {"environment = { A = \"\\u0000\" }", "environment: 'A' has a NUL byte in its value"},
+        {"directory = \"srv\"", "directory: must be an absolute path, got 'srv'"},
+        {"shell = \"true\"", "shell: cannot be combined with run"},
+        {"batch = \"1s\"", "batch: cannot be used with queries"},
+        {"debounce = \"1s\"", "debounce: cannot be used with queries"},
+        {"json = \"stdin\"", "json: cannot be used with queries"},
     }));
     CAPTURE(line);
     const LoadedConfig wrong = loaded(good + line + "\n");
@@ -127,15 +127,14 @@ TEST_CASE("a key that is wrong is said with file, line and key") {
 
 TEST_CASE("a type that is wrong and a key that is unknown") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
-        {"retries = \"3\"", "hook.retries must be a whole number, not a string"},
+        {"retries = \"3\"", "hook.retries must be an integer, not a string"},
         {"timeout = 3", "hook.timeout must be a duration in quotes"},
-        {"on = 3", "hook.on must be a string or a list of strings, not a whole number"},
-        {"on = [3]", "each of hook.on must be a string, not a whole number"},
-        {"environment = { PORT = 80 }",
-         "hook.environment.PORT must be a string, not a whole number"},
+        {"on = 3", "hook.on must be a string or a list of strings, not an integer"},
+        {"on = [3]", "each element of hook.on must be a string, not an integer"},
+        {"environment = { PORT = 80 }", "hook.environment.PORT must be a string, not an integer"},
         {"run = \"x\"", "hook.run must be a list of strings, not a string"},
         {"environment = { \"A=B\" = \"x\" }",
-         "hook.environment: the name 'A=B' is not possible, as there is a '=' in it"},
+         "hook.environment: the name 'A=B' must not contain '='"},
         {"tags = \"x\"", "hook.tags must be a table of strings"},
         {"retrys = 3", "unknown key 'retrys' in [hook] (did you mean 'retries'?)"},
     }));
@@ -147,20 +146,23 @@ TEST_CASE("a type that is wrong and a key that is unknown") {
 
 TEST_CASE("what a hook cannot be without") {
     const auto [keys, words] = GENERATE(table<const char*, const char*>({
-        {"run = [\"x\"]\non = \"*\"\n", "m.toml:1: hook '': name: a [[hook]] needs one"},
-        {"name = \"a b\"\nrun = [\"x\"]\non = \"*\"\n", "m.toml:2: hook 'a b': name: 'a b' is not"},
-        {"name = \"-a\"\nrun = [\"x\"]\non = \"*\"\n", "m.toml:2: hook '-a': name: '-a' is not"},
-        {"name = \"\"\nrun = [\"x\"]\non = \"*\"\n", "m.toml:2: hook '': name: '' is not possible"},
+        {"run = [\"x\"]\non = \"*\"\n", "m.toml:1: hook '': name: is required"},
+        {"name = \"a b\"\nrun = [\"x\"]\non = \"*\"\n",
+         "m.toml:2: hook 'a b': name: must be 1 to 64"},
+        {"name = \"-a\"\nrun = [\"x\"]\non = \"*\"\n",
+         "m.toml:2: hook '-a': name: must be 1 to 64"},
+        {"name = \"\"\nrun = [\"x\"]\non = \"*\"\n", "m.toml:2: hook '': name: must be 1 to 64"},
         {"name = \"event-handler-1\"\nrun = [\"x\"]\non = \"*\"\n",
-         "m.toml:2: hook 'event-handler-1': name: names that begin with 'event-handler-'"},
-        {"name = \"a\"\non = \"*\"\n", "m.toml:1: hook 'a': run: what is to be run?"},
-        {"name = \"a\"\non = \"*\"\nrun = []\n", "m.toml:4: hook 'a': run: it names no program"},
+         "m.toml:2: hook 'event-handler-1': name: the prefix 'event-handler-' is reserved"},
+        {"name = \"a\"\non = \"*\"\n", "m.toml:1: hook 'a': run: a command is required"},
+        {"name = \"a\"\non = \"*\"\nrun = []\n", "m.toml:4: hook 'a': run: the command is empty"},
         {"name = \"a\"\non = \"*\"\nrun = [\"\"]\n",
-         "m.toml:4: hook 'a': run: it names no program"},
-        {"name = \"a\"\non = \"*\"\nshell = \" \"\n", "m.toml:4: hook 'a': shell: it names no"},
+         "m.toml:4: hook 'a': run: the command is empty"},
+        {"name = \"a\"\non = \"*\"\nshell = \" \"\n",
+         "m.toml:4: hook 'a': shell: the command is empty"},
         {"name = \"a\"\non = \"*\"\nrun = [\"x\", \"\\u0000\"]\n",
-         "m.toml:4: hook 'a': run: a command cannot hold a zero byte"},
-        {"name = \"a\"\nrun = [\"x\"]\n", "m.toml:1: hook 'a': on: for which events?"},
+         "m.toml:4: hook 'a': run: the command contains a NUL byte"},
+        {"name = \"a\"\nrun = [\"x\"]\n", "m.toml:1: hook 'a': on: is required"},
         {"name = \"a\"\nrun = [\"x\"]\non = \"member-jion\"\n",
          "m.toml:4: hook 'a': on: 'member-jion' is not an event (did you mean 'member-join'?"},
         {"name = \"a\"\nrun = [\"x\"]\non = []\n", "m.toml:4: hook 'a': on: no event is named"},
@@ -172,20 +174,25 @@ TEST_CASE("what a hook cannot be without") {
 
 TEST_CASE("what filters or waits for nothing is refused") {
     const auto [lines, words] = GENERATE(table<const char*, const char*>({
-        {"on = \"user\"\nmember = \"x\"\n", "m.toml:5: hook 'a': member: it is about members"},
-        {"on = \"user\"\nwhose = \"self\"\n", "m.toml:5: hook 'a': whose: it is about members"},
-        {"on = \"conflict\"\ntags = { a = \"b\" }\n", "m.toml:5: hook 'a': tags: it is about"},
-        {"on = \"start\"\ndebounce = \"1s\"\n", "m.toml:5: hook 'a': debounce: it is about"},
+        {"on = \"user\"\nmember = \"x\"\n",
+         "m.toml:5: hook 'a': member: applies only to member events"},
+        {"on = \"user\"\nwhose = \"self\"\n",
+         "m.toml:5: hook 'a': whose: applies only to member events"},
+        {"on = \"conflict\"\ntags = { a = \"b\" }\n",
+         "m.toml:5: hook 'a': tags: applies only to member events"},
+        {"on = \"start\"\ndebounce = \"1s\"\n",
+         "m.toml:5: hook 'a': debounce: applies only to member events"},
         {"on = \"user, member-join\"\nbatch = \"1s\"\ndebounce = \"1s\"\n",
-         "m.toml:6: hook 'a': debounce: it does nothing beside batch"},
+         "m.toml:6: hook 'a': debounce: cannot be combined with batch"},
         {"on = \"member-join\"\nonly = \"leader\"\ndebounce = \"1m\"\n",
-         "m.toml:6: hook 'a': debounce: 1m is too long with only = \"leader\", where an event is "
-         "done with after 1m"},
+         "m.toml:6: hook 'a': debounce: must be less than 1m with only = \"leader\", got 1m"},
         {"on = \"member-join\"\nonly = \"leader\"\n[election]\nmode = \"off\"\n",
-         "m.toml:5: hook 'a': only: it would never run, as there is no leader with election.mode = "
+         "m.toml:5: hook 'a': only: the hook would never run, because there is no leader with "
+         "election.mode = "
          "\"off\""},
         {"on = \"member-join\"\nonly = \"quorum\"\n[election]\nmode = \"view\"\n",
-         "m.toml:5: hook 'a': only: it would never run, as there is no quorum with election.mode = "
+         "m.toml:5: hook 'a': only: the hook would never run, because there is no quorum with "
+         "election.mode = "
          "\"view\""},
     }));
     CAPTURE(lines);
@@ -211,14 +218,14 @@ TEST_CASE("all that is wrong is said, in the order of its lines") {
     CHECK_THAT(wrong.errors[0], StartsWith("m.toml:5: hook 'a': timeout: "));
     CHECK_THAT(wrong.errors[1], StartsWith("m.toml:6: hook 'a': retries: "));
     CHECK(only_error(loaded(good + good)) ==
-          "m.toml:6: hook 'a': name: there are two of this name (the first stands at line 1)");
+          "m.toml:6: hook 'a': name: duplicate name (first defined at line 1)");
     std::string many;
     for (std::size_t i = 0; i <= hooks::max_hooks; ++i)
         many += "[[hook]]\nname = \"h" + std::to_string(i) + "\"\nrun = [\"x\"]\non = \"*\"\n";
-    CHECK(only_error(loaded(many)) == "m.toml:257: there are 65 hooks, at most 64 are possible");
+    CHECK(only_error(loaded(many)) == "m.toml:257: at most 64 hooks are allowed, got 65");
     CHECK_THAT(only_error(loaded("hook = 7\n")), StartsWith("m.toml:1: hook must be an array"));
     CHECK_THAT(only_error(loaded("[hook]\nname = \"a\"\n")),
-               StartsWith("m.toml:1: hook must be an array of tables, as [[hook]] makes one"));
+               StartsWith("m.toml:1: hook must be an array of tables (write [[hook]])"));
     CHECK_THAT(only_error(loaded("hooks = 7\n")), Contains("did you mean 'hook'?"));
 }
 
@@ -292,12 +299,12 @@ TEST_CASE("a specification that is wrong is repeated, and said what is") {
     const LoadedConfig wrong = loaded("", {"--event-handler", "bogus=x"});
     CHECK_THAT(only_error(wrong),
                StartsWith("--event-handler: 'bogus=x': 'bogus' is not an event (It may be"));
-    CHECK_THAT(only_error(wrong), Contains("a command with one is written *=COMMAND"));
+    CHECK_THAT(only_error(wrong), Contains("if the '=' is part of the command, write *=COMMAND"));
     CHECK_THAT(only_error(loaded("event_handler = [\"a\", \"member-jion=x\"]\n")),
                StartsWith("m.toml:1: event_handler: 'member-jion=x': 'member-jion' is not an event "
                           "(did you mean 'member-join'?"));
     CHECK_THAT(only_error(loaded("", {}, {{"MUSTER_EVENT_HANDLER", "user="}})),
-               StartsWith("MUSTER_EVENT_HANDLER: 'user=': there is no command in it"));
+               StartsWith("MUSTER_EVENT_HANDLER: 'user=': the command is empty"));
     CHECK_THAT(only_error(loaded("event_handler = [\"user=\\u0000\"]\n")),
-               Contains("a command cannot hold a zero byte"));
+               Contains("the command contains a NUL byte"));
 }

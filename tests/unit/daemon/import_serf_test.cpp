@@ -89,7 +89,7 @@ TEST_CASE("the keyring becomes one that the service can replace") {
     const ImportResult made = imported({R"({"keyring_file": "/etc/serf/keys"})"});
     CHECK(settings_of(made).agent.keyring_file == "/var/lib/muster/keyring");
     CHECK(has_note(made,
-                   "keyring_file: bring it to where musterd.service can replace it: install -D "
+                   "keyring_file: copy it to where musterd.service can update it: install -D "
                    "-m 600 -o muster /etc/serf/keys /var/lib/muster/keyring"));
 }
 
@@ -130,18 +130,18 @@ TEST_CASE("the file of tags is read, if it can be") {
         cluster::Tags{{"zone", "z"}});
     const ImportResult made = imported({R"({"tags_file": "/other"})"});
     settings_of(made);
-    CHECK(has_note(made, "tags_file: cannot read /other; what it holds is not in [tag]"));
+    CHECK(has_note(made, "tags_file: cannot read /other; its tags were not imported"));
 }
 
 TEST_CASE("what Serf serves or does unless it is told otherwise is said") {
     const ImportResult made = imported({"{}"});
     settings_of(made);
-    CHECK(has_note(made, "rpc_addr: Serf's agent serves its RPC on 127.0.0.1:7373"));
-    CHECK(has_note(made, "leave_on_terminate: at SIGTERM a Serf agent goes without a leave"));
+    CHECK(has_note(made, "rpc_addr: by default, Serf serves RPC on 127.0.0.1:7373"));
+    CHECK(has_note(made, "leave_on_terminate: by default, musterd leaves the cluster on SIGTERM"));
     CHECK_FALSE(has_note(imported({R"({"leave_on_terminate": true})"}), "leave_on_terminate"));
-    CHECK(has_note(made, "join: the configuration names nobody to join"));
+    CHECK(has_note(made, "join: no seeds are configured"));
     CHECK(has_note(imported({R"({"leave_on_terminate": false})"}),
-                   "leave_on_terminate: a Serf agent that is stopped by SIGINT"));
+                   "leave_on_terminate: Serf still leaves the cluster on SIGINT"));
     CHECK(has_note(imported({R"({"event_handlers": ["x"]})"}), "event_handlers: musterd.service"));
     // A token alone is one for the usual address.
     CHECK(settings_of(imported({R"({"rpc_auth": "t"})"})).agent.api.rpc->to_string() ==
@@ -165,20 +165,19 @@ TEST_CASE("an agent that is told not to leave does not") {
 
 TEST_CASE("what Serf's agent refuses is refused") {
     const auto [text, error] = GENERATE(table<std::string, std::string>({
-        {"[]", "1.json: this is no JSON object, as Serf's agent reads them"},
+        {"[]", "1.json: must contain a JSON object"},
         {"{\n\"bind\": \"::1\",\n}",
-         "1.json:3: this is no JSON from here on (a comma too many, or one missing?)"},
-        {"{", "1.json:1: this is no JSON from here on (a comma too many, or one missing?)"},
-        {R"({"node_nam": "a"})",
-         "1.json: 'node_nam' is no key of Serf's agent (did you mean 'node_name'?)"},
+         "1.json:3: invalid JSON (check for an extra or missing comma)"},
+        {"{", "1.json:1: invalid JSON (check for an extra or missing comma)"},
+        {R"({"node_nam": "a"})", "1.json: unknown Serf key 'node_nam' (did you mean 'node_name'?)"},
         {R"({"bind": 7})", "1.json: bind must be a string"},
-        {R"({"protocol": "4"})", "1.json: protocol must be a whole number"},
+        {R"({"protocol": "4"})", "1.json: protocol must be an integer"},
         {R"({"tags": {"a": 1}})", "1.json: tags must be an object of strings"},
         {R"({"start_join": "h"})", "1.json: start_join must be a list of strings"},
         {R"({"tags": {"a": "1"}, "tags_file": "/tags"})",
-         "tags_file: it cannot stand beside tags, as with Serf"},
+         "tags_file: cannot be combined with tags"},
         {R"({"encrypt_key": "AAECAwQFBgcICQoLDA0ODw==", "keyring_file": "/k"})",
-         "encrypt_key: it cannot stand beside keyring_file, as with Serf"},
+         "encrypt_key: cannot be combined with keyring_file"},
     }));
     const ImportResult made = imported({text});
     CHECK(made.errors == std::vector<std::string>{error});

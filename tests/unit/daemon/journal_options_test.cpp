@@ -38,14 +38,14 @@ TEST_CASE("how long and in how much is the file's to say") {
 
 TEST_CASE("what cannot be kept is refused with its place") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
-        {"keep = \"0s\"", "keep: it must be longer than 0"},
+        {"keep = \"0s\"", "keep: must be greater than 0"},
         {"keep = \"-1h\"", "keep"},
         {"keep = \"a month\"", "keep"},
         {"keep = 30", "keep"},
-        {"max_size = 0", "'0' is not possible (bytes, a whole number from 65536 to 1099511627776)"},
+        {"max_size = 0", "must be an integer from 65536 to 1099511627776 (bytes), got '0'"},
         {"max_size = 65535", "from 65536"},
         {"max_size = -1", "max_size"},
-        {"max_size = 1099511627777", "is not possible"},
+        {"max_size = 1099511627777", "got '1099511627777'"},
         {"max_size = \"64M\"", "max_size"},
         {"kept = \"1h\"", "kept"},
     }));

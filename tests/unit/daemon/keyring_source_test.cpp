@@ -106,7 +106,7 @@ TEST_CASE("a key of the credential that was rotated away is told, and not used")
     CHECK_FALSE(settings.seeds_keyring);
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0],
-               Contains("the credential keyring has 2 keys that /state/keyring has not"));
+               Contains("the systemd credential has 2 keys missing from /state/keyring"));
     CHECK_THAT(settings.notes[0], !Contains(key('a').base64()));
 }
 
@@ -119,7 +119,7 @@ TEST_CASE("a credential that cannot be read matters only where it is needed") {
     CHECK_FALSE(find_keys(settings, beside.surroundings()));
     CHECK(settings.agent.keyring == ring_of("a"));
     REQUIRE(settings.notes.size() == 1);
-    CHECK_THAT(settings.notes[0], Contains("it is not used"));
+    CHECK_THAT(settings.notes[0], Contains("the systemd credential is ignored"));
 }
 
 TEST_CASE("a keyring that cannot be read is an error, whatever the credential has") {

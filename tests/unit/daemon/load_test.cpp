@@ -196,50 +196,48 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
          "m.toml:2: unknown key 'bind' in [swim] (it belongs at the top of the file, before any "
          "[table])"},
         {"[tag]\nrole = \"web\"\nhttp_addr = \"127.0.0.1:7374\"\n",
-         "m.toml:3: 'http_addr' in [tag] (it belongs at the top of the file, before any [table]; a "
-         "tag of that name is written there, as tag = { http_addr = \"...\" })"},
+         "m.toml:3: 'http_addr' in [tag] (it belongs at the top of the file, before any [table]; "
+         "to set a tag with this name, write tag = { http_addr = \"...\" } there)"},
         {"[tag]\njoin = [\"n1\"]\n",
-         "m.toml:2: 'join' in [tag] (it belongs at the top of the file, before any [table]; a tag "
-         "of that name is written there, as tag = { join = \"...\" })"},
+         "m.toml:2: 'join' in [tag] (it belongs at the top of the file, before any [table]; to set "
+         "a tag with this name, write tag = { join = \"...\" } there)"},
         {"[swimm]\n", "m.toml:1: unknown key 'swimm' (did you mean 'swim'?)"},
-        {"swim = 1\n", "m.toml:1: swim must be a table, not a whole number"},
-        {"node = 1\n", "m.toml:1: node must be a string, not a whole number"},
+        {"swim = 1\n", "m.toml:1: swim must be a table, not an integer"},
+        {"node = 1\n", "m.toml:1: node must be a string, not an integer"},
         {"join = \"a\"\n", "m.toml:1: join must be a list of strings, not a string"},
-        {"join = [\"a\",\n1]\n", "m.toml:2: each of join must be a string, not a whole number"},
+        {"join = [\"a\",\n1]\n", "m.toml:2: each element of join must be a string, not an integer"},
         {"[tag]\nrole = \"web\"\nweight = 2\n",
-         "m.toml:3: tag.weight must be a string, not a whole number"},
+         "m.toml:3: tag.weight must be a string, not an integer"},
         {"ephemeral = \"yes\"\n", "m.toml:1: ephemeral must be true or false, not a string"},
         {"tags = 7\n",
-         "m.toml:1: tag must be a table of strings, such as { role = \"web\" }, not a whole "
-         "number"},
+         "m.toml:1: tag must be a table of strings, such as { role = \"web\" }, not an integer"},
         {"[swim]\nprobe_interval = 7\n",
-         "m.toml:2: swim.probe_interval must be a duration in quotes, such as \"500ms\", not a "
-         "whole number"},
+         "m.toml:2: swim.probe_interval must be a duration in quotes, such as \"500ms\", not an "
+         "integer"},
         {"[swim]\nprobe_interval = \"soon\"\n",
          "m.toml:2: swim.probe_interval: 'soon' is not a duration (write it like 500ms, 3s, 2m, 1h "
          "or 1h30m)"},
         {"[swim]\ngossip_nodes = 1.5\n",
-         "m.toml:2: swim.gossip_nodes must be a whole number, not a number with a fraction"},
+         "m.toml:2: swim.gossip_nodes must be an integer, not a float"},
         {"[swim]\nawareness_max = 0\n",
-         "m.toml:2: swim.awareness_max: '0' is not possible (a whole number from 1 to 64)"},
+         "m.toml:2: swim.awareness_max: must be an integer from 1 to 64, got '0'"},
         {"[swim]\ngossip_nodes = -1\n",
-         "m.toml:2: swim.gossip_nodes: '-1' is not possible (a whole number from 1 to 64)"},
-        {"node = \"\"\n", "m.toml:1: node: a node needs a name (leave it out for the host's name)"},
+         "m.toml:2: swim.gossip_nodes: must be an integer from 1 to 64, got '-1'"},
+        {"node = \"\"\n", "m.toml:1: node: must not be empty (omit it to use the host name)"},
         {"bind = \"here\"\n",
          "m.toml:1: bind: 'here' is not an address (an IP address with or without a port is "
          "expected, such as 10.0.0.1, 10.0.0.1:7946, ::1 or [::1]:7946)"},
         {"advertise = \"0.0.0.0:7946\"\n",
-         "m.toml:1: advertise: '0.0.0.0:7946' is a wildcard, no address that others could send to "
-         "(give one of this host, or leave it out)"},
+         "m.toml:1: advertise: '0.0.0.0:7946' is a wildcard address, which other members cannot "
+         "connect to (use an address of this host, or omit it)"},
         {"join = [\"h1\", \"h 2\"]\n",
          "m.toml:1: join: 'h 2' is not a seed (write HOST, HOST:PORT, an address, or "
          "[IPV6]:PORT)"},
-        {"tag = [\"role\"]\n", "m.toml:1: tag: 'role' is not a tag (write KEY=VALUE)"},
-        {"profile = \"slow\"\n",
-         "m.toml:1: profile: 'slow' is not a profile (lan, wan, local or fast)"},
+        {"tag = [\"role\"]\n", "m.toml:1: tag: must be KEY=VALUE, got 'role'"},
+        {"profile = \"slow\"\n", "m.toml:1: profile: must be lan, wan, local or fast, got 'slow'"},
         {"log_level = \"loud\"\n",
-         "m.toml:1: log_level: 'loud' is not a level (trace, debug, info, warn or error)"},
-        {"log_format = \"xml\"\n", "m.toml:1: log_format: 'xml' is not a format (text or json)"},
+         "m.toml:1: log_level: must be trace, debug, info, warn or error, got 'loud'"},
+        {"log_format = \"xml\"\n", "m.toml:1: log_format: must be text or json, got 'xml'"},
     }));
     CHECK(with_file(row.file).errors() == row.error);
 }
@@ -252,44 +250,40 @@ TEST_CASE("contradictions are said with the place of the one that was given") {
     const auto row = GENERATE(values<Row>({
         {"[swim]\nprobe_interval = \"1s\"\nprobe_timeout = \"2s\"\n",
          "m.toml:3: swim.probe_timeout: probe_timeout (2s) must be shorter than probe_interval "
-         "(1s): no time would be left to ask others"},
+         "(1s) to leave time for indirect probes"},
         {"[swim]\nprobe_interval = \"500ms\"\n",
          "m.toml:2: swim.probe_interval: probe_timeout (500ms) must be shorter than probe_interval "
-         "(500ms): no time would be left to ask others"},
+         "(500ms) to leave time for indirect probes"},
         {"[swim]\nprobe_timeout = \"0s\"\n",
-         "m.toml:2: swim.probe_timeout: it must be longer than 0"},
+         "m.toml:2: swim.probe_timeout: must be greater than 0"},
         {"[cluster]\nbroadcast_timeout = \"999ms\"\n",
          "m.toml:2: cluster.broadcast_timeout: broadcast_timeout (999ms) must be at least 1s"},
         {"[cluster]\nretry_max = \"1s\"\n",
          "m.toml:2: cluster.retry_max: retry_first (2s) must not be longer than retry_max (1s)"},
         {"data_dir = \"/d\"\nephemeral = true\n",
-         "m.toml:2: ephemeral: nothing is to be kept, and data_dir says where to keep it (leave "
-         "one "
-         "of the two out)"},
+         "m.toml:2: ephemeral: ephemeral and data_dir cannot be combined"},
         {"rpc_addr = \"10.0.0.1:7373\"\n",
-         "m.toml:1: rpc_addr: 10.0.0.1:7373 can be reached from other hosts, and no token is asked "
-         "of them (set rpc_auth, or use a loopback address)"},
-        {"rpc_auth = \"secret\"\n",
-         "m.toml:1: rpc_auth: the token protects nothing without rpc_addr (set that, or leave it "
-         "out)"},
+         "m.toml:1: rpc_addr: 10.0.0.1:7373 is not a loopback address, so it requires a token (set "
+         "rpc_auth)"},
+        {"rpc_auth = \"secret\"\n", "m.toml:1: rpc_auth: has no effect without rpc_addr"},
         {"bind = \"10.0.0.1\"\nadvertise = \"2001:db8::1\"\n",
-         "m.toml:2: advertise: nobody reaches [2001:db8::1]:0 at a socket that is bound to "
-         "10.0.0.1:7946 (one is IPv4, the other IPv6)"},
+         "m.toml:2: advertise: the advertise address [2001:db8::1]:0 and the bind address "
+         "10.0.0.1:7946 must both be IPv4 or both be IPv6"},
         {"advertise = \"2001:db8::1\"\n",
-         "m.toml:1: advertise: nobody reaches [2001:db8::1]:0 at a socket that is bound to "
-         "0.0.0.0:7946 (one is IPv4, the other IPv6)"},
+         "m.toml:1: advertise: the advertise address [2001:db8::1]:0 and the bind address "
+         "0.0.0.0:7946 must both be IPv4 or both be IPv6"},
     }));
     CHECK(with_file(row.file).errors() == row.error);
 }
 
 TEST_CASE("what does not fit the wire is refused with its size") {
     CHECK(World{}.errors({"--label", std::string(256, 'x')}) ==
-          "--label: the label has 256 bytes, at most 255 are possible");
+          "--label: must be at most 255 bytes, got 256");
     CHECK(World{}.settings({"--label", std::string(255, 'x')}).agent.label.size() == 255);
     CHECK(World{}.errors({"--node", std::string(256, 'x')}) ==
-          "--node: the name has 256 bytes, at most 255 are possible");
+          "--node: must be at most 255 bytes, got 256");
     CHECK(World{}.errors({"--api", "/" + std::string(107, 'x')}) ==
-          "--api: the path has 108 bytes, a socket's can have 107");
+          "--api: must be at most 107 bytes, got 108");
     const std::string too_many_tags = World{}.errors({"--tag", "k=" + std::string(510, 'v')});
     CHECK_THAT(too_many_tags, Catch::StartsWith("--tag: ") && Catch::Contains("512"));
 }
@@ -298,16 +292,15 @@ TEST_CASE("all that is wrong is said, not only the first thing") {
     CHECK(
         with_file("nodee = 1\nbind = 7\n[swim]\nprobe_interval = \"x\"\n").errors() ==
         "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
-        "m.toml:2: bind must be a string, not a whole number\n"
+        "m.toml:2: bind must be a string, not an integer\n"
         "m.toml:4: swim.probe_interval: 'x' is not a duration (write it like 500ms, 3s, 2m, 1h or "
         "1h30m)");
 }
 
 TEST_CASE("a file that cannot be read, or is no TOML, is refused") {
     CHECK(World{}.errors({"--config=other.toml"}) == "cannot read other.toml (see --config)");
-    CHECK_THAT(with_file("node = \n").errors(), Catch::StartsWith("m.toml:1: this is not TOML: "));
-    CHECK_THAT(with_file("\n\n[swim\n").errors(),
-               Catch::StartsWith("m.toml:3: this is not TOML: "));
+    CHECK_THAT(with_file("node = \n").errors(), Catch::StartsWith("m.toml:1: invalid TOML: "));
+    CHECK_THAT(with_file("\n\n[swim\n").errors(), Catch::StartsWith("m.toml:3: invalid TOML: "));
     CHECK_THAT(with_file("bind = i\n").errors(), Catch::EndsWith("saw 'i\\x0a'"));
 }
 
@@ -325,8 +318,9 @@ TEST_CASE("variables are refused by their names") {
     world.variables["MUSTER_SWIM_GOSSIP_NODES"] = "many";
     CHECK_THAT(world.errors(),
                Catch::Contains("MUSTER_BIND: 'here' is not an address") &&
-                   Catch::Contains("MUSTER_EPHEMERAL: 'yes' is neither true nor false") &&
-                   Catch::Contains("MUSTER_SWIM_GOSSIP_NODES: 'many' is not possible"));
+                   Catch::Contains("MUSTER_EPHEMERAL: must be true or false, got 'yes'") &&
+                   Catch::Contains(
+                       "MUSTER_SWIM_GOSSIP_NODES: must be an integer from 1 to 64, got 'many'"));
     // A key's other name is one here, too.
     world.variables = {{"MUSTER_TAGS", "a=1,b=2"}};
     CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "1"}, {"b", "2"}});
@@ -344,10 +338,9 @@ TEST_CASE("a variable that is nearly an option's is told of, and no other") {
                        {"MUSTER_PORT_7946_TCP_ADDR", "10.96.0.7"},
                        {"MUSTER_SERVICE_HOST", "10.96.0.7"},
                        {"MUSTER_SERVICE_PORT", "7946"}};
-    CHECK(
-        world.load().warnings ==
-        std::vector<std::string>{"MUSTER_ADVERTSE is ignored: no option has this variable (did you "
-                                 "mean MUSTER_ADVERTISE?)"});
+    CHECK(world.load().warnings ==
+          std::vector<std::string>{"MUSTER_ADVERTSE is ignored: unknown variable (did you "
+                                   "mean MUSTER_ADVERTISE?)"});
 }
 
 TEST_CASE("a wrong command line is said to be one") {
@@ -359,9 +352,11 @@ TEST_CASE("a wrong command line is said to be one") {
         {{"--bnd=::1"}, "unknown flag --bnd (did you mean --bind?)"},
         {{"--join", "--ephemeral"},
          "--join has no value before --ephemeral (if that is its value: --join=--ephemeral)"},
-        {{"--config", ""}, "--config has no value (is a variable empty?)"},
-        {{"--keyring", ""}, "--keyring has no value (is a variable empty?)"},
-        {{"--join", "a", "--join", ""}, "--join has no value (is a variable empty?)"},
+        {{"--config", ""}, "--config has no value (check for an empty shell variable)"},
+        {{"--keyring", ""}, "--keyring has no value (check for an empty shell variable)"},
+        {{"--join", "a", "--join", ""}, "--join has no value (check for an empty shell variable)"},
+        {{"--config=a", "--config=b"}, "--config can be given only once (see --help)"},
+        {{"rehearse", "--format=xml"}, "--format: must be text or json, got 'xml' (see --help)"},
         {{"--colour"}, "unknown flag --colour (see --help)"},
         {{"start"}, "unexpected argument 'start' (see --help)"},
         {{"--rpc-auth", "x"},
@@ -373,8 +368,7 @@ TEST_CASE("a wrong command line is said to be one") {
          "--bind: 'here' is not an address (an IP address with or without a port is expected, such "
          "as 10.0.0.1, 10.0.0.1:7946, ::1 or [::1]:7946)"},
         {{"--ephemeral", "--data-dir=/d"},
-         "--ephemeral: nothing is to be kept, and --data-dir says where to keep it (leave one of "
-         "the two out)"},
+         "--ephemeral: --ephemeral and --data-dir cannot be combined"},
     }));
     CHECK_THAT(World{}.errors(row.arguments), Catch::StartsWith(row.error));
 }
@@ -382,7 +376,7 @@ TEST_CASE("a wrong command line is said to be one") {
 TEST_CASE("a flag without its value is refused") {
     const LoadedConfig loaded = World{}.load({"--bind"});
     REQUIRE(loaded.errors.size() == 1);
-    CHECK_THAT(loaded.errors[0], Catch::Contains("--bind"));
+    CHECK(loaded.errors[0] == "--bind requires a value (see --help)");
 }
 
 TEST_CASE("of a place to keep state and the wish to keep none, the later word counts") {
@@ -447,9 +441,7 @@ TEST_CASE("keys that cannot be used are refused, and never repeated") {
     world.file = "encrypt_key = ['c2VjcmV0IHNlY3JldA==']";
     CHECK(world.errors().find("c2Vj") == std::string::npos);
     world.file = "encrypt_key = 'YmJiYmJiYmJiYmJiYmJiYg=='\nkeyring = '/k'";
-    CHECK(world.errors() ==
-          "m.toml:1: encrypt_key: a single key is given, and keyring has keys too (leave one of "
-          "the two out)");
+    CHECK(world.errors() == "m.toml:1: encrypt_key: encrypt_key and keyring cannot be combined");
     CHECK(world.errors({"--keyring", "/k"}).find("--keyring: ") == 0);
     CHECK(World{}.errors({"--keyring", "/absent"}) == "/absent: no keyring");
     CHECK(World{}.errors({"--encrypt-key", "c2VjcmV0"}).find("there is no flag --encrypt-key") ==

@@ -76,7 +76,6 @@ TEST_CASE("no two options share a flag, a variable or a key") {
         CHECK(words.insert(option.variable()).second);
         if (option.has_flag())
             CHECK(words.insert(option.flag()).second);
-        CHECK_FALSE(option.help.empty());
         CHECK(option.value.parse != nullptr);
     }
 }

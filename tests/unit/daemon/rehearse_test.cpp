@@ -61,22 +61,22 @@ TEST_CASE("the flags of a rehearsal that make no sense are refused") {
 TEST_CASE("a scenario that there is not is refused with a list of those that there are") {
     const auto error = validate_rehearsal({.scenario = "earthquake"});
     REQUIRE(error);
-    CHECK(error->text.substr(0, 51) == "there is no scenario 'earthquake'; there are:\n  rol");
+    CHECK(error->text.starts_with("unknown scenario 'earthquake'; choose one of:\n  rol"));
     for (const sim::Scenario& scenario : sim::scenarios()) {
         CHECK(error->text.find("\n  " + std::string(scenario.name) + ": ") != std::string::npos);
         CHECK_FALSE(validate_rehearsal({.scenario = std::string(scenario.name)}));
     }
-    CHECK(validate_rehearsal({})->text.substr(0, 37) == "which scenario? (--scenario NAME); th");
+    CHECK(validate_rehearsal({})->text.starts_with("--scenario is required; choose one of:"));
 }
 
 TEST_CASE("too few members and too many are refused") {
     CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2})->text ==
-          "a rehearsal has from 3 to 2000 members, not 2 (see --nodes)");
+          "--nodes: must be from 3 to 2000, got 2");
     CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2001}));
     CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 2000}));
     CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 5}, 5));
     CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 4}, 5)->text ==
-          "4 members have no room for the 5 voters of the configuration (see --nodes)");
+          "--nodes: must be at least the number of voters (5), got 4");
 }
 
 TEST_CASE("the JSON holds every figure of the report under its documented name") {

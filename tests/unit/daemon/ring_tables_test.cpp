@@ -51,13 +51,13 @@ TEST_CASE("rings are read in their order, with all of their keys") {
 TEST_CASE("what is wrong with a ring is said with file, line and key") {
     const auto [file, words] = GENERATE(table<const char*, const char*>({
         {"[[ring]]\n", "m.toml:1: a [[ring]] needs a name"},
-        {"\n[[ring]]\nname = 7\n", "m.toml:3: ring.name must be a string, not a whole number"},
+        {"\n[[ring]]\nname = 7\n", "m.toml:3: ring.name must be a string, not an integer"},
         {"[[ring]]\nname = \"\"\n", "m.toml:2: ring '': name: '' is not possible"},
         {"[[ring]]\nname = \"a\"\nvnodes = 0\n", "m.toml:3: ring 'a': vnodes: '0' is not possible"},
         {"[[ring]]\nname = \"a\"\nvnodes = -1\n",
          "m.toml:3: ring 'a': vnodes: '-1' is not possible"},
         {"[[ring]]\nname = \"a\"\nvnodes = 1.5\n",
-         "m.toml:3: ring.vnodes must be a whole number, not a number with a fraction"},
+         "m.toml:3: ring.vnodes must be an integer, not a float"},
         {"[[ring]]\nname = \"a\"\nalgorithm = \"rendezvous\"\nvnodes = 3\n",
          "m.toml:4: ring 'a': vnodes: rendezvous has no virtual nodes"},
         {"[[ring]]\nname = \"a\"\nreplicas = 65\n", "m.toml:3: ring 'a': replicas: '65'"},
@@ -69,15 +69,14 @@ TEST_CASE("what is wrong with a ring is said with file, line and key") {
         {"[[ring]]\nname = \"a\"\nfilter = { role = 1 }\n",
          "m.toml:3: ring.filter.role must be a string"},
         {"[[ring]]\nname = \"a\"\nfilter = [\"role\"]\n",
-         "m.toml:3: ring.filter: 'role' is not a tag and its value"},
+         "m.toml:3: ring.filter: must be a table such as { role = \"web\" }, got 'role'"},
         {"[[ring]]\nname = \"a\"\nzone_tag = \"w\"\nweight_tag = \"w\"\n",
          "m.toml:4: ring 'a': weight_tag: 'w' is its zone_tag as well"},
         {"[[ring]]\nname = \"a\"\n[[ring]]\nname = \"b\"\n[[ring]]\nname = \"a\"\n",
-         "m.toml:5: ring 'a': there are two of this name (the first stands at line 1)"},
+         "m.toml:5: ring 'a': duplicate name (first defined at line 1)"},
         {"[[ring]]\nname = \"a\"\nreplica = 2\n",
          "m.toml:3: unknown key 'replica' in [ring] (did you mean 'replicas'?)"},
-        {"[ring]\nname = \"a\"\n",
-         "m.toml:1: ring must be an array of tables, as [[ring]] makes one"},
+        {"[ring]\nname = \"a\"\n", "m.toml:1: ring must be an array of tables (write [[ring]])"},
         {"ring = 7\n", "m.toml:1: ring must be an array of tables"},
         {"rings = 7\n", "m.toml:1: unknown key 'rings' (did you mean 'ring'?)"},
     }));
@@ -97,7 +96,7 @@ TEST_CASE("all that is wrong is said, and too many rings are") {
         many += "[[ring]]\nname = \"r" + std::to_string(i) + "\"\n";
     const LoadedConfig too_many = loaded(many);
     REQUIRE(too_many.errors.size() == 1);
-    CHECK(too_many.errors[0] == "m.toml:33: there are 17 rings, at most 16 are possible");
+    CHECK(too_many.errors[0] == "m.toml:33: at most 16 rings are allowed, got 17");
 }
 
 TEST_CASE("the mark of muster is no tag that somebody can configure") {

@@ -124,7 +124,7 @@ TEST_CASE("the status says how many are there, who leads, and whether a quorum i
     pulse.known = 4;
     pulse.mode = election::Mode::View;
     pulse.leader = "n1";
-    CHECK(status_text(pulse) == "1 member alive, 3 not; leader n1, not fenced");
+    CHECK(status_text(pulse) == "1 member alive, 3 unreachable; leader n1, not fenced");
     pulse.alive = 4;
     pulse.mode = election::Mode::Quorum;
     pulse.term = 7;
@@ -149,7 +149,7 @@ TEST_CASE("ready when another member was met") {
     AgentStatus pulse = three_alive();
     pulse.alive = pulse.known = 1;
     pulse.joined = false;
-    CHECK(reports.next(at(0s), pulse) == "STATUS=1 member alive; looking for the others");
+    CHECK(reports.next(at(0s), pulse) == "STATUS=1 member alive; joining the cluster");
     CHECK(reports.next(at(9900ms), pulse).empty());
     CHECK(reports.poll_interval() <= 100ms);
     CHECK(reports.next(at(9950ms), three_alive()) == "READY=1\nSTATUS=3 members alive");
@@ -175,10 +175,10 @@ TEST_CASE("the status is told when it changes, and once a second") {
     CHECK_THAT(reports.next(at(0s), pulse), Contains("STATUS=3 members"));
     pulse.alive = 2;
     CHECK(reports.next(at(999ms), pulse).empty());
-    CHECK(reports.next(at(1s), pulse) == "STATUS=2 members alive, 1 not");
+    CHECK(reports.next(at(1s), pulse) == "STATUS=2 members alive, 1 unreachable");
     CHECK(reports.next(at(5s), pulse).empty());
     reports.on_send_failed();
-    CHECK(reports.next(at(6s), pulse) == "READY=1\nSTATUS=2 members alive, 1 not");
+    CHECK(reports.next(at(6s), pulse) == "READY=1\nSTATUS=2 members alive, 1 unreachable");
 }
 
 TEST_CASE("the watchdog is fed at half its time, while what is due is done") {
@@ -211,7 +211,8 @@ TEST_CASE("a reload begins with its time, and ends with ready") {
 
 TEST_CASE("the end is told once, and nothing after it") {
     StatusReporter reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
-    CHECK(reports.stopping(11s) == "STOPPING=1\nSTATUS=going\nEXTEND_TIMEOUT_USEC=31000000");
+    CHECK(reports.stopping(11s) ==
+          "STOPPING=1\nSTATUS=shutting down\nEXTEND_TIMEOUT_USEC=31000000");
     CHECK(reports.stopping(11s).empty());
     CHECK(reports.next(at(8s), three_alive()).empty());
 }
