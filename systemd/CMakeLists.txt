@@ -1,6 +1,6 @@
-# The units name the programs where they are installed, which --prefix decides at that time. Below /usr
-# and /usr/local systemd finds units by itself; the example of a configuration goes beside the
-# documentation, since installing starts nothing.
+# The units contain the programs' paths, so they are generated at install time, when --prefix is known.
+# systemd finds units under /usr and /usr/local. The example configuration is installed as
+# documentation, because a file in /etc would let the service start.
 set(units)
 foreach(unit musterd.service musterd-hook@.service)
     set(made ${CMAKE_CURRENT_BINARY_DIR}/${unit})
@@ -9,6 +9,6 @@ configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/${unit}.in\" \"${made}\" @ONLY)")
     list(APPEND units ${made})
 endforeach()
 install(FILES ${units} DESTINATION lib/systemd/system)
-# The user of the service. Directories that it needs are made by the unit, so there is no tmpfiles.d.
+# The service's user. The unit creates its own directories, so no tmpfiles.d entry is needed.
 install(FILES muster.sysusers DESTINATION lib/sysusers.d RENAME muster.conf)
 install(FILES musterd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

@@ -1,6 +1,6 @@
-# The Debian package: `cpack -G DEB` in a release build's folder, once `musterd` and `muster` are
-# built, writes muster_VERSION_ARCHITECTURE.deb there. It holds what `cmake --install` puts below
-# /usr, and what Debian asks of a package beside that (stage.cmake).
+# The Debian package. After a release build of `musterd` and `muster`, `cpack -G DEB` in the build
+# directory writes muster_VERSION_ARCHITECTURE.deb. It contains the files that `cmake --install`
+# puts under /usr, and those that stage.cmake adds.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME muster)
 set(CPACK_PACKAGE_VENDOR "the muster authors")
@@ -8,21 +8,19 @@ set(CPACK_PACKAGE_CONTACT "the muster authors <muster@lists.muster.example.org>"
 set(CPACK_PACKAGE_VERSION ${PROJECT_VERSION})
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "gossip-based cluster membership daemon")
 set(CPACK_PACKAGE_DESCRIPTION
-"One agent, musterd, runs on each host. The agents find each other through
-any one of them, notice within seconds who has died, agree on who is there,
-and carry each other's tags. Where some hosts vote, they elect a leader that
-is safe to act by. Programs and people ask the agent of their own host, over
-a local socket, with the command muster or the client libraries for C++,
-Python and the shell, and hooks run when something changes.
+"The musterd agent runs on each host of a cluster. Agents detect failures
+within seconds, share a member list with tags, compute consistent-hash rings,
+elect a leader and run hooks on changes. Use the local agent through the
+muster command or the client libraries for C++, Python and the shell.
 .
-The agents speak the gossip of HashiCorp Serf, and share a cluster with its
-agents.
+The agent uses HashiCorp Serf's gossip protocol and can share a cluster with
+Serf agents.
 .
-Installing the package starts nothing: the agent runs once it is configured
-in /etc/muster/musterd.toml, and started.")
+Installing the package does not start the agent. Create
+/etc/muster/musterd.toml, then start musterd.service.")
 set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_STRIP_FILES ON)
-# The unit is written when it is installed, with the path that it will have: not that of the stage.
+# The units are generated at install time and must contain the final paths, not the staging paths.
 set(CPACK_SET_DESTDIR ON)
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/stage.cmake)
@@ -30,8 +28,7 @@ set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/stage.cmake)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
-# Of the libraries that the programs are linked with, dpkg-shlibdeps knows the packages. The user is
-# made by systemd's own tool.
+# dpkg-shlibdeps finds the library dependencies. systemd-sysusers creates the user.
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers")
 set(CPACK_DEBIAN_PACKAGE_PREDEPENDS "init-system-helpers (>= 1.54~)")

@@ -1,10 +1,9 @@
-# Run by CPack when everything is installed into its stage, before that becomes a package: what
-# Debian's policy asks for and `cmake --install` has no use for.
+# CPack runs this on the staging directory before packaging. It adds what Debian policy requires.
 set(usr ${CPACK_TEMPORARY_DIRECTORY}/usr)
 set(doc ${usr}/share/doc/muster)
 file(COPY ${CMAKE_CURRENT_LIST_DIR}/copyright ${CMAKE_CURRENT_LIST_DIR}/changelog DESTINATION ${doc})
 file(GLOB pages ${usr}/share/man/man?/*)
-# -n: neither name nor time, so that the same tree gives the same package.
+# -n omits the name and timestamp, which keeps the package reproducible.
 execute_process(COMMAND gzip -9n ${doc}/changelog ${pages} COMMAND_ERROR_IS_FATAL ANY)
-# The administrator's folder: gone again with the package, if nothing is in it.
+# Removed with the package if it is still empty.
 file(MAKE_DIRECTORY ${CPACK_TEMPORARY_DIRECTORY}/etc/muster/conf.d)
