@@ -2,7 +2,9 @@
 add_library(muster_history STATIC
     change.cpp
     change_record.cpp
+    describe.cpp
     explain.cpp
     member_snapshot.cpp
-    retention.cpp)
+    retention.cpp
+    ring_diff.cpp)
 target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring)

@@ -1,5 +1,6 @@
 #include "agent/history/change.h"
 
+#include "agent/history/ring_diff.h"
 #include "agent/ring/member_set.h"
 #include "swim/base/assert.h"
 
@@ -184,6 +185,7 @@ Change change_of(const ring::Change& ring_change) {
     change.subject = ring_change.ring;
     change.number_before = ring_change.before->fingerprint();
     change.number = ring_change.after->fingerprint();
+    change.others = encode_ring_diff(ring_diff_of(ring_change));
     return change;
 }
 

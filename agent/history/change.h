@@ -122,7 +122,7 @@ struct Change {
     std::optional<Bytes> tags_before;  // nullopt if the tags did not change
     Bytes cause;                // a CauseKind name such as "probe-failed", or a constant below
     Bytes by;                   // the member that reported it
-    std::vector<Bytes> others;  // the members that confirmed it
+    std::vector<Bytes> others;  // the members that confirmed it; for a ring, see ring_diff.h
     unsigned health = 0;        // this agent's health score at the time; 0 is healthy
     // Two columns whose meaning depends on `kind`. The kind's row in change.cpp names them. Code
     // that handles one kind reads them through the accessors below.

@@ -5,6 +5,7 @@
 #include "agent/cluster/tags.h"
 #include "agent/format/encoder.h"
 #include "agent/format/timestamp.h"
+#include "agent/history/ring_diff.h"
 
 namespace muster::history {
 
@@ -33,6 +34,13 @@ void write_member(format::Encoder& json, const ChangeRecord& change) {
         json.text_field("by", change.by);
     json.text_list_field("others", change.others);
     json.end_map();
+}
+
+void write_ring_diff(format::Encoder& json, const RingDiff& diff) {
+    json.text_list_field("removed", diff.removed);
+    json.text_list_field("added", diff.added);
+    json.text_list_field("updated", diff.updated);
+    json.uint_field("omitted", diff.omitted);
 }
 
 void write_field(format::Encoder& json, const Field& field, const ChangeRecord& change) {
@@ -100,6 +108,8 @@ void write_json(format::Encoder& json, const ChangeRecord& change) {
         write_member(json, change);
     for (const Field& field : info.fields)
         write_field(json, field, change);
+    if (info.kind == Kind::Ring && !change.others.empty())
+        write_ring_diff(json, decode_ring_diff(change.others));
     json.uint_field("health", change.health);
     json.end_map();
 }

@@ -65,7 +65,7 @@ private:
 
     Size size_;
     PlanePoint middle_;
-    double seconds_per_column_ = 1;  // seconds per column
+    double seconds_per_column_ = 1;
 };
 
 // The members that share a cell. `first` is the one with the most severe status.
@@ -119,10 +119,10 @@ std::string label(const Group& group) {
 }
 
 std::string legend(const Scale& scale, std::size_t unplaced) {
-    std::string text = "o alive ? suspect x failed - gone @ this agent 2-9 # several";
+    std::string text = "o alive ? suspect x failed - left @ this agent 2-9 # several";
     text += "  " + milliseconds_text(scale.width() * 1000) + " wide";
     if (unplaced > 0)
-        text += ", " + std::to_string(unplaced) + " not placed yet";
+        text += ", " + std::to_string(unplaced) + " without coordinates";
     return text;
 }
 

@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 
-#include "agent/api/messages/history_reader.h"
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/reply_reader_leader.h"
-#include "agent/api/messages/ring_reader.h"
+#include "agent/api/protocol/history.h"
+#include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/members.h"
+#include "agent/api/protocol/ring.h"
 
 namespace muster::cli {
 

@@ -8,37 +8,28 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/messages/history_messages.h"
-#include "agent/api/messages/ring_messages.h"
 #include "cli/flag_set.h"
 
 namespace muster::cli {
 
 namespace {
 
-using api::Command;
-
 constexpr auto poll_request_timeout = std::chrono::seconds(5);
 // The agent builds the ring on the first request, which is slow with thousands of members.
 constexpr auto poll_ring_timeout = std::chrono::seconds(60);
 constexpr auto poll_interval = std::chrono::milliseconds(1000);
 
-// Sends a request and parses the reply. Returns nullopt if the agent replies with an error. Returns
-// an error if the connection fails or the reply is malformed.
-template <class Answer>
-Result<std::optional<Answer>> call_optional(Client& client, Command command,
-                                            const std::string& body,
-                                            Result<Answer> (*read)(const api::Value& body),
-                                            std::chrono::seconds time = poll_request_timeout) {
-    const Result<Client::Reply> reply = client.call_within(command, body, Clock::now() + time);
-    if (!reply)
-        return reply.error();
-    if (!reply->error.empty())
-        return std::optional<Answer>();
-    Result<Answer> parsed = read(reply->body);
-    if (!parsed)
-        return parsed.error();
-    return std::optional(*std::move(parsed));
+// Sends a request and stores its reply, or nullopt if the agent replies with an error. Returns an
+// error if the connection fails or the reply is malformed.
+template <class Request, class Reply>
+std::optional<Error> poll_reply(Client& client, const api::Command<Request, Reply>& command,
+                                std::optional<Reply>& reply, const Request& request = {},
+                                std::chrono::seconds timeout = poll_request_timeout) {
+    auto outcome = client.exchange(command, request, {.deadline = Clock::now() + timeout});
+    if (!outcome)
+        return outcome.error();
+    reply = outcome->error ? std::nullopt : std::optional(std::move(outcome->reply));
+    return std::nullopt;
 }
 
 std::optional<Error> update_history(Client& client, RecentChanges& history) {
@@ -48,22 +39,18 @@ std::optional<Error> update_history(Client& client, RecentChanges& history) {
     else
         request.from = history.changes().back().seq + 1;
     for (bool more = true; more;) {
-        std::string body;
-        encode_body(request, body);
-        auto page = call_optional(client, Command::History, body, api::read_history);
-        if (!page)
-            return page.error();
-        if (!*page)
-            return std::nullopt;
+        std::optional<api::HistoryReply> page;
+        if (auto error = poll_reply(client, commands::history, page, request); error || !page)
+            return error;
         if (std::exchange(request.limit, 0) == 1) {
-            request.from = (*page)->newest -
-                           std::min<std::uint64_t>((*page)->newest, RecentChanges::max_changes) + 1;
+            request.from = page->newest -
+                           std::min<std::uint64_t>(page->newest, RecentChanges::max_changes) + 1;
             continue;
         }
-        for (history::ChangeRecord& change : (*page)->changes)
+        for (history::ChangeRecord& change : page->changes)
             history.append(std::move(change));
-        request.from = (*page)->next;
-        more = (*page)->more;
+        request.from = page->next;
+        more = page->more;
     }
     return std::nullopt;
 }
@@ -71,27 +58,20 @@ std::optional<Error> update_history(Client& client, RecentChanges& history) {
 }  // namespace
 
 std::optional<Error> update(Client& client, Model& model) {
-    auto members = call_optional(client, Command::Members, "", api::read_members);
+    Result<api::MembersReply> members =
+        client.call(commands::members, {}, {.deadline = Clock::now() + poll_request_timeout});
     if (!members)
         return members.error();
-    if (!*members)
-        return Error{"the agent does not tell its members"};
-    model.members = **std::move(members);
+    model.members = *std::move(members);
     if (client.extended()) {
-        auto leader = call_optional(client, Command::Leader, "", api::read_leader);
-        if (!leader)
-            return leader.error();
-        model.leader = *std::move(leader);
-        auto coordinates = call_optional(client, Command::Coordinates, "", api::read_coordinates);
-        if (!coordinates)
-            return coordinates.error();
-        model.coordinates = coordinates->value_or(api::CoordinatesReply());
-        std::string body;
-        encode_body(api::RingRequest{}, body);
-        auto ring = call_optional(client, Command::Ring, body, api::read_ring, poll_ring_timeout);
-        if (!ring)
-            return ring.error();
-        model.ring = *std::move(ring);
+        if (auto error = poll_reply(client, commands::leader, model.leader))
+            return error;
+        std::optional<api::CoordinatesReply> coordinates;
+        if (auto error = poll_reply(client, commands::coordinates, coordinates))
+            return error;
+        model.coordinates = std::move(coordinates).value_or(api::CoordinatesReply());
+        if (auto error = poll_reply(client, commands::ring, model.ring, {}, poll_ring_timeout))
+            return error;
         if (auto error = update_history(client, model.history))
             return error;
     }

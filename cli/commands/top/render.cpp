@@ -7,11 +7,11 @@
 
 #include "agent/cluster/muster_tag.h"
 #include "agent/format/escape.h"
+#include "cli/commands/history.h"
 #include "cli/commands/top/map.h"
 #include "cli/commands/top/rows.h"
 #include "cli/commands/top/style.h"
-#include "cli/render_cluster.h"
-#include "cli/render_history.h"
+#include "cli/table.h"
 
 namespace muster::cli {
 
@@ -54,15 +54,19 @@ Line bar(const Line& line, std::size_t columns) {
     return {{0, clip_to_width(std::move(text), columns), Style::Title}};
 }
 
+std::string member_total(std::size_t count) {
+    return format::pluralize(count, "member", "members");
+}
+
 // ---- Summary lines ----
 
-Line summary(const Model& model, std::size_t columns) {
+Line members_line(const Model& model, std::size_t columns) {
     LineBuilder line(columns);
     if (!model.last_error.empty()) {
         const std::string since =
             model.last_reply_ns != 0 ? " since " + time_of_day(model.last_reply_ns) + " UTC" : "";
         return line
-            .add("No answer" + since + ", trying again: " + printable(model.last_error), Style::Bad)
+            .add("No reply" + since + ", retrying: " + printable(model.last_error), Style::Bad)
             .take();
     }
     std::map<BytesView, std::size_t> counts;
@@ -70,7 +74,7 @@ Line summary(const Model& model, std::size_t columns) {
         ++counts[member.shown_status()];
     const Bytes node = model.node();
     line.add(node.empty() ? "the agent" : printable(node), Style::Bold)
-        .add(" sees " + plural(model.members.members.size(), "member"));
+        .add(" sees " + member_total(model.members.members.size()));
     std::string_view separator = ": ";
     for (const std::string_view status : {"alive", "suspect", "failed", "leaving", "left"}) {
         const std::size_t count = counts[status];
@@ -83,23 +87,23 @@ Line summary(const Model& model, std::size_t columns) {
     return line.take();
 }
 
-Line leader(const Model& model, std::size_t columns) {
+Line leader_line(const Model& model, std::size_t columns) {
     LineBuilder line(columns);
     line.add("Leader", Style::Bold).go_to(label_width);
     if (!model.leader)
-        return line.add("not known", Style::Muted).take();
+        return line.add("unknown", Style::Muted).take();
     const api::LeaderReply& leader = *model.leader;
     if (!leader.leader)
         return line.add("none: ", Style::Bad).add(printable(leader.reason)).take();
     line.add(printable(*leader.leader), Style::Bold);
     if (leader.mode != "quorum")
-        return line.add(", by this agent's view alone").take();
+        return line.add(" (unfenced)").take();
     line.add(", term " + std::to_string(leader.term.value_or(0)));
     char time[32];
     std::snprintf(time, sizeof time, "%.1f s",
                   static_cast<double>(leader.self ? leader.lease_ms : leader.age_ms) / 1000);
-    line.add(leader.self ? ", lease for " + std::string(time)
-                         : ", heard " + std::string(time) + " ago");
+    line.add(leader.self ? ", lease ends in " + std::string(time)
+                         : ", seen " + std::string(time) + " ago");
     return line
         .add("; " + std::to_string(leader.reachable) + " of " +
                  std::to_string(leader.voters.size()) + " voters reachable, " +
@@ -108,30 +112,31 @@ Line leader(const Model& model, std::size_t columns) {
         .take();
 }
 
-Line ring(const Model& model, std::size_t columns) {
+Line ring_line(const Model& model, std::size_t columns) {
     constexpr std::size_t fingerprint_digits = 12;
     LineBuilder line(columns);
     line.add("Ring", Style::Bold).go_to(label_width);
     if (!model.ring)
-        return line.add("not known", Style::Muted).take();
+        return line.add("unknown", Style::Muted).take();
     const api::RingReply& ring = *model.ring;
     line.add(printable(ring.fingerprint).substr(0, fingerprint_digits));
     if (!ring.pending)
-        return line.add(", settled").take();
-    std::string text = ", changes in " + coarse_duration(ring.pending->in_ns);
+        return line.add(", stable").take();
+    std::string text =
+        ", changes in " + coarse_duration(ring.pending_in.value_or(Duration()).count());
     if (ring.moving) {
         char share[32];
-        std::snprintf(share, sizeof share, ": %.1f %% of the keys move", 100 * *ring.moving);
+        std::snprintf(share, sizeof share, ": %.1f%% of keys move", 100 * *ring.moving);
         text += share;
     }
     if (!ring.leaving.empty())
-        text += "; out: " + name_list(ring.leaving);
+        text += "; removing " + name_list(ring.leaving);
     if (!ring.joining.empty())
-        text += "; in: " + name_list(ring.joining);
+        text += "; adding " + name_list(ring.joining);
     return line.add(text, Style::Warning).take();
 }
 
-Line suspicions(const Model& model, std::size_t columns, std::int64_t now_ns) {
+Line suspects_line(const Model& model, std::size_t columns, std::int64_t now_ns) {
     LineBuilder line(columns);
     line.add("Suspected", Style::Bold).go_to(label_width);
     std::string text;
@@ -142,13 +147,11 @@ Line suspicions(const Model& model, std::size_t columns, std::int64_t now_ns) {
         const history::ChangeRecord* suspicion = model.history.suspicion(member.name);
         if (suspicion == nullptr)
             continue;
-        text +=
-            " by " + (suspicion->by.empty() ? std::string("this agent") : printable(suspicion->by));
-        for (const Bytes& other : suspicion->others)
-            text += ", " + printable(other);
-        text += " for " + coarse_duration(now_ns - suspicion->wall_ns);
+        text += " for " + coarse_duration(now_ns - suspicion->wall_ns) + " (reported by " +
+                (suspicion->by.empty() ? "this agent" : printable(suspicion->by)) +
+                (suspicion->others.empty() ? "" : ", ") + name_list(suspicion->others) + ")";
     }
-    return line.add(text.empty() ? "nobody" : text, text.empty() ? Style::Plain : Style::Warning)
+    return line.add(text.empty() ? "none" : text, text.empty() ? Style::Plain : Style::Warning)
         .take();
 }
 
@@ -172,7 +175,7 @@ constexpr std::array member_columns{
 using Cells = std::array<std::string, member_columns.size()>;
 using Widths = std::array<std::size_t, member_columns.size()>;
 
-std::string status_text(const api::MemberInfo& member, std::int64_t now_ns) {
+std::string status_cell(const api::MemberInfo& member, std::int64_t now_ns) {
     std::string text = printable(member.shown_status());
     if (member.held_until_ns)
         text += *member.held_until_ns > now_ns
@@ -186,7 +189,7 @@ std::string status_text(const api::MemberInfo& member, std::int64_t now_ns) {
 Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
     const api::MemberInfo& member = *row.member;
     return {printable(member.name),
-            status_text(member, now_ns),
+            status_cell(member, now_ns),
             row.rtt ? milliseconds_text(std::chrono::duration<double, std::milli>(*row.rtt).count())
                     : "-",
             std::to_string(row.failures),
@@ -231,7 +234,7 @@ Line header_line(const UiState& ui, const Widths& widths, std::size_t columns) {
     return bar(row_line(titles, widths, "TAGS", columns, {}), columns);
 }
 
-std::string joined(const std::vector<std::string>& texts) {
+std::string space_separated(const std::vector<std::string>& texts) {
     std::string all;
     for (const std::string& text : texts)
         all += (all.empty() ? "" : " ") + text;
@@ -242,17 +245,15 @@ std::string joined(const std::vector<std::string>& texts) {
 // there is no filter.
 Line range_line(const Model& model, const UiState& ui, std::size_t found, std::size_t shown,
                 std::size_t columns) {
-    LineBuilder line(columns);
-    const std::size_t all = model.members.members.size();
+    std::string text;
     if (shown < found)
-        line.add(std::to_string(ui.first_row + 1) + " to " + std::to_string(ui.first_row + shown) +
-                     " of " + plural(found, "member"),
-                 Style::Muted);
+        text = std::to_string(ui.first_row + 1) + " to " + std::to_string(ui.first_row + shown) +
+               " of " + member_total(found);
+    else if (!ui.filter.empty())
+        text = std::to_string(found) + " of " + member_total(model.members.members.size());
     if (!ui.filter.empty())
-        line.add((shown < found ? ", " : plural(found, "member") + " of " + std::to_string(all)) +
-                     " with \"" + printable(ui.filter) + "\"",
-                 Style::Muted);
-    return line.take();
+        text += " matching \"" + printable(ui.filter) + "\"";
+    return LineBuilder(columns).add(text, Style::Muted).take();
 }
 
 void add_members(const Model& model, const std::vector<MemberRow>& rows, UiState& ui,
@@ -269,8 +270,8 @@ void add_members(const Model& model, const std::vector<MemberRow>& rows, UiState
     out.push_back(header_line(ui, widths, available.columns));
     for (std::size_t i = 0; i < shown; ++i) {
         const api::MemberInfo& member = *rows[ui.first_row + i].member;
-        out.push_back(row_line(cells[i], widths, joined(tag_texts(member)), available.columns,
-                               {Style::Plain, style_of(member.shown_status())}));
+        out.push_back(row_line(cells[i], widths, space_separated(tag_texts(member)),
+                               available.columns, {Style::Plain, style_of(member.shown_status())}));
     }
 }
 
@@ -284,7 +285,7 @@ void add_changes(const Model& model, Size available, Frame& out) {
         const history::ChangeRecord& change = changes[changes.size() - 1 - i];
         out.push_back(LineBuilder(available.columns)
                           .add(time_of_day(change.wall_ns) + " ", Style::Muted)
-                          .add(change_words(change),
+                          .add(change_description(change),
                                change.event == "member-failed" ? Style::Bad : Style::Plain)
                           .take());
     }
@@ -293,40 +294,40 @@ void add_changes(const Model& model, Size available, Frame& out) {
 Line key_bar(const UiState& ui, std::size_t columns) {
     if (ui.editing_filter)
         return LineBuilder(columns)
-            .add("Find: ", Style::Bold)
+            .add("Filter: ", Style::Bold)
             .add(printable(ui.filter) + "_")
-            .add("   Enter keeps it, Escape shows all", Style::Muted)
+            .add("   Enter to apply, Escape to clear", Style::Muted)
             .take();
     const std::string_view text =
         ui.page == UiState::Page::Members
-            ? "q quit  s sort  r reverse  / find  m map  ? help  arrows, PgUp, PgDn scroll"
-            : "q quit  / find  m map  ? help  Escape back to the members";
+            ? "q quit  s sort  r reverse  / filter  m map  ? help  arrows, PgUp, PgDn scroll"
+            : "q quit  / filter  m map  ? help  Escape member list";
     return bar(LineBuilder(columns).add(std::string(text)).take(), columns);
 }
 
-constexpr std::array<std::string_view, 17> help{
+constexpr std::array<std::string_view, 17> top_help{
     "q          quit",
-    "s          sort by the next column: the sorted one has a mark",
-    "r          the other way round",
-    "/          find by words in names, addresses, statuses and tags: role=db",
-    "m          the map: how far members are apart is about their round trip",
-    "Ctrl-L     draw all of it again",
+    "s          sort by the next column (marked v or ^)",
+    "r          reverse the sort order",
+    "/          filter by name, address, status or tag, such as role=db",
+    "m          show the map, where distance approximates round-trip time",
+    "Ctrl-L     redraw the screen",
     "",
-    "RTT        the round trip from this agent, estimated as by muster rtt",
-    "FAILED     how often it has failed in the last 24 hours, as far as this agent tells",
-    "FOR        for how long its status has been so, or it has been suspected",
-    "held out   it failed, is back, and is not believed yet",
-    "drained    a person took keys and leadership from it",
+    "RTT        estimated round-trip time from this agent (see muster rtt)",
+    "FAILED     failures in the last 24 hours, from this agent's recent history",
+    "FOR        time in the current status",
+    "held out   the member is flapping, and counts as failed until it is stable",
+    "drained    an operator took the member out of rings and leadership",
     "",
-    "Why one is as it is:      muster explain NAME",
-    "What is wrong here:       muster doctor",
-    "All that has happened:    muster history",
-    "Who agrees on the ring:   muster ring status",
+    "Explain a member's status:   muster explain MEMBER",
+    "Check this agent:            muster doctor",
+    "List all changes:            muster history",
+    "Check agreement on a ring:   muster ring status",
 };
 
 Frame summary_lines(const Model& model, std::size_t columns, std::int64_t now_ns) {
-    return {summary(model, columns), leader(model, columns), ring(model, columns),
-            suspicions(model, columns, now_ns)};
+    return {members_line(model, columns), leader_line(model, columns), ring_line(model, columns),
+            suspects_line(model, columns, now_ns)};
 }
 
 }  // namespace
@@ -340,7 +341,7 @@ Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_
     const std::size_t available = lines - all.size() - 1;
     if (ui.page == UiState::Page::Help) {
         all.emplace_back();
-        for (const std::string_view text : help)
+        for (const std::string_view text : top_help)
             all.push_back(LineBuilder(size.columns).add(std::string(text)).take());
     } else if (ui.page == UiState::Page::Map) {
         Frame map = render_map(model, rows, {size.columns, available});

@@ -44,8 +44,4 @@ std::string time_of_day(std::int64_t wall_ns) {
     return format::to_rfc3339(wall_ns).substr(date, digits);
 }
 
-std::string plural(std::size_t count, const std::string& singular) {
-    return std::to_string(count) + " " + singular + (count == 1 ? "" : "s");
-}
-
 }  // namespace muster::cli

@@ -16,7 +16,5 @@ std::string milliseconds_text(double ms);
 std::string coarse_duration(std::int64_t ns);
 // "15:04:05", UTC
 std::string time_of_day(std::int64_t wall_ns);
-// "1 member", "12 members"
-std::string plural(std::size_t count, const std::string& singular);
 
 }  // namespace muster::cli

@@ -1,4 +1,4 @@
-// The lower half of `muster top`: what is written to a terminal, and what is read of its keys.
+// The terminal layer of `muster top`: escape sequences out, key presses in.
 #include <catch2/catch.hpp>
 
 #include "cli/commands/top/keyboard.h"
@@ -21,7 +21,7 @@ std::vector<KeyPress> presses(std::string bytes) {
 
 }  // namespace
 
-TEST_CASE("only lines that differ are written") {
+TEST_CASE("diff_frames: writes only the lines that differ") {
     const Frame before{text("one"), text("two"), text("three")};
     CHECK(diff_frames(before, before, true).empty());
     CHECK(diff_frames(before, {text("one"), text("2"), text("three")}, true) ==
@@ -31,12 +31,12 @@ TEST_CASE("only lines that differ are written") {
           "\x1b[2;1H\x1b[2K\x1b[1;31mtwo\x1b[0m");
 }
 
-TEST_CASE("a screen of which nothing is known is drawn as a whole") {
+TEST_CASE("diff_frames: redraws an unknown screen completely") {
     CHECK(diff_frames({}, {text("a"), {}, text("b")}, true) ==
           "\x1b[0m\x1b[H\x1b[2J\x1b[1;1H\x1b[2Ka\x1b[3;1H\x1b[2Kb");
 }
 
-TEST_CASE("a piece stands in its column, however wide the letters before it are") {
+TEST_CASE("diff_frames: a span keeps its column after wide characters") {
     const Line line{{0, "\xe4\xbd\xa0\xe5\xa5\xbd"}, {4, "b"}, {6, "c"}};
     CHECK(diff_frames({text("")}, {line}, true) ==
           "\x1b[1;1H\x1b[2K\xe4\xbd\xa0\xe5\xa5\xbd\x1b[5Gb\x1b[7Gc");
@@ -44,20 +44,20 @@ TEST_CASE("a piece stands in its column, however wide the letters before it are"
     CHECK(diff_frames({text("")}, {plain}, true) == "\x1b[1;1H\x1b[2Kabc");
 }
 
-TEST_CASE("without colours there are none, and what is bad is still told apart") {
+TEST_CASE("diff_frames: without colours, the Bad style is bold") {
     for (const Style style : {Style::Good, Style::Warning, Style::Muted})
         CHECK(diff_frames({text("")}, {text("x", style)}, false) == "\x1b[1;1H\x1b[2Kx");
     CHECK(diff_frames({text("")}, {text("x", Style::Bad)}, false) ==
           "\x1b[1;1H\x1b[2K\x1b[1mx\x1b[0m");
 }
 
-TEST_CASE("a picture as lines of text has no sequence in it, and no blanks at its ends") {
+TEST_CASE("frame_to_text: has no escape sequences or trailing spaces") {
     const Frame some{{{0, "a"}, {3, "b", Style::Bad}, {5, " "}}, {}, text("c", Style::Title)};
     CHECK(frame_to_text(some, false) == "a  b\n\nc\n");
     CHECK(frame_to_text(some, true) == "a  \x1b[1;31mb\x1b[0m\n\n\x1b[7mc\x1b[0m\n");
 }
 
-TEST_CASE("text that is too long is cut between two characters, and says so") {
+TEST_CASE("clip_to_width: cuts between characters and marks the cut") {
     CHECK(clip_to_width("four", 4) == "four");
     CHECK(clip_to_width("fives", 4) == "fiv~");
     CHECK(clip_to_width("\xc3\xa4\xc3\xa4\xc3\xa4", 2) == "\xc3\xa4~");
@@ -65,7 +65,7 @@ TEST_CASE("text that is too long is cut between two characters, and says so") {
     CHECK(clip_to_width("ab", 0).empty());
 }
 
-TEST_CASE("keys are read as terminals send them") {
+TEST_CASE("take_key_press: decodes the sequences of common terminals") {
     const auto [bytes, key] = GENERATE(table<std::string, Key>({
         {"\r", Key::Enter},
         {"\x7f", Key::Backspace},
@@ -91,7 +91,7 @@ TEST_CASE("keys are read as terminals send them") {
     CHECK(all[1].text == "q");
 }
 
-TEST_CASE("what is not whole yet waits for its rest") {
+TEST_CASE("take_key_press: waits for the rest of an incomplete sequence") {
     std::string bytes = "\x1b[";
     CHECK_FALSE(take_key_press(bytes));
     bytes += "B\xc3";

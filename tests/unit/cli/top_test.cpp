@@ -1,4 +1,4 @@
-// What `muster top` shows of what is known, and what keys change of it.
+// The frames that `muster top` renders, and the effect of its keys.
 #include <catch2/catch.hpp>
 #include <chrono>
 
@@ -46,8 +46,8 @@ cluster::NamedCoordinate place(const char* name, double x) {
     return {name, coordinate};
 }
 
-// n1 answers; n3 has failed, n4 is suspected.
-Model facts() {
+// n1 is the polled agent; n3 has failed, n4 is suspected.
+Model sample_model() {
     Model made;
     made.last_reply_ns = now;
     made.members.members = {member("n1", "alive", "db"), member("n2", "alive", "web"),
@@ -62,20 +62,20 @@ Model facts() {
     return made;
 }
 
-std::vector<std::string> names(const Model& known, const UiState& view) {
+std::vector<std::string> names(const Model& model, const UiState& ui) {
     std::vector<std::string> all;
-    for (const MemberRow& row : member_rows(known, view, now))
+    for (const MemberRow& row : member_rows(model, ui, now))
         all.push_back(row.member->name);
     return all;
 }
 
-void type(UiState& view, std::string bytes) {
+void type(UiState& ui, std::string bytes) {
     while (const auto press = take_key_press(bytes))
-        view.handle_key(*press);
+        ui.handle_key(*press);
 }
 
-std::string drawn(const Model& known, UiState& view, Size size = {}) {
-    const Frame all = render_frame(known, view, size, now);
+std::string drawn(const Model& model, UiState& ui, Size size = {}) {
+    const Frame all = render_frame(model, ui, size, now);
     CHECK(all.size() == size.lines);
     return frame_to_text(all, false);
 }
@@ -84,9 +84,9 @@ using Names = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("at 80 by 24 there is all that a person looks for") {
-    Model known = facts();
-    api::LeaderReply& leader = known.leader.emplace();
+TEST_CASE("top: the whole display fits in 80 by 24") {
+    Model model = sample_model();
+    api::LeaderReply& leader = model.leader.emplace();
     leader.mode = "quorum";
     leader.leader = "n2";
     leader.term = 7;
@@ -94,67 +94,79 @@ TEST_CASE("at 80 by 24 there is all that a person looks for") {
     leader.needed = 2;
     leader.reachable = 3;
     leader.voters.resize(3);
-    api::RingReply& ring = known.ring.emplace();
+    api::RingReply& ring = model.ring.emplace();
     ring.fingerprint = "9f0c00000000dddd";
-    ring.pending = api::ReadPending{"aa", 8 * second};
+    ring.pending = "aa";
+    ring.pending_in = std::chrono::seconds(8);
     ring.moving = 0.3333;
     ring.leaving = {"n3"};
-    UiState view;
+    UiState ui;
     CHECK_THAT(
-        drawn(known, view),
+        drawn(model, ui),
         StartsWith("n1 sees 4 members: 2 alive, 1 suspect, 1 failed\n"
-                   "Leader     n2, term 7, heard 0.2 s ago; 3 of 3 voters reachable, 2 needed\n"
-                   "Ring       9f0c00000000, changes in 8 s: 33.3 % of the keys move; out: n3\n"
-                   "Suspected  n4 by n2 for 3 s\n"
+                   "Leader     n2, term 7, seen 0.2 s ago; 3 of 3 voters reachable, 2 needed\n"
+                   "Ring       9f0c00000000, changes in 8 s: 33.3% of keys move; removing n3\n"
+                   "Suspected  n4 for 3 s (reported by n2)\n"
                    "\n"
                    "NAME      STATUS v      RTT    FAILED     FOR  ADDRESS        TAGS\n"
                    "n3        failed     2.0 ms         2   1 min  10.0.0.3:7946  role=web\n"
                    "n4        suspect         -         0     3 s  10.0.0.4:7946  role=web\n"
                    "n1        alive           -         0   1 min  10.0.0.1:7946  role=db\n"
                    "n2        alive      4.0 ms         0   1 min  10.0.0.2:7946  role=web\n") &&
-            Contains(
-                "Newest changes\n07:59:57 member-suspect n4 alive -> failed (accused by n2)\n") &&
+            Contains("Newest changes\n07:59:57 n4 is suspected (reported by n2)\n") &&
             Contains("\nq quit  s sort"));
 }
 
-TEST_CASE("an agent that does not answer is told of, with the time since when") {
-    Model known = facts();
-    known.last_error = "no agent answers at \x1b[2J";
-    UiState view;
-    CHECK_THAT(drawn(known, view),
-               StartsWith("No answer since 08:00:00 UTC, trying again: no agent answers at "
+TEST_CASE("top: a change is described without the encoded muster tag") {
+    Model model = sample_model();
+    history::ChangeRecord drain = change(5, "member-update", "n2", 1);
+    drain.cause = "updated";
+    drain.by.clear();
+    drain.tags_before = format::TextMap{{"muster", "1"}};
+    drain.tags = {{"muster", "1d"}};
+    model.history.append(drain);
+    UiState ui;
+    CHECK_THAT(drawn(model, ui), Contains("\n07:59:59 n2 was drained\n") && !Contains("muster="));
+}
+
+TEST_CASE("top: shows since when the agent has not replied") {
+    Model model = sample_model();
+    model.last_error = "no agent answers at \x1b[2J";
+    UiState ui;
+    CHECK_THAT(drawn(model, ui),
+               StartsWith("No reply since 08:00:00 UTC, retrying: no agent answers at "
                           "\\x1b[2J\n") &&
                    Contains("n2        alive"));
 }
 
-TEST_CASE("members are sorted by each column, both ways") {
-    const Model known = facts();
-    UiState view;
-    CHECK(names(known, view) == Names{"n3", "n4", "n1", "n2"});
-    type(view, "s");
-    CHECK(names(known, view) == Names{"n1", "n2", "n3", "n4"});
-    type(view, "r");
-    CHECK(names(known, view) == Names{"n4", "n3", "n2", "n1"});
-    type(view, "s");  // by round trip: who has none comes last
-    CHECK(names(known, view) == Names{"n3", "n2", "n1", "n4"});
-    type(view, "s");  // by failures
-    CHECK(names(known, view).front() == "n3");
-    type(view, "s");  // what changed last
-    CHECK(names(known, view).front() == "n4");
-    type(view, "ss");
-    CHECK(view.order == SortOrder::Status);
+TEST_CASE("top: sorts by each column in both directions") {
+    const Model model = sample_model();
+    UiState ui;
+    CHECK(names(model, ui) == Names{"n3", "n4", "n1", "n2"});
+    type(ui, "s");
+    CHECK(names(model, ui) == Names{"n1", "n2", "n3", "n4"});
+    type(ui, "r");
+    CHECK(names(model, ui) == Names{"n4", "n3", "n2", "n1"});
+    type(ui, "s");  // by round trip: members without one come last
+    CHECK(names(model, ui) == Names{"n3", "n2", "n1", "n4"});
+    type(ui, "s");  // by failures
+    CHECK(names(model, ui).front() == "n3");
+    type(ui, "s");  // by the newest change
+    CHECK(names(model, ui).front() == "n4");
+    type(ui, "ss");
+    CHECK(ui.order == SortOrder::Status);
 }
 
-TEST_CASE("addresses are sorted as numbers") {
-    Model known;
-    known.members.members = {member("n9", "alive", ""), member("n200", "alive", ""),
+TEST_CASE("top: sorts addresses numerically") {
+    Model model;
+    model.members.members = {member("n9", "alive", ""), member("n200", "alive", ""),
                              member("n10", "alive", "")};
-    UiState view;
-    view.order = SortOrder::Address;
-    CHECK(names(known, view) == Names{"n9", "n10", "n200"});
+    UiState ui;
+    ui.order = SortOrder::Address;
+    CHECK(names(model, ui) == Names{"n9", "n10", "n200"});
 }
 
-TEST_CASE("all words of a filter are in a name, an address, a status or a tag") {
+TEST_CASE("top: each filter word must match the name, address, status or a tag") {
     const auto [filter, wanted] = GENERATE(table<std::string, Names>({
         {"ROLE=web", {"n3", "n4", "n2"}},
         {"role=web alive", {"n2"}},
@@ -163,48 +175,49 @@ TEST_CASE("all words of a filter are in a name, an address, a status or a tag") 
         {"muster", {}},
         {"  ", {"n3", "n4", "n1", "n2"}},
     }));
-    UiState view;
-    type(view, "/" + filter + "\r");
-    CHECK(names(facts(), view) == wanted);
+    UiState ui;
+    type(ui, "/" + filter + "\r");
+    CHECK(names(sample_model(), ui) == wanted);
 }
 
-TEST_CASE("while a filter is written its letters are no commands, and Escape ends it") {
-    UiState view;
-    type(view, "/qmx\x7f");
-    CHECK(view.editing_filter);
-    CHECK(view.filter == "qm");
-    CHECK_THAT(drawn(facts(), view), Contains("Find: qm_") && Contains("0 members of 4 with"));
-    type(view, "\x1b");
-    CHECK_FALSE(view.editing_filter);
-    CHECK(view.filter.empty());
-    CHECK(view.handle_key({Key::Text, "q"}) == UiState::Action::Quit);
+TEST_CASE("top: keys edit the filter until Escape clears it") {
+    UiState ui;
+    type(ui, "/qmx\x7f");
+    CHECK(ui.editing_filter);
+    CHECK(ui.filter == "qm");
+    CHECK_THAT(drawn(sample_model(), ui),
+               Contains("Filter: qm_") && Contains("0 of 4 members matching"));
+    type(ui, "\x1b");
+    CHECK_FALSE(ui.editing_filter);
+    CHECK(ui.filter.empty());
+    CHECK(ui.handle_key({Key::Text, "q"}) == UiState::Action::Quit);
 }
 
-TEST_CASE("more members than there are lines are scrolled, no farther than they go") {
-    Model known;
+TEST_CASE("top: scrolling stops at both ends") {
+    Model model;
     for (int i = 1; i <= 100; ++i)
-        known.members.members.push_back(member(("n" + std::to_string(i)).c_str(), "alive", "x"));
-    UiState view;
-    CHECK_THAT(drawn(known, view), Contains("\n1 to 12 of 100 members\n"));
-    type(view, "\x1b[6~\x1b[B");
-    CHECK_THAT(drawn(known, view), Contains("\n14 to 25 of 100 members\n"));
-    type(view, "\x1b[F");
-    CHECK_THAT(drawn(known, view), Contains("\n89 to 100 of 100 members\n"));
-    type(view, "\x1b[A");
-    CHECK_THAT(drawn(known, view), Contains("\n88 to 99 of 100 members\n"));
-    type(view, "\x1b[H");
-    CHECK(view.first_row == 0);
+        model.members.members.push_back(member(("n" + std::to_string(i)).c_str(), "alive", "x"));
+    UiState ui;
+    CHECK_THAT(drawn(model, ui), Contains("\n1 to 12 of 100 members\n"));
+    type(ui, "\x1b[6~\x1b[B");
+    CHECK_THAT(drawn(model, ui), Contains("\n14 to 25 of 100 members\n"));
+    type(ui, "\x1b[F");
+    CHECK_THAT(drawn(model, ui), Contains("\n89 to 100 of 100 members\n"));
+    type(ui, "\x1b[A");
+    CHECK_THAT(drawn(model, ui), Contains("\n88 to 99 of 100 members\n"));
+    type(ui, "\x1b[H");
+    CHECK(ui.first_row == 0);
 }
 
-TEST_CASE("a picture fits any window") {
-    Model known = facts();
-    known.members.members[1].name = std::string(300, 'x');
+TEST_CASE("top: a frame fits any window size") {
+    Model model = sample_model();
+    model.members.members[1].name = std::string(300, 'x');
     const std::size_t columns = GENERATE(1U, 20U, 80U, 300U);
     const std::size_t lines = GENERATE(1U, 5U, 24U, 100U);
-    UiState view;
+    UiState ui;
     for (const char* const keys : {"", "m", "?"}) {
-        type(view, keys);
-        const Frame all = render_frame(known, view, {columns, lines}, now);
+        type(ui, keys);
+        const Frame all = render_frame(model, ui, {columns, lines}, now);
         CHECK(all.size() == lines);
         for (const Line& line : all) {
             if (!line.empty())
@@ -213,46 +226,46 @@ TEST_CASE("a picture fits any window") {
     }
 }
 
-TEST_CASE("no name and no tag drives the terminal") {
-    Model known = facts();
-    api::MemberInfo& evil = known.members.members[3];
+TEST_CASE("top: names and tags cannot control the terminal") {
+    Model model = sample_model();
+    api::MemberInfo& evil = model.members.members[3];
     evil.name = "\x1b]0;x\x07\r\n";
     evil.tags = {{"\x1b[31m",
                   "\x9b"
                   "2J\xe2\x80\xaex\xe2\x80\xac"}};
-    known.history.append(change(5, "member-suspect", evil.name.c_str(), 1));
-    known.leader.emplace().leader = "\x1b[2m";
-    api::RingReply& ring = known.ring.emplace();
+    model.history.append(change(5, "member-suspect", evil.name.c_str(), 1));
+    model.leader.emplace().leader = "\x1b[2m";
+    api::RingReply& ring = model.ring.emplace();
     ring.fingerprint = "\x1b[3m";
     ring.pending.emplace();
     ring.joining = {"\x1b[4m"};
-    UiState view;
+    UiState ui;
     for (const char* const keys : {"", "m", "?"}) {
-        type(view, keys);
-        const std::string text = drawn(known, view);
+        type(ui, keys);
+        const std::string text = drawn(model, ui);
         for (const char c : text)
             CHECK((c == '\n' || (octet(c) >= ' ' && octet(c) < 0x7f)));
     }
 }
 
-TEST_CASE("the map has members where they are, and says who could not be placed") {
-    Model known = facts();
-    UiState view;
-    const Frame map = render_map(known, member_rows(known, view, now), {41, 4});
+TEST_CASE("top: the map places members and counts those without coordinates") {
+    Model model = sample_model();
+    UiState ui;
+    const Frame map = render_map(model, member_rows(model, ui, now), {41, 4});
     const std::string text = frame_to_text(map, false);
     CHECK_THAT(text, Contains("@ n1") && Contains("x n3") && Contains("n2 o\n"));
     CHECK(map[1].front().column == 0);  // n1, at one end
     CHECK(map[1].front().text == "@");
-    CHECK(map[1].back().column == 40);  // n2, at the other: its name stands before it
+    CHECK(map[1].back().column == 40);  // n2, at the other: its name is to its left
     const std::string legend =
-        frame_to_text(render_map(known, member_rows(known, view, now), {200, 4}), false);
-    CHECK_THAT(legend, Contains("4.0 ms wide, 1 not placed yet"));
+        frame_to_text(render_map(model, member_rows(model, ui, now), {200, 4}), false);
+    CHECK_THAT(legend, Contains("4.0 ms wide, 1 without coordinates"));
 }
 
-TEST_CASE("members at one place are counted, and the one who concerns most is named") {
-    Model known = facts();
-    known.coordinates.all = {place("n1", 0), place("n2", 0), place("n3", 0), place("n4", 0.1)};
-    UiState view;
-    CHECK_THAT(frame_to_text(render_map(known, member_rows(known, view, now), {60, 4}), false),
+TEST_CASE("top: the map groups members in one cell and names the most severe") {
+    Model model = sample_model();
+    model.coordinates.all = {place("n1", 0), place("n2", 0), place("n3", 0), place("n4", 0.1)};
+    UiState ui;
+    CHECK_THAT(frame_to_text(render_map(model, member_rows(model, ui, now), {60, 4}), false),
                Contains("3 n3 +2"));
 }

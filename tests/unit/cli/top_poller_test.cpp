@@ -1,5 +1,4 @@
-// `muster top` against a server of ours: what it asks, and what it does while nobody answers. The
-// terminal is tests/e2e/cases_top.py's.
+// `muster top` and its poller against a fake agent. tests/e2e/cases_top.py covers the terminal.
 #include <poll.h>
 
 #include <atomic>
@@ -15,26 +14,26 @@ using Catch::Matchers::StartsWith;
 
 namespace {
 
-// The first of what is told for which `is_wanted` holds.
+// Returns the first published model that satisfies `is_wanted`.
 template <class Predicate>
-std::shared_ptr<const Model> wait_for(Poller& asker, Predicate is_wanted) {
-    constexpr int patience_ms = 20'000;
+std::shared_ptr<const Model> wait_for(Poller& poller, Predicate is_wanted) {
+    constexpr int timeout_ms = 20'000;
     for (;;) {
-        pollfd news{.fd = asker.descriptor(), .events = POLLIN, .revents = 0};
-        REQUIRE(poll(&news, 1, patience_ms) == 1);
-        std::shared_ptr<const Model> facts = asker.latest();
-        if (is_wanted(*facts))
-            return facts;
+        pollfd ready{.fd = poller.descriptor(), .events = POLLIN, .revents = 0};
+        REQUIRE(poll(&ready, 1, timeout_ms) == 1);
+        std::shared_ptr<const Model> model = poller.latest();
+        if (is_wanted(*model))
+            return model;
     }
 }
 
-bool is_answered(const Model& facts) {
-    return facts.last_error.empty();
+bool is_answered(const Model& model) {
+    return model.last_error.empty();
 }
 
 }  // namespace
 
-TEST_CASE("one picture is what the agent tells") {
+TEST_CASE("top --once: prints one snapshot; other modes need a terminal") {
     Agent agent;
     agent.start();
     const Outcome once = muster_at(agent, {"top", "--once"});
@@ -47,34 +46,34 @@ TEST_CASE("one picture is what the agent tells") {
     CHECK(muster_at(agent, {"top", "--format", "json"}).status == ExitStatus::Usage);
 }
 
-TEST_CASE("an agent that is gone is told of, and followed again once it is back") {
+TEST_CASE("Poller: reports a stopped agent and reconnects when it is back") {
     Agent agent;
     agent.start();
-    Poller asker(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
-    const auto before = wait_for(asker, is_answered);
+    Poller poller(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
+    const auto before = wait_for(poller, is_answered);
     CHECK(before->members.members.size() == 2);
     CHECK(before->node() == "n1");
     agent.later([&] { agent.stop(); });
-    const auto meanwhile = wait_for(asker, [](const Model& facts) { return !is_answered(facts); });
+    const auto meanwhile = wait_for(poller, [](const Model& model) { return !is_answered(model); });
     CHECK_FALSE(meanwhile->last_error.empty());
     CHECK(meanwhile->members.members.size() == 2);
     CHECK(meanwhile->last_reply_ns >= before->last_reply_ns);
     agent.later([&] { agent.restart(); });
-    wait_for(asker, is_answered);
+    wait_for(poller, is_answered);
 }
 
-TEST_CASE("the first picture stays if the agent is gone before it is asked again") {
+TEST_CASE("Poller: keeps the initial model if the first poll fails") {
     Model first;
     first.last_reply_ns = 7;
     first.members.members.resize(2);
-    Poller asker(Target{.sockets = {"/nowhere/muster.sock"}, .rpc_addr = {}, .rpc_auth = {}},
-                 first);
-    const auto meanwhile = wait_for(asker, [](const Model& facts) { return !is_answered(facts); });
+    Poller poller(Target{.sockets = {"/nowhere/muster.sock"}, .rpc_addr = {}, .rpc_auth = {}},
+                  first);
+    const auto meanwhile = wait_for(poller, [](const Model& model) { return !is_answered(model); });
     CHECK(meanwhile->last_reply_ns == 7);
     CHECK(meanwhile->members.members.size() == 2);
 }
 
-TEST_CASE("who follows an agent that hangs ends at once, and before one who waits for its answer") {
+TEST_CASE("Poller: stops without waiting for a hung agent") {
     Agent agent;
     agent.start();
     const Target target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}};
@@ -89,7 +88,7 @@ TEST_CASE("who follows an agent that hangs ends at once, and before one who wait
         std::this_thread::yield();
     std::atomic<bool> answered = false;
     std::thread patient([&] { answered = static_cast<bool>(Client::connect(target)); });
-    { const Poller asker(target, {}); }
+    { const Poller poller(target, {}); }
     CHECK_FALSE(answered);
     goes_on = true;
     patient.join();

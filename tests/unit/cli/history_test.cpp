@@ -1,4 +1,4 @@
-// `muster history` and `muster members --at`, against a server of ours.
+// `muster history` and `muster members --at` against a fake agent.
 #include <mutex>
 
 #include "agent/cluster/tags.h"
@@ -11,8 +11,8 @@ using Catch::Matchers::StartsWith;
 
 namespace {
 
-// A journal with gaps: the numbers that are kept, of user events named after them.
-struct Kept {
+// A journal that retains a range of user events. Each is named after its number.
+struct FakeJournal {
     std::uint64_t oldest = 1;
     std::uint64_t newest = 0;
     std::uint64_t page = 1000;
@@ -35,13 +35,13 @@ struct Kept {
     }
 };
 
-// What was asked, on the server's thread; to be looked at once it has answered.
-struct Asked {
-    explicit Asked(Agent& agent) {
-        agent.backend.when_past = [this](const history::Query& question) {
+// Records the queries on the server's thread. Read them after the command has returned.
+struct QueryRecorder {
+    explicit QueryRecorder(Agent& agent) {
+        agent.backend.when_past = [this](const history::Query& query) {
             const std::lock_guard lock(mutex);
-            questions.push_back(question);
-            return answer ? answer(question) : kept.read(question.from);
+            queries.push_back(query);
+            return answer ? answer(query) : journal.read(query.from);
         };
         agent.backend.when_past_view = [this](const history::PointInTime& moment) {
             const std::lock_guard lock(mutex);
@@ -52,25 +52,28 @@ struct Asked {
     std::vector<std::uint64_t> froms() {
         const std::lock_guard lock(mutex);
         std::vector<std::uint64_t> all;
-        for (const history::Query& question : questions)
-            all.push_back(question.from);
+        for (const history::Query& query : queries)
+            all.push_back(query.from);
         return all;
     }
 
-    Kept kept;
+    FakeJournal journal;
     std::function<Result<history::Page>(const history::Query&)> answer;
     Result<history::PastSnapshot> view = history::PastSnapshot{};
     std::mutex mutex;
-    std::vector<history::Query> questions;
+    std::vector<history::Query> queries;
     std::vector<history::PointInTime> moments;
 };
 
+const std::string header = "SEQ     TIME                      EVENT            DESCRIPTION\n";
+
 std::string line(std::uint64_t seq) {
     const std::string number = std::to_string(seq);
-    return number + " 1970-01-01T00:00:00.000Z user e" + number + " (0 bytes)\n";
+    return number + std::string(8 - number.size(), ' ') +
+           "1970-01-01T00:00:00.000Z  user             event e" + number + " (0 bytes)\n";
 }
 
-// With a terminal that is closed at its nth write.
+// Runs a command whose output is closed at the given write.
 Outcome until_write(const Agent& agent, int writes, const std::vector<std::string>& arguments) {
     RecordingTerminal terminal;
     terminal.fails_at = writes;
@@ -81,140 +84,141 @@ Outcome until_write(const Agent& agent, int writes, const std::vector<std::strin
 
 }  // namespace
 
-TEST_CASE("the history is told page by page, without a hole") {
+TEST_CASE("history: prints all pages in order under one header") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 1, .newest = 5, .page = 2};
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 5, .page = 2};
     agent.start();
     const Outcome all = muster_at(agent, {"history"});
     CHECK(all.status == ExitStatus::Done);
-    CHECK(all.output == line(1) + line(2) + line(3) + line(4) + line(5));
-    CHECK(asked.froms() == std::vector<std::uint64_t>{0, 3, 5});
+    CHECK(all.output == header + line(1) + line(2) + line(3) + line(4) + line(5));
+    CHECK(recorder.froms() == std::vector<std::uint64_t>{0, 3, 5});
 }
 
-TEST_CASE("an empty history is no error") {
+TEST_CASE("history: an empty history is not an error") {
     Agent agent;
-    const Asked asked(agent);
+    const QueryRecorder recorder(agent);
     agent.start();
     const Outcome none = muster_at(agent, {"history"});
     CHECK(none.status == ExitStatus::Done);
     CHECK(none.output.empty());
     CHECK(none.errors.empty());
-    // Its name may be wrong.
+    // The name may be mistyped, so there is a hint.
     const Outcome nobody = muster_at(agent, {"history", "--member", "n9"});
     CHECK(nobody.status == ExitStatus::Done);
     CHECK(nobody.output.empty());
-    CHECK(nobody.errors ==
-          "muster: nothing of 'n9' in what was asked for (`muster members` has the names)\n");
+    CHECK(nobody.errors == "muster: no history for member 'n9' (see muster members)\n");
+    CHECK(muster_at(agent, {"history", "--member", "n9", "--since", "1m"}).errors ==
+          "muster: no history for member 'n9' in this range\n");
 }
 
-TEST_CASE("what is asked reaches the journal") {
+TEST_CASE("history: the flags reach the journal query") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 1, .newest = 7, .page = 2};
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 7, .page = 2};
     agent.start();
     CHECK(muster_at(agent, {"history", "--member", "n1", "--from", "4"}).output ==
-          line(4) + line(5) + line(6) + line(7));
-    CHECK(asked.froms() == std::vector<std::uint64_t>{4, 6});
-    for (const history::Query& question : asked.questions) {
-        CHECK(question.member == "n1");
-        CHECK_FALSE(question.since_ns);
+          header + line(4) + line(5) + line(6) + line(7));
+    CHECK(recorder.froms() == std::vector<std::uint64_t>{4, 6});
+    for (const history::Query& query : recorder.queries) {
+        CHECK(query.member == "n1");
+        CHECK_FALSE(query.since_ns);
     }
-    asked.questions.clear();
+    recorder.queries.clear();
     CHECK(muster_at(agent, {"history", "--since", "10m"}).status == ExitStatus::Done);
-    REQUIRE(asked.questions.size() == 4);
-    REQUIRE(asked.questions[0].since_ns);
+    REQUIRE(recorder.queries.size() == 4);
+    REQUIRE(recorder.queries[0].since_ns);
     const std::int64_t now = std::chrono::duration_cast<std::chrono::nanoseconds>(
                                  std::chrono::system_clock::now().time_since_epoch())
                                  .count();
-    CHECK(*asked.questions[0].since_ns <= now - 600'000'000'000);
-    CHECK(asked.questions[0].member.empty());
-    // The pages after it go on by number.
-    CHECK_FALSE(asked.questions[1].since_ns);
-    CHECK(asked.questions[1].from == 3);
+    CHECK(*recorder.queries[0].since_ns <= now - 600'000'000'000);
+    CHECK(recorder.queries[0].member.empty());
+    // Later pages continue by number.
+    CHECK_FALSE(recorder.queries[1].since_ns);
+    CHECK(recorder.queries[1].from == 3);
 }
 
-TEST_CASE("what is not kept any more is said where it is missing, and once") {
+TEST_CASE("history: reports trimmed changes once, where they are missing") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 10, .newest = 11, .page = 1000};
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 10, .newest = 11, .page = 1000};
     agent.start();
     CHECK(muster_at(agent, {"history", "--from", "3"}).output ==
-          "(changes 3 to 9 are not kept any more)\n" + line(10) + line(11));
+          header + "(changes 3 to 9 are no longer in the journal)\n" + line(10) + line(11));
     CHECK_THAT(muster_at(agent, {"history", "--from", "9", "--format", "json"}).output,
                StartsWith("{\"gap\":{\"from\":9,\"to\":9}}\n{\"seq\":10,"));
-    CHECK(muster_at(agent, {"history", "--from", "10"}).output == line(10) + line(11));
-    // Who asks for all has missed nothing.
-    CHECK(muster_at(agent, {"history"}).output == line(10) + line(11));
+    CHECK(muster_at(agent, {"history", "--from", "10"}).output == header + line(10) + line(11));
+    // Without --from, nothing is missing.
+    CHECK(muster_at(agent, {"history"}).output == header + line(10) + line(11));
 }
 
-TEST_CASE("a follower is told of what happens, each change once and in order") {
+TEST_CASE("history --follow: prints each change once, in order, under one header") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 1, .newest = 2, .page = 1000};
-    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
-        // One more after each look, told of before it is written down.
-        if (asked.questions.size() > 1)
-            ++asked.kept.newest;
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 2, .page = 1000};
+    recorder.answer = [&](const history::Query& query) -> Result<history::Page> {
+        // Each query adds a change, which is published before it is stored.
+        if (recorder.queries.size() > 1)
+            ++recorder.journal.newest;
         agent.later([&agent] {
             agent.backend.hear(cluster::IncomingEvent{.ltime = 1, .name = "e", .payload = {}});
         });
-        return asked.kept.read(question.from);
+        return recorder.journal.read(query.from);
     };
     agent.start();
     const Outcome followed = until_write(agent, 3, {"history", "--follow"});
     CHECK(followed.status == ExitStatus::Error);  // its terminal was closed
-    CHECK(followed.output == line(1) + line(2) + line(3) + line(4));
-    CHECK(asked.froms() == std::vector<std::uint64_t>{0, 3, 4});
+    CHECK(followed.output == header + line(1) + line(2) + line(3) + line(4));
+    CHECK(recorder.froms() == std::vector<std::uint64_t>{0, 3, 4});
 }
 
-TEST_CASE("a follower looks again when nothing is heard: a change may be written down late") {
+TEST_CASE("history --follow: polls even without a stream record") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 1, .newest = 0, .page = 1000};
-    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
-        if (asked.questions.size() > 1)
-            ++asked.kept.newest;
-        return asked.kept.read(question.from);
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 0, .page = 1000};
+    recorder.answer = [&](const history::Query& query) -> Result<history::Page> {
+        if (recorder.queries.size() > 1)
+            ++recorder.journal.newest;
+        return recorder.journal.read(query.from);
     };
     agent.start();
-    CHECK(until_write(agent, 2, {"history", "--follow"}).output == line(1));
+    CHECK(until_write(agent, 2, {"history", "--follow"}).output == header + line(1));
 }
 
-TEST_CASE("a follower that is left behind is told what it has missed") {
+TEST_CASE("history --follow: reports changes that were trimmed meanwhile") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 1, .newest = 2, .page = 1000};
-    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
-        if (asked.questions.size() > 1)
-            asked.kept = {.oldest = 8, .newest = 8, .page = 1000};
-        return asked.kept.read(question.from);
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 2, .page = 1000};
+    recorder.answer = [&](const history::Query& query) -> Result<history::Page> {
+        if (recorder.queries.size() > 1)
+            recorder.journal = {.oldest = 8, .newest = 8, .page = 1000};
+        return recorder.journal.read(query.from);
     };
     agent.start();
     CHECK(until_write(agent, 2, {"history", "--follow"}).output ==
-          line(1) + line(2) + "(changes 3 to 7 are not kept any more)\n" + line(8));
+          header + line(1) + line(2) + "(changes 3 to 7 are no longer in the journal)\n" + line(8));
 }
 
-TEST_CASE("a follower ends with the agent's words when it cannot be answered") {
+TEST_CASE("history --follow: exits with the agent's error") {
     Agent agent;
-    Asked asked(agent);
-    asked.kept = {.oldest = 1, .newest = 1, .page = 1000};
-    asked.answer = [&](const history::Query& question) -> Result<history::Page> {
-        if (asked.questions.size() > 1)
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 1, .page = 1000};
+    recorder.answer = [&](const history::Query& query) -> Result<history::Page> {
+        if (recorder.queries.size() > 1)
             return Error{"cannot read journal.db: disk I/O error"};
-        return asked.kept.read(question.from);
+        return recorder.journal.read(query.from);
     };
     agent.start();
     const Outcome outcome = muster_at(agent, {"history", "--follow"});
     CHECK(outcome.status == ExitStatus::Error);
-    CHECK(outcome.output == line(1));
+    CHECK(outcome.output == header + line(1));
     CHECK(outcome.errors ==
           "muster: the history cannot be read: cannot read journal.db: disk I/O error\n");
 }
 
-TEST_CASE("the members are shown as they were, to people and to programs") {
+TEST_CASE("members --at: shows a past member list as text and JSON") {
     Agent agent;
-    Asked asked(agent);
+    QueryRecorder recorder(agent);
     history::PastSnapshot past;
     past.seq = 9;
     past.members["n7"].endpoint = *Endpoint::parse("10.0.0.7:7946", 0);
@@ -222,7 +226,7 @@ TEST_CASE("the members are shown as they were, to people and to programs") {
     past.members["n8"].state = history::MemberState::Failed;
     past.members["n8"].endpoint = *Endpoint::parse("10.0.0.8:7946", 0);
     past.members["n8"].tags = *cluster::encode_tags({{"role", "web"}});
-    asked.view = past;
+    recorder.view = past;
     agent.start();
     const Outcome text = muster_at(agent, {"members", "--at", "9"});
     CHECK(text.status == ExitStatus::Done);
@@ -231,23 +235,23 @@ TEST_CASE("the members are shown as they were, to people and to programs") {
     const Outcome json = muster_at(agent, {"members", "--at", "1970-01-01 00:01", "--format=json"});
     CHECK_THAT(json.output, Contains("\"name\":\"n7\"") && Contains("\"status\":\"suspect\"") &&
                                 Contains("\"name\":\"n8\"") && Contains("\"index\":9"));
-    REQUIRE(asked.moments.size() == 2);
-    CHECK(asked.moments[0].seq == 9U);
-    CHECK_FALSE(asked.moments[1].seq);
-    CHECK(asked.moments[1].wall_ns == 60'000'000'000);
+    REQUIRE(recorder.moments.size() == 2);
+    CHECK(recorder.moments[0].seq == 9U);
+    CHECK_FALSE(recorder.moments[1].seq);
+    CHECK(recorder.moments[1].wall_ns == 60'000'000'000);
 }
 
-TEST_CASE("a moment that is none, or is not kept, is an error in words") {
+TEST_CASE("members --at: an invalid or trimmed time is an error") {
     Agent agent;
-    Asked asked(agent);
-    asked.view->unavailable_reason =
+    QueryRecorder recorder(agent);
+    recorder.view->unavailable_reason =
         "change 1 is before what is kept: the oldest view is that after change 5";
     agent.start();
     const Outcome odd = muster_at(agent, {"members", "--at", "yesterday"});
     CHECK(odd.status == ExitStatus::Usage);
     CHECK_THAT(odd.errors,
-               StartsWith("muster: --at: 'yesterday' is no moment (a change's number; so "));
-    CHECK(asked.moments.empty());
+               StartsWith("muster: --at: ") && Contains("'yesterday'") && Contains("number"));
+    CHECK(recorder.moments.empty());
     const Outcome old = muster_at(agent, {"members", "--at", "1"});
     CHECK(old.status == ExitStatus::Error);
     CHECK(old.errors ==
@@ -255,7 +259,7 @@ TEST_CASE("a moment that is none, or is not kept, is an error in words") {
     CHECK(old.output.empty());
 }
 
-TEST_CASE("what makes no sense about the past on the command line is usage") {
+TEST_CASE("history, members --at: invalid command lines are usage errors") {
     const Agent agent;
     const auto arguments = GENERATE(values<std::vector<std::string>>({
         {"history", "n1"},

@@ -1,4 +1,4 @@
-// `muster explain` and `muster doctor`, against a server of ours.
+// `muster explain` against a fake agent.
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -34,26 +34,27 @@ void arrange(Agent& agent) {
 
 }  // namespace
 
-TEST_CASE("a member is explained to people and to programs") {
+TEST_CASE("explain: prints sentences as text, and adds the evidence in JSON") {
     Agent agent;
     arrange(agent);
     agent.start();
     const Outcome text = muster_at(agent, {"explain", "n3"});
     CHECK(text.status == ExitStatus::Done);
-    CHECK_THAT(text.output, StartsWith("n3 at 10.0.0.3:7946 is failed since 1970-01-01 ") &&
-                                Contains("accused by n2, confirmed by nobody else.\n") &&
+    CHECK_THAT(text.output, StartsWith("n3 (10.0.0.3:7946, incarnation ") &&
+                                Contains(") has been listed as failed since 1970-01-01 ") &&
+                                Contains("(suspected by n2, not confirmed).\n") &&
                                 Contains("muster force-leave n3.\n"));
     const Outcome json = muster_at(agent, {"explain", "n3", "--format", "json"});
     CHECK(json.status == ExitStatus::Done);
     CHECK_THAT(json.output,
                StartsWith("{\"member\":\"n3\",\"status\":\"failed\",\"since\":"
-                          "\"1970-01-01T00:00:00.000Z\",\"sentences\":[\"n3 at ") &&
+                          "\"1970-01-01T00:00:00.000Z\",\"sentences\":[\"n3 (") &&
                    Contains("],\"evidence\":[{\"seq\":7,\"time\":\"1970-01-01T00:00:00.000Z\","
                             "\"event\":\"member-failed\",\"member\":\"n3\"") &&
                    Contains("\"cause\":{\"kind\":\"timed-out\",\"by\":\"n2\",\"others\":[]}"));
 }
 
-TEST_CASE("a member that nobody knows is an error") {
+TEST_CASE("explain: an unknown member is an error") {
     Agent agent;
     agent.start();
     const Outcome unknown = muster_at(agent, {"explain", "n9"});
@@ -63,31 +64,4 @@ TEST_CASE("a member that nobody knows is an error") {
           "members)\n");
     CHECK(muster_at(agent, {"explain"}).status == ExitStatus::Usage);
     CHECK(muster_at(agent, {"explain", "a", "b"}).status == ExitStatus::Usage);
-    CHECK(muster_at(agent, {"doctor", "a"}).status == ExitStatus::Usage);
-}
-
-TEST_CASE("a healthy agent has no findings") {
-    Agent agent;
-    agent.start();
-    const Outcome text = muster_at(agent, {"doctor"});
-    CHECK(text.status == ExitStatus::Done);
-    CHECK(text.output == "nothing found\n");
-    CHECK(muster_at(agent, {"doctor", "--format=json"}).output == "{\"findings\":[]}\n");
-}
-
-TEST_CASE("what is found is shown with its evidence and its remedy, and is exit status 4") {
-    Agent agent;
-    agent.backend.found_wrong = {{"UDP is \x1b blocked", "nothing came", "open it"},
-                                 {"b", "c", "d"}};
-    agent.start();
-    const Outcome text = muster_at(agent, {"doctor"});
-    CHECK(text.status == ExitStatus::No);
-    CHECK(text.output ==
-          "UDP is \\x1b blocked\n  seen by: nothing came\n  to do: open it\nb\n  seen by: c\n  to "
-          "do: d\n");
-    const Outcome json = muster_at(agent, {"doctor", "--format=json"});
-    CHECK(json.status == ExitStatus::No);
-    CHECK(json.output ==
-          "{\"findings\":[{\"finding\":\"UDP is \\u001b blocked\",\"evidence\":\"nothing came\","
-          "\"remedy\":\"open it\"},{\"finding\":\"b\",\"evidence\":\"c\",\"remedy\":\"d\"}]}\n");
 }

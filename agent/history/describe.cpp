@@ -1,0 +1,123 @@
+#include "agent/history/describe.h"
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "agent/cluster/muster_tag.h"
+#include "agent/election/gossip_hints.h"
+
+namespace muster::history {
+
+namespace {
+
+using Phrases = std::vector<std::string>;
+
+std::string join_phrases(const Phrases& phrases, std::string_view separator) {
+    std::string text;
+    for (const std::string& phrase : phrases)
+        text.append(&phrase == phrases.data() ? "" : separator).append(phrase);
+    return text;
+}
+
+std::string printable_or_quotes(BytesView bytes) {
+    return bytes.empty() ? "\"\"" : format::printable(bytes);
+}
+
+BytesView muster_tag_of(const format::TextMap& tags) {
+    const auto found = tags.find(cluster::muster_tag_name);
+    return found == tags.end() ? BytesView() : BytesView(found->second);
+}
+
+void add_voter_phrases(const election::CandidateTag& before, const election::CandidateTag& after,
+                       Phrases& phrases) {
+    if (before.candidate != after.candidate) {
+        phrases.emplace_back(after.candidate ? "became a voter" : "is no longer a voter");
+        return;
+    }
+    if (before.id != after.id)
+        phrases.emplace_back("has a new voter ID");
+    if (before.cluster != after.cluster) {
+        phrases.emplace_back(before.cluster == election::no_cluster  ? "joined a voter cluster"
+                             : after.cluster == election::no_cluster ? "left its voter cluster"
+                                                                     : "changed voter clusters");
+    }
+    if (before.expect != after.expect)
+        phrases.push_back("changed --expect to " + std::to_string(after.expect) + " (was " +
+                          std::to_string(before.expect) + ")");
+    if (before.priority != after.priority)
+        phrases.push_back("changed its leader priority to " + std::to_string(after.priority) +
+                          " (was " + std::to_string(before.priority) + ")");
+}
+
+Phrases muster_tag_phrases(const format::TextMap& before, const format::TextMap& after) {
+    Phrases phrases;
+    if (muster_tag_of(before) == muster_tag_of(after))
+        return phrases;
+    if (cluster::has_muster_tag(before) != cluster::has_muster_tag(after))
+        phrases.emplace_back(cluster::has_muster_tag(after) ? "now runs musterd"
+                                                            : "no longer runs musterd");
+    if (cluster::is_drained(before) != cluster::is_drained(after))
+        phrases.emplace_back(cluster::is_drained(after) ? "was drained" : "is no longer drained");
+    const auto decode = [](const format::TextMap& tags) {
+        return cluster::has_muster_tag(tags) ? election::decode_candidate_tag(muster_tag_of(tags))
+                                             : election::CandidateTag();
+    };
+    const std::optional<election::CandidateTag> old_tag = decode(before);
+    const std::optional<election::CandidateTag> new_tag = decode(after);
+    if (old_tag && new_tag)
+        add_voter_phrases(*old_tag, *new_tag, phrases);
+    // A newer version may put values in the tag that this one cannot decode.
+    if (phrases.empty())
+        phrases.emplace_back("changed its internal muster tag");
+    return phrases;
+}
+
+Phrases user_tag_phrases(const format::TextMap& before, const format::TextMap& after) {
+    Phrases phrases;
+    for (const auto& [key, value] : after) {
+        const auto old = before.find(key);
+        if (key == cluster::muster_tag_name || (old != before.end() && old->second == value))
+            continue;
+        phrases.push_back(
+            printable_or_quotes(key) + "=" + printable_or_quotes(value) +
+            (old == before.end() ? " (new)" : " (was " + printable_or_quotes(old->second) + ")"));
+    }
+    for (const auto& [key, value] : before) {
+        if (key != cluster::muster_tag_name && !after.contains(key))
+            phrases.push_back(printable_or_quotes(key) + " removed");
+    }
+    return phrases;
+}
+
+}  // namespace
+
+std::string describe_tag_change(const format::TextMap& before, const format::TextMap& after) {
+    Phrases phrases = muster_tag_phrases(before, after);
+    if (const Phrases tags = user_tag_phrases(before, after); !tags.empty())
+        phrases.push_back("changed tags: " + join_phrases(tags, ", "));
+    return join_phrases(phrases, "; ");
+}
+
+std::string describe_ring_change(const ChangeRecord& change) {
+    return describe_ring_change(change.subject, decode_ring_diff(change.others));
+}
+
+std::string describe_ring_change(BytesView ring, const RingDiff& diff) {
+    Phrases phrases;
+    const auto add = [&phrases](const std::vector<Bytes>& names, const char* verb) {
+        if (!names.empty())
+            phrases.push_back(format::printable(join_phrases(names, ", ")) + verb);
+    };
+    add(diff.removed, " removed");
+    add(diff.added, " added");
+    add(diff.updated, " changed weight or zone");
+    const std::string subject = "ring " + format::printable(ring);
+    if (phrases.empty())
+        return subject + " changed";
+    if (diff.omitted > 0)
+        phrases.push_back(format::pluralize(diff.omitted, "more change", "more changes"));
+    return subject + ": " + join_phrases(phrases, "; ");
+}
+
+}  // namespace muster::history

@@ -1,0 +1,27 @@
+// Describes changes in words, so that the log, `muster history` and `muster explain` agree. All
+// results are escaped for terminals. Pure.
+#pragma once
+
+#include <string>
+
+#include "agent/format/escape.h"
+#include "agent/history/change_record.h"
+#include "agent/history/ring_diff.h"
+#include "swim/base/bytes.h"
+
+namespace muster::history {
+
+// Returns a phrase to follow the member's name, such as "was drained", "became a voter" or "changed
+// tags: role=db (was web), zone removed". Several phrases are joined with "; ". The encoded
+// `muster` tag is never shown. Returns an empty string if `before` equals `after`.
+//
+// "Voter" means that the member runs with --voter. The tag does not show whether it has a vote.
+std::string describe_tag_change(const format::TextMap& before, const format::TextMap& after);
+
+// Returns a line such as "ring default: web-5 removed; web-6, web-7 added". If the change names no
+// members, as in journals of older versions, returns "ring default changed".
+// REQUIRES: `change` is a "ring-changed" event.
+std::string describe_ring_change(const ChangeRecord& change);
+std::string describe_ring_change(BytesView ring, const RingDiff& diff);
+
+}  // namespace muster::history

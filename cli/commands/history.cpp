@@ -1,0 +1,256 @@
+#include "cli/commands/history.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/api/protocol/history.h"
+#include "agent/api/protocol/session.h"
+#include "agent/format/escape.h"
+#include "agent/format/suggest.h"
+#include "agent/format/timestamp.h"
+#include "agent/history/describe.h"
+
+namespace muster::cli {
+
+namespace {
+
+using history::ChangeRecord;
+
+// change_description() escapes these phrases as a whole. Escaping twice changes nothing.
+
+// Returns how the agent learned of a member's change, or an empty string if that is obvious.
+std::string cause_phrase(const ChangeRecord& change) {
+    struct Phrase {
+        std::string_view cause;
+        const char* text;
+        const char* before_reporter = ", reported by ";
+    };
+    static constexpr Phrase phrases[] = {
+        {"alive", ""},
+        {"left", ""},
+        {"updated", ""},
+        {"reaped", ""},
+        {"accused", "", "reported by "},
+        {"refuted", "refuted"},
+        {"probe-failed", "probe failed"},
+        {"timed-out", "suspicion timed out"},
+        {"declared-dead", "declared dead", " by "},
+        {"push-pull", "learned by push/pull", " with "},
+        {"relapsing", "suspected repeatedly"},
+        {history::cause_restart, "noticed after this agent restarted"},
+        {history::cause_resync, "noticed after a gap in the history"}};
+    Phrase phrase{change.cause, change.cause.c_str()};
+    for (const Phrase& each : phrases)
+        phrase = each.cause == change.cause ? each : phrase;
+    std::string text = phrase.text;
+    if (!change.by.empty())
+        text += phrase.before_reporter + change.by;
+    for (const Bytes& other : change.others)
+        text += (&other == &change.others.front() ? ", confirmed by " : ", ") + other;
+    return text.starts_with(", ") ? text.substr(2) : text;
+}
+
+std::string member_phrase(const ChangeRecord& change) {
+    const Bytes& event = change.event;
+    const std::string tags =
+        change.tags_before ? history::describe_tag_change(*change.tags_before, change.tags) : "";
+    const std::string previous = " (previous status: " + change.from + ")";
+    std::string text = change.subject + " ";
+    if (event == "member-join")
+        text += change.from == "none" ? "joined" : "rejoined" + previous;
+    else if (event == "member-leave")
+        text += change.from == "failed" ? "left" + previous : "left";
+    else if (event == "member-failed")
+        text += "failed";
+    else if (event == "member-suspect")
+        text += "is suspected";
+    else if (event == "member-cleared")
+        text += "is no longer suspected";
+    else if (event == "member-reap")
+        text += "was removed from the member list";
+    else if (event != "member-update")
+        text += change.from + " -> " + change.to;
+    else if (tags.empty())
+        text += "was updated (address " + history::claimant_address(change) + ")";
+    else
+        text += tags;
+    if (const std::string cause = cause_phrase(change); !cause.empty())
+        text += " (" + cause + ")";
+    return tags.empty() || event == "member-update" ? text : text + " and " + tags;
+}
+
+// Describes a change that has no phrase of its own, so that a new kind needs no code here.
+std::string generic_phrase(const ChangeRecord& change) {
+    std::string text = change.event;
+    for (const Bytes& part : {change.subject, change.payload})
+        text += part.empty() ? "" : " " + part;
+    const history::KindInfo* kind = history::find_kind(change.event);
+    if (kind == nullptr)
+        return text;
+    for (const history::Field& field : kind->fields) {
+        if (field.source == history::Field::Source::Number)
+            text += " " + (field.json_key + ("=" + std::to_string(change.number)));
+        else if (field.source == history::Field::Source::NumberBefore)
+            text += " " + (field.json_key + ("=" + std::to_string(change.number_before)));
+    }
+    return text;
+}
+
+std::string raw_description(const ChangeRecord& change) {
+    const Bytes& event = change.event;
+    const Bytes& subject = change.subject;
+    const std::string term = " (term " + std::to_string(change.number) + ")";
+    if (history::is_member_event(change))
+        return member_phrase(change);
+    if (event == "leader-acquired" || event == "new-leader")
+        return subject + " became leader" + term;
+    if (event == "leader-lost")
+        return subject + " is no longer leader" + term;
+    if (event == "quorum-lost")
+        return "this agent cannot reach a majority of the voters" + term;
+    if (event == "quorum-regained")
+        return "this agent can reach a majority of the voters again" + term;
+    if (event == "ring-changed")
+        return history::describe_ring_change(change);
+    if (event == "start")
+        return subject + " started (version " + change.payload + ")";
+    if (event == "user")
+        return "event " + subject + " (" +
+               format::pluralize(change.payload.size(), "byte", "bytes") + ")";
+    if (event == "conflict")
+        return "the name " + subject + " is also claimed by " + history::claimant_address(change);
+    if (history::is_reachability_event(change))
+        return std::to_string(change.number) + " of " + std::to_string(change.number_before) +
+               " known members are reachable";
+    if (event == "gap" && !subject.empty())
+        return "hook " + subject + " missed " +
+               format::pluralize(change.number, "event", "events") + ": its queue was full";
+    if (event == "gap")
+        return format::pluralize(change.number, "change", "changes") +
+               " could not be written to the journal";
+    return generic_phrase(change);
+}
+
+// The columns have fixed widths, because rows are printed as they arrive.
+std::string history_row(std::string seq, std::string time, std::string event,
+                        const std::string& description) {
+    const auto cell = [](std::string& text, std::size_t width) -> std::string& {
+        return text.append(width + 2 - std::min(width, text.size()), ' ');
+    };
+    return cell(seq, 6) + cell(time, 24) + cell(event, 15) + description + "\n";
+}
+
+struct ShowHistory final : Command {
+    api::HistoryRequest request;
+    std::optional<Duration> since;
+    bool follow = false;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--member", "MEMBER", request.member, "only events about this member");
+        flags.option("--since", "DURATION", since, "only events newer than this: 10m, 3h, 2d");
+        flags.option("--from", "N", request.from, "start at change N (default: the oldest)")
+            .check(format::whole_number_error);
+        flags.toggle("--follow", follow, "keep printing new events");
+    }
+
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect_to_musterd();
+        if (!client)
+            return context.fail(client.error());
+        if (follow) {
+            if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
+                return context.fail(stream.error());
+        }
+        if (since)
+            request.since_ns = wall_now() - since->count();
+        const bool has_range = since || request.from != 0;
+        bool is_empty = true;
+        for (bool more = true; more || follow;) {
+            if (const std::optional<Error> error = more ? std::nullopt : await_event(*client))
+                return context.fail(*error);
+            const Result<api::HistoryReply> page = client->call(commands::history, request);
+            if (!page)
+                return context.fail(page.error());
+            std::string text = page_text(*page, context.json());
+            if (!text.empty() && std::exchange(is_empty, false) && !context.json())
+                text.insert(0, history_row("SEQ", "TIME", "EVENT", "DESCRIPTION"));
+            if (context.print(text) != ExitStatus::Done)
+                return ExitStatus::Error;
+            request.from = page->next;
+            request.since_ns.reset();
+            more = page->more;
+        }
+        if (is_empty && !request.member.empty())
+            context.warn("no history for member '" + request.member + "'" +
+                         (has_range ? " in this range" : " (see muster members)"));
+        return ExitStatus::Done;
+    }
+
+    std::string page_text(const api::HistoryReply& page, bool json) const {
+        std::string text;
+        if (request.from != 0 && request.from < page.oldest)
+            text += (json ? api::gap_json : gap_text)(request.from, page.oldest - 1);
+        for (const ChangeRecord& change : page.changes)
+            text += json ? history::to_json(change) + '\n' : change_text(change);
+        return text;
+    }
+
+    // Waits for stream records and discards them, since the next page has their content. The wait
+    // is limited, because an event is published before the journal has stored it.
+    static std::optional<Error> await_event(Client& client) {
+        const Clock::time_point deadline = Clock::now() + std::chrono::milliseconds(500);
+        do {
+            if (const auto record = client.next_record(deadline); !record)
+                return record.error();
+        } while (Clock::now() < deadline && client.has_record());
+        return std::nullopt;
+    }
+};
+
+struct ExplainMember final : Command {
+    api::ExplainRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("MEMBER", request.member, "the member's name").required();
+    }
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::explain, request),
+                            [](const api::ExplainReply& reply) {
+                                std::string text;
+                                for (const Bytes& sentence : reply.sentences)
+                                    text += format::printable(sentence) + "\n";
+                                return text;
+                            });
+    }
+};
+
+}  // namespace
+
+void add_history_commands(CommandTable& table) {
+    table.add<ShowHistory>({"history", Topic::Diagnostics,
+                            "List the changes that this agent has observed",
+                            "history --since 1h\nhistory --member web-5\nhistory --follow",
+                            "Each agent keeps its own history and numbers the changes itself. "
+                            "Times are in UTC."});
+    table.add<ExplainMember>({"explain", Topic::Diagnostics,
+                              "Explain a member's status and what to do about it",
+                              "explain web-5"});
+}
+
+std::string change_description(const ChangeRecord& change) {
+    return format::printable(raw_description(change));
+}
+
+std::string change_text(const ChangeRecord& change) {
+    return history_row(std::to_string(change.seq), format::to_rfc3339(change.wall_ns),
+                       format::printable(change.event), change_description(change));
+}
+
+std::string gap_text(std::uint64_t from, std::optional<std::uint64_t> to) {
+    return "(changes " + std::to_string(from) +
+           (to ? " to " + std::to_string(*to) + " are no longer in the journal)\n"
+               : " and later are lost: the journal was replaced)\n");
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,329 @@
+#include "cli/commands/status.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/format/escape.h"
+#include "agent/format/timestamp.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using format::printable;
+
+// ---- info ----
+
+void append_item(std::string& list, const std::string& item) {
+    list += (list.empty() ? "" : ", ") + item;
+}
+
+// Returns `describe(key, value)` for each entry of a section, separated by commas. Returns "none"
+// if all descriptions are empty, and an empty string if the agent has no such section.
+template <class Describe>
+std::string section_list(const api::StatsReply& stats, std::string_view name, Describe describe) {
+    const auto section = stats.sections.find(name);
+    if (section == stats.sections.end())
+        return {};
+    std::string list;
+    for (const auto& [key, value] : section->second) {
+        if (const std::string item = describe(key, value); !item.empty())
+            append_item(list, item);
+    }
+    return list.empty() ? "none" : list;
+}
+
+std::string info_members(const api::StatsReply& stats) {
+    const format::TextMap counts = api::member_counts(stats);
+    std::string list;
+    for (const std::string_view status : {"alive", "suspect", "leaving", "left", "failed"}) {
+        const auto count = counts.find(status);
+        if (count != counts.end() && (count->second != "0" || status == "alive"))
+            append_item(list, count->second + " " + count->first);
+    }
+    return list;
+}
+
+std::string info_storage(const api::StatsReply& stats) {
+    const std::string state = api::stat(stats, "store", "state");
+    const std::string journal = api::stat(stats, "journal", "state");
+    std::string text = state == "ephemeral" ? "ephemeral (no state is kept across restarts)"
+                                            : api::stat(stats, "store", "path");
+    if (!state.empty() && state != "ephemeral")
+        text += " (" + state + ")";
+    return journal.empty() || journal == "ok" ? text : text + "; journal: " + journal;
+}
+
+// Sorts a histogram's buckets ("up_to_5_ms") by their bound and after its totals. "later" is the
+// last bucket.
+std::size_t bucket_rank(const Row& row) {
+    return row[0] == "  later"              ? std::string::npos
+           : row[0].starts_with("  up_to_") ? row[0].size()
+                                            : 0;
+}
+
+struct ShowInfo final : Command {
+    bool all = false;
+
+    void declare(FlagSet& flags) override {
+        flags.toggle("--all", all, "also show the detailed counters");
+    }
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        // The summary is still useful if one of these further requests fails.
+        const auto row = [&](const auto& command, auto text) -> std::string {
+            if (!client->extended())
+                return {};
+            const auto reply = client->call(command);
+            return reply ? text(*reply) : "unknown: " + reply.error().text;
+        };
+        return context.show(client->call(commands::stats), [&](const api::StatsReply& stats) {
+            const std::string leader = row(commands::leader, info_leader);
+            return info_summary(stats, leader, row(commands::hooks, info_hooks)) +
+                   (all ? info_sections(stats) : "");
+        });
+    }
+};
+
+// ---- doctor ----
+
+std::string doctor_text(const api::DoctorReply& reply) {
+    std::string text;
+    for (const api::Finding& each : reply.findings)
+        text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) +
+                "\n  remedy: " + printable(each.remedy) + "\n";
+    return text.empty() ? "no problems found\n" : text;
+}
+
+struct RunDoctor final : Command {
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::doctor), doctor_text,
+                            [](const api::DoctorReply& reply) { return reply.findings.empty(); });
+    }
+};
+
+// ---- monitor ----
+
+std::string lowercase_level(std::string level) {
+    for (char& c : level)
+        c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return level;
+}
+
+std::string lost_records_text(std::uint64_t count) {
+    return std::to_string(count) + " log records were lost: they came faster than they were read";
+}
+
+struct MonitorLog final : Command {
+    std::string level = "info";
+
+    void declare(FlagSet& flags) override {
+        flags
+            .option("--log-level", "trace|debug|info|warn|error", level,
+                    "show this level and above (default: info)")
+            .check([](const std::string& text) -> std::string {
+                for (const char* known : {"trace", "debug", "info", "warn", "err", "error"}) {
+                    if (lowercase_level(text) == known)
+                        return {};
+                }
+                return "expected trace, debug, info, warn or error, got '" + text + "'";
+            });
+    }
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        if (lowercase_level(level) == "error")
+            level = "err";  // Serf's name for it
+        if (const auto monitor = client->subscribe(commands::monitor, {.level = level}); !monitor)
+            return context.fail(monitor.error());
+        for (;;) {
+            const Result<std::optional<api::Value>> record = client->next_record(std::nullopt);
+            if (!record)
+                return context.fail(record.error());
+            const Result<api::LogLine> line = api::decode<api::LogLine>(**record, "log record");
+            if (!line)
+                return context.fail(line.error());
+            if (context.print((context.json() ? log_json : log_text)(*line)) != ExitStatus::Done)
+                return ExitStatus::Error;
+        }
+    }
+};
+
+// ---- reload, config and version ----
+
+std::string reload_text(const api::ReloadReply& reply) {
+    std::string text = reply.changed.empty() ? "no changes applied\n" : "";
+    for (const std::string& each : reply.changed)
+        text += "applied: " + printable(each) + "\n";
+    for (const std::string& each : reply.needs_restart)
+        text += "needs a restart: " + printable(each) + "\n";
+    return text;
+}
+
+struct ReloadConfig final : Command {
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::reload), reload_text);
+    }
+};
+
+struct ShowConfig final : Command {
+    ExitStatus run(const Context& context) override {
+        const Result<api::ConfigReply> reply = context.request(commands::config);
+        if (!reply)
+            return context.fail(reply.error());
+        if (context.json())
+            return context.print(api::to_json_lines(reply->entries));
+        std::vector<Row> rows{{"KEY", "VALUE", "SOURCE"}};
+        for (const api::ConfigEntry& entry : reply->entries) {
+            // "profile" marks all unset [swim] keys, also those that the profile does not change.
+            const std::string source = entry.source == "profile"
+                                           ? "default for profile " + entry.where
+                                       : entry.where.empty() ? entry.source
+                                                             : entry.where;
+            rows.push_back({printable(entry.key),
+                            entry.value.empty() ? "-" : printable(entry.value), printable(source)});
+        }
+        return context.print(render_table(rows));
+    }
+};
+
+struct ShowVersion final : Command {
+    ExitStatus run(const Context& context) override {
+        return context.print(context.json() ? "{\"version\":\"" MUSTER_VERSION "\"}\n"
+                                            : "muster " MUSTER_VERSION "\n");
+    }
+};
+
+}  // namespace
+
+void add_status_commands(CommandTable& table) {
+    table.add<ShowInfo>({"info", Topic::Diagnostics, "Show this agent's status and warnings",
+                         "info\ninfo --all",
+                         "The JSON output always has every counter, including the message counts "
+                         "and round-trip times that the text omits."});
+    table.add<RunDoctor>({"doctor", Topic::Diagnostics,
+                          "Check this agent for problems and suggest remedies", "doctor",
+                          "Exits with 4 if it finds a problem."});
+    table.add<MonitorLog>(
+        {"monitor", Topic::Diagnostics, "Stream the agent's log", "monitor --log-level debug"});
+    table.add<ReloadConfig>({"reload", Topic::Agent, "Reload the agent's configuration", "reload",
+                             "Lists the changes that were applied and those that need a restart. "
+                             "If the configuration is invalid, the agent keeps its current one."});
+    table.add<ShowConfig>(
+        {"config", Topic::Agent, "Show each setting in effect and its source", "config"});
+    table.add<ShowVersion>(
+        {"version", Topic::Agent, "Print the version of this program", "version"});
+}
+
+std::string info_leader(const api::LeaderReply& reply) {
+    if (!reply.leader)
+        return reply.reason.empty() ? "none" : "none: " + reply.reason;
+    if (reply.mode != "quorum")
+        return *reply.leader + " (unfenced)";
+    return *reply.leader + " (term " + std::to_string(reply.term.value_or(0)) + ", " +
+           std::to_string(reply.reachable) + " of " + std::to_string(reply.voters.size()) +
+           " voters reachable)";
+}
+
+std::string info_hooks(const api::HooksReply& reply) {
+    std::uint64_t waiting = 0;
+    std::uint64_t dead = 0;
+    for (const api::HookInfo& hook : reply.hooks) {
+        waiting += hook.waiting;
+        dead += hook.dead;
+    }
+    if (reply.hooks.empty())
+        return "none";
+    return std::to_string(reply.hooks.size()) + " configured, " +
+           format::pluralize(waiting, "event", "events") + " pending, " +
+           format::pluralize(dead, "dead letter", "dead letters");
+}
+
+std::string info_summary(const api::StatsReply& stats, const std::string& leader,
+                         const std::string& hooks) {
+    std::vector<Row> rows;
+    const auto add = [&](const char* label, const std::string& value) {
+        if (!value.empty())
+            rows.push_back({label, printable(value)});
+    };
+    const auto value = [&](const char* section, const char* key) {
+        return api::stat(stats, section, key);
+    };
+    const bool is_serf = !stats.index;
+    const std::string version = value("runtime", "version");  // Serf reports only Go's version
+    const std::string encrypted = value("serf", "encrypted");
+    const std::string health = value("serf", "health_score");
+    add("node", value("agent", "name") + (value("life", "drained") == "true" ? " (drained)" : ""));
+    add("version", is_serf ? "Serf agent (" + version + ")" : version);
+    add("address", value("address", "advertise"));
+    add("uptime", value("agent", "uptime"));
+    add("members", info_members(stats));
+    add("leader", leader);
+    add("rings", section_list(stats, "ring_members", [](const Bytes& ring, const Bytes& count) {
+            return ring + " (" + count + (count == "1" ? " member)" : " members)");
+        }));
+    add("encryption", encrypted.empty() ? "" : encrypted == "true" ? "on" : "off");
+    add("storage", info_storage(stats));
+    add("hooks", hooks);
+    add("health score", health.empty() ? "" : health + " (0 is best)");
+    add("rejected packets",
+        section_list(stats, "rejected", [](const Bytes& reason, const Bytes& count) {
+            return count == "0" ? "" : reason + ": " + count;
+        }));
+    std::string warnings;
+    for (const Bytes& warning : stats.warnings.value_or(std::vector<Bytes>()))
+        warnings += "warning: " + printable(warning) + "\n";
+    return render_table(rows) + (warnings.empty() ? "" : "\n") + warnings;
+}
+
+std::string info_sections(const api::StatsReply& stats) {
+    std::string text;
+    for (const auto& [name, values] : stats.sections) {
+        // The two long sections are left to the JSON and the metrics.
+        if (values.empty() || name == "messages" || name == "round_trips")
+            continue;
+        std::vector<Row> rows;
+        for (const auto& [key, value] : values)
+            rows.push_back({"  " + printable(key), printable(value)});
+        if (name != "tags") {
+            std::stable_sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) {
+                return bucket_rank(a) < bucket_rank(b);
+            });
+        }
+        text += "\n" + printable(name) + ":\n" + render_table(rows);
+    }
+    return text;
+}
+
+std::string log_text(const api::LogLine& record) {
+    if (record.lost)
+        return "(" + lost_records_text(*record.lost) + ")\n";
+    return (record.wall_ns ? format::to_rfc3339(*record.wall_ns) + " " : "") +
+           (record.level ? printable(*record.level) + " " : "") + printable(record.text) + "\n";
+}
+
+std::string log_json(const api::LogLine& record) {
+    std::optional<Bytes> level = record.level;
+    Bytes text = record.lost ? lost_records_text(*record.lost) : record.text;
+    // Serf logs "2006/01/02 15:04:05 [LEVEL] text". Its time has no zone, so it is dropped.
+    constexpr std::size_t time_size = 20;
+    const std::size_t close = text.find("] ");
+    if (!level && !record.lost && text.size() > time_size && text[time_size] == '[' &&
+        close != Bytes::npos) {
+        level = lowercase_level(text.substr(time_size + 1, close - time_size - 1));
+        text.erase(0, close + 2);
+    }
+    return api::json_object([&](format::JsonEncoder& json) {
+        api::json_field(json, "time", record.wall_ns, api::Field::Timestamp);
+        api::json_field(json, "level", level);
+        api::json_field(json, "text", text);
+        if (record.lost)
+            api::json_field(json, "lost", *record.lost);
+    });
+}
+
+}  // namespace muster::cli
