@@ -620,7 +620,7 @@ std::vector<Option> all_options() {
         {"", "log_format", text_field<&LogConfig::format, parse_log_format>(),
          with_flag(FlagGroup::Logging, "text|json", "log format (default: text)")},
 
-        // Leader election. See docs/election.md.
+        // Leader election. See docs/internals/election.md.
         {"", "voter", bool_field<&ElectionConfig::candidate>(),
          with_flag(FlagGroup::Election, "",
                    "vote and run in leader elections; requires a data directory")},
