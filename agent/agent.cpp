@@ -55,9 +55,9 @@ std::size_t reserve_http_clients(std::size_t requested, Log& log) {
         return requested;
     const std::size_t clients =
         std::max(limit - std::min(limit, reserved_descriptors), min_http_clients);
-    log.warn("HTTP serves " + std::to_string(clients) +
-             " clients at once at most, since this process may have no more than " +
-             std::to_string(limit) + " descriptors (raise its limit: LimitNOFILE, ulimit -n)");
+    log.warn("HTTP is limited to " + std::to_string(clients) +
+             " concurrent clients because the file descriptor limit is " + std::to_string(limit) +
+             " (raise LimitNOFILE or ulimit -n)");
     return clients;
 }
 
@@ -119,7 +119,8 @@ struct Agent::Impl {
     MessagingController messaging{loop, driver, keyring, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices};
-    HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures()};
+    HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
+                              config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal};
     ConfigReloader reloader{loop,
                             driver,
@@ -250,7 +251,7 @@ std::optional<Error> Agent::Impl::start_http() {
         if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
             return Error{"cannot serve HTTP: " + errno_text(errno)};
         api::Access access;
-        access.denial = "what comes by HTTP is read only";
+        access.denial = "HTTP access is read-only";
         server->adopt(ends[0], access);
         descriptor = ends[1];
     }
@@ -260,31 +261,32 @@ std::optional<Error> Agent::Impl::start_http() {
         loop.post([this, text] { notices.write({Notice::Level::Warning, text}); });
     };
     if (std::error_code ignored; !std::filesystem::is_directory(settings.files, ignored)) {
-        log.warn("HTTP has no page: there is no directory " + settings.files + " (see http_files)");
+        log.warn("the web page is disabled: " + settings.files +
+                 " is not a directory (see http_files)");
         settings.files.clear();
     }
     if (std::optional<Error> error = http.start(settings, descriptors))
         return error;
     log.info("serving HTTP at http://" + http.bound().to_string() + "/");
     if (!settings.listen.is_loopback())
-        log.warn("HTTP is served to other hosts, without a password: whoever reaches " +
+        log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
                  http.bound().to_string() + " can read members, tags and history");
     return std::nullopt;
 }
 
 void Agent::Impl::log_startup() {
     const net::AdvertiseChoice& choice = discovery.address().choice();
-    log.info("musterd " + config.version + " is " + driver.node().name() + ", bound to " +
+    log.info("musterd " + config.version + " started as " + driver.node().name() + ", bound to " +
              transport.bound().to_string() + ", advertising " +
              choice.endpoint.plain().to_string() + " (" + net::to_string(choice.reason) + ")");
     if (!choice.warning.empty())
         log.warn(choice.warning);
-    log.info(snapshotter.directory().empty() ? "keeping no state: a restart begins anew (ephemeral)"
-                                             : "keeping state in " + snapshotter.directory());
+    log.info(snapshotter.directory().empty()
+                 ? "state is not saved and is lost on restart (ephemeral)"
+                 : "saving state in " + snapshotter.directory());
     if (!keyring.locked()) {
         log.info(
-            "keys may be written to swap: memory cannot be locked (is the limit too low? see "
-            "ulimit -l, LimitMEMLOCK=)");
+            "keys may be written to swap: cannot lock memory (check LimitMEMLOCK or ulimit -l)");
     }
     for (const std::string& warning : status.key_warnings())
         log.warn(warning);
@@ -381,9 +383,8 @@ void Agent::Impl::perform(Effects effects) {
         shutdown.on_left();
     if (has_lost_name) {
         // Exit without a leave, as Serf does. A leave would apply to the host that holds the name.
-        log.error("another host has the name " + driver.node().name() +
-                  ", and most members take its side: this agent ends (give one of the two another "
-                  "name, see --node)");
+        log.error("name conflict: most members know another host as " + driver.node().name() +
+                  ", so this agent is exiting (rename one of them with --node)");
         loop.post([this] { stop(exit_code_name_lost); });
     }
 }
@@ -432,10 +433,10 @@ int Agent::run() {
 }
 
 void Agent::leave() {
-    impl_->shutdown.leave("this process was asked to end", /*for_good=*/false,
+    impl_->shutdown.leave("shutdown requested", /*for_good=*/false,
                           [this](const RequestDone& done) {
                               if (!done.error.empty())
-                                  impl_->log.warn("the leave is incomplete: " + done.error);
+                                  impl_->log.warn("leave did not complete: " + done.error);
                           });
 }
 

@@ -20,11 +20,11 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
     for (const auto& [key, value] : after) {
         const auto known = before.find(key);
         if (known == before.end() || known->second != value)
-            phrases.push_back("tag " + key + (known == before.end() ? " is new" : " is another"));
+            phrases.push_back("tag \"" + key + (known == before.end() ? "\" added" : "\" changed"));
     }
     for (const auto& [key, value] : before) {
         if (!after.contains(key))
-            phrases.push_back("tag " + key + " is gone");
+            phrases.push_back("tag \"" + key + "\" removed");
     }
 }
 
@@ -43,7 +43,7 @@ ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, hooks::Dispa
 
 Result<api::ReloadReply> ConfigReloader::reload() {
     if (!read_)
-        return Error{"this agent has no configuration that could be read again"};
+        return Error{"this agent has no configuration to reload"};
     const Result<ReloadedConfig> config = read_();
     Result<api::ReloadReply> reloaded = config ? apply(*config) : config.error();
     if (!reloaded) {
@@ -65,8 +65,8 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     if (config.tags != configured_tags_) {
         if (const std::optional<Error> error = driver_.configure_tags(config.tags)) {
             return Error{
-                "nothing was taken over, since the tags do not fit beside those that were set "
-                "while it ran: " +
+                "nothing was applied: the configured tags do not fit together with the tags set at "
+                "runtime: " +
                 error->text};
         }
         configured_tags_ = config.tags;
@@ -75,7 +75,8 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
         return *error;
     if (config.log_level != log_.level()) {
         log_.set_level(config.log_level);
-        reloaded.changed.push_back(std::string("log_level is ") + to_string(config.log_level));
+        reloaded.changed.push_back(std::string("log_level changed to ") +
+                                   to_string(config.log_level));
     }
     std::erase_if(entries_, is_reloadable);
     std::copy_if(config.entries.begin(), config.entries.end(), std::back_inserter(entries_),
@@ -84,14 +85,14 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
 }
 
 void ConfigReloader::log_changes(const api::ReloadReply& reloaded) {
-    std::string text = "the configuration was read again: ";
+    std::string text = "configuration reloaded: ";
     if (reloaded.changed.empty())
-        text += "nothing has changed that is in use";
+        text += "no changes applied";
     for (const std::string& each : reloaded.changed)
         text += (&each == reloaded.changed.data() ? "" : ", ") + each;
     log_.info(text);
     for (const std::string& each : reloaded.needs_restart)
-        log_.warn(each + " has changed, and is in use after a restart only");
+        log_.warn(each + " changed, but needs a restart to take effect");
 }
 
 }  // namespace muster

@@ -20,6 +20,7 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     const Node& node = driver_.node();
     history::LiveStatus facts;
     facts.health = node.health();
+    facts.forget_after = forget_after_;
     const std::optional<MemberView> view = node.member(member);
     if (!view)
         return facts;

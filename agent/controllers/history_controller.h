@@ -12,8 +12,12 @@ namespace muster {
 class HistoryController final : public api::HistoryBackend {
 public:
     HistoryController(os::Clock& clock, const NodeDriver& driver, journal::Journal& journal,
-                      const diagnostics::DecryptFailures& decrypt_failures)
-        : clock_(clock), driver_(driver), journal_(journal), decrypt_failures_(decrypt_failures) {}
+                      const diagnostics::DecryptFailures& decrypt_failures, Duration forget_after)
+        : clock_(clock),
+          driver_(driver),
+          journal_(journal),
+          decrypt_failures_(decrypt_failures),
+          forget_after_(forget_after) {}
 
     void changes(const history::Query& query,
                  std::function<void(const Result<history::Page>&)> done) override;
@@ -26,6 +30,7 @@ private:
     const NodeDriver& driver_;
     journal::Journal& journal_;
     const diagnostics::DecryptFailures& decrypt_failures_;
+    Duration forget_after_;
 };
 
 }  // namespace muster

@@ -33,34 +33,35 @@ std::optional<Error> LeaderController::open(const std::string& directory, NodeCo
     const Result<Bytes> tags = cluster::encode_local_meta(
         config.tags, election::longest_candidate_tag(is_voter), /*drained=*/false);
     if (!tags)
-        return Error{tags.error().text +
-                     ": this host is a voter still, which takes room beside its tags (see `muster "
-                     "voters remove`)"};
+        return Error{
+            tags.error().text +
+            ": this host is still a voter, which reserves part of the tag space (see `muster "
+            "voters remove`)"};
     config_ = settings;
     return std::nullopt;
 }
 
 void LeaderController::log_warnings(bool gossip_is_encrypted) {
     if (!store_error().empty()) {
-        notices_.write({Notice::Level::Error,
-                        store_error() + ": this agent does not vote until it is restarted with a "
-                                        "disk that can be written"});
+        notices_.write({Notice::Level::Error, store_error() +
+                                                  ": this agent does not vote until it is "
+                                                  "restarted with a writable data directory"});
     }
     if (!config_.candidate)
         return;
     if (!gossip_is_encrypted) {
         log_.warn(
-            "votes are not authenticated, since gossip is not encrypted: whoever is on this "
-            "network can forge them (see --keyring)");
+            "votes are not authenticated because gossip is not encrypted: anyone on this network "
+            "can forge them (see --keyring)");
     }
     const std::size_t voters = config_.bootstrap_size();
     if (voters == 2) {
         log_.warn(
-            "two voters tolerate the loss of neither: with a third one (a witness of priority 0 "
-            "will do) either of them may be lost");
+            "2 voters tolerate no failures: add a third voter (a witness with priority 0 is "
+            "enough)");
     } else if (voters != 0 && voters % 2 == 0) {
-        log_.warn(std::to_string(voters) + " voters tolerate no more losses than " +
-                  std::to_string(voters - 1) + " do");
+        log_.warn(std::to_string(voters) + " voters tolerate no more failures than " +
+                  std::to_string(voters - 1) + ": use an odd number");
     }
 }
 

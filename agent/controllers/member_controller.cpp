@@ -47,7 +47,7 @@ void MemberController::join(std::vector<std::string> seeds, bool replay,
 }
 
 void MemberController::leave(bool for_good, Done done) {
-    shutdown_.leave("a client has asked for it", for_good, passing_error_to(std::move(done)));
+    shutdown_.leave("requested by a client", for_good, passing_error_to(std::move(done)));
 }
 
 void MemberController::force_leave(const Bytes& name, bool prune, Done done) {

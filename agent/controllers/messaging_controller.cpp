@@ -27,10 +27,10 @@ bool has_serf_agent(const std::vector<MemberView>& members) {
 Result<cluster::LamportTime> MessagingController::user_event(const Bytes& name,
                                                              const Bytes& payload, bool coalesce) {
     if (const std::optional<Duration> wait = event_budget_.take(loop_.now())) {
-        return Error{"too many user events: " + std::to_string(event_budget_.limits().rate) +
-                     " a second may be fired here; wait " +
+        return Error{"too many user events: the limit is " +
+                     std::to_string(event_budget_.limits().rate) + " per second; wait " +
                      std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
-                     " ms, or raise event_rate"};
+                     " ms or raise event_rate"};
     }
     return driver_.user_event(name, payload, coalesce);
 }
@@ -70,11 +70,11 @@ std::optional<Error> MessagingController::check_key_count(cluster::KeyAction act
                           installed.size() + (adds ? 1 : 0) > max_keys_with_serf;
     if (!too_many || !has_serf_agent(driver_.members()))
         return std::nullopt;
-    return Error{"there are " + std::to_string(installed.size()) +
-                 " keys, and a serf that is asked to list more than " +
+    return Error{"the keyring has " + std::to_string(installed.size()) +
+                 " keys, and a Serf agent may crash when it lists more than " +
                  std::to_string(max_keys_with_serf) +
-                 " may end: remove those that nobody uses any more first (muster keys remove KEY; "
-                 "they are in the keyring file, the one in use first)"};
+                 ": remove unused keys first (muster keys remove KEY; the keyring file lists them "
+                 "after the primary key)"};
 }
 
 }  // namespace muster

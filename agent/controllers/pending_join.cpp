@@ -54,7 +54,7 @@ api::JoinOutcome PendingJoin::outcome(const RequestDone& done) const {
         std::string error = seed.error;
         if (seed_is_self_[i]) {
             if (peers_.empty())
-                error = "that is this agent itself";
+                error = "that is this agent's own address";
         } else if (error.empty() && !done.error.empty() && done.failures.empty()) {
             error = done.error;
         } else if (error.empty()) {

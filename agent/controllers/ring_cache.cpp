@@ -73,8 +73,8 @@ void RingCache::start_next() {
             notify_finished();
         });
     } catch (const std::system_error& failure) {
-        running_->error = std::string("cannot start a thread to work on the ring: ") +
-                          failure.what() + " (is a limit on threads reached?)";
+        running_->error = std::string("cannot start a thread for ring computation: ") +
+                          failure.what() + " (check the thread limit)";
         notify_finished();
     }
 }

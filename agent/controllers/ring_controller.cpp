@@ -14,7 +14,7 @@ namespace {
 
 std::string percent(double share) {
     char text[32];
-    std::snprintf(text, sizeof text, "%.2f %%", 100 * share);
+    std::snprintf(text, sizeof text, "%.2f%%", 100 * share);
     return text;
 }
 
@@ -52,7 +52,8 @@ void RingController::publish(const ring::Change& change) {
     };
     job.done = [this, event](const std::string& error) {
         if (!error.empty())
-            return log_.warn("ring " + event->ring + ": its change is not told: " + error);
+            return log_.warn("ring " + event->ring +
+                             ": cannot publish the ring-changed event: " + error);
         log_.info("ring " + event->ring + ": " + percent(*event->moved) + " of the keys moved");
         bus_.publish_event(*event);
     };
@@ -72,16 +73,18 @@ void RingController::drain(bool on, std::optional<Duration> time,
     std::optional<TimePoint> until;
     if (on)
         until = time ? loop_.now() + *time : never;
-    log_.info(on ? "draining: no keys of any ring, and no leadership, for this host" +
-                       (time ? " for " + format::duration_to_string(*time) : std::string())
-                 : "no longer draining");
+    log_.info(on ? "this agent was drained" +
+                       (time ? " for " + format::duration_to_string(*time) : std::string()) +
+                       ": it gives up its ring keys and avoids leadership"
+                 : "this agent is no longer drained");
     driver_.drain(until, [this, done = std::move(done)](const RequestDone& result) {
         if (!result.error.empty())
             return done(result.error);
         snapshotter_.when_stored(loop_.now(), [done](const std::string& error) {
             done(error.empty()
                      ? ""
-                     : error + ": it is so now, and would not survive a restart of this agent");
+                     : error +
+                           ": the change took effect, but would be lost if this agent restarted");
         });
         loop_.rearm();
     });

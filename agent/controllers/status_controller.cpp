@@ -143,7 +143,7 @@ std::optional<std::string> StatusController::partition_warning() const {
         return std::nullopt;
     const events::Reachability reachability = agent_.driver.reachability();
     return std::to_string(reachability.alive) + " of " + std::to_string(reachability.known) +
-           " known members reachable since " + time_of_day(*since);
+           " known members reachable (fewer than half since " + time_of_day(*since) + ")";
 }
 
 // ---- Facts for `muster info` and `muster doctor` ----
@@ -153,18 +153,19 @@ std::vector<std::string> StatusController::key_warnings() const {
     std::vector<std::string> all;
     if (!seal.has_keys()) {
         all.emplace_back(
-            "gossip is not encrypted: whoever is on this network can read it, and join (see "
+            "gossip is not encrypted: anyone on this network can read it and join the cluster (see "
             "--keyring)");
         return all;
     }
     if (!seal.encrypts())
-        all.emplace_back("what this agent sends is not encrypted: verify_outgoing is off");
+        all.emplace_back("outgoing gossip is not encrypted: verify_outgoing is off");
     if (!seal.requires_encryption())
-        all.emplace_back("this agent takes in what is not encrypted: verify_incoming is off");
+        all.emplace_back(
+            "incoming gossip is accepted even if it is not encrypted: verify_incoming is off");
     if (!agent_.keyring_file.empty()) {
         if (const std::optional<Error> error = os::can_replace(agent_.keyring_file))
-            all.push_back("keys cannot be changed here: " + error->text +
-                          " (bring the keyring into the data directory, and see --keyring)");
+            all.push_back("keys cannot be changed on this agent: " + error->text +
+                          " (move the keyring file to the data directory; see --keyring)");
     }
     return all;
 }
@@ -241,9 +242,11 @@ void StatusController::add_election_facts(diagnostics::Facts& facts) const {
         facts.reduced_quorum = {time_of_day(*since), std::move(unreachable), status.voters.size(),
                                 status.needed};
     for (const auto& other : status.conflict)
-        facts.other_clusters.push_back(
-            "one led by " + (other.leader.empty() ? "nobody" : events::quote_name(other.leader)) +
-            " in term " + std::to_string(other.term));
+        facts.other_clusters.push_back("a voter cluster " +
+                                       (other.leader.empty()
+                                            ? "with no known leader"
+                                            : "led by " + events::quote_name(other.leader)) +
+                                       " in term " + std::to_string(other.term));
 }
 
 }  // namespace muster

@@ -48,39 +48,33 @@ void check_missing_members(const Facts& facts, Report& out) {
     if (!facts.missing_since)
         return;
     out.warn(Rank::Partition, *facts.missing_since);
-    out.add({"fewer than half of the members that this agent remembers are reachable",
-             *facts.missing_since,
-             "see whether this host is cut off (muster reachability, here and on another); "
-             "members that are gone for good: muster force-leave NAME"});
+    out.add({"fewer than half of the known members are reachable", *facts.missing_since,
+             "check for a network partition (run muster reachability here and on another host); "
+             "run muster force-leave NAME for members that are gone permanently"});
 }
 
 void check_seeds(const Facts& facts, Report& out) {
+    const std::string prefix = facts.alone ? "this agent is alone: " : "";
     for (const std::string& seed : facts.unresolved_seeds)
-        out.add(
-            {facts.alone ? "this agent is alone: a seed's name has no address"
-                         : "a seed's name has no address",
-             seed,
-             "see what the name server says on this host (getent hosts NAME), or correct `join`; "
-             "it is looked up again, and members that are known stay so"});
+        out.add({prefix + "a seed's name cannot be resolved", seed,
+                 "check name resolution on this host (getent hosts NAME), or correct `join`; "
+                 "the lookup is retried, and known members are not affected"});
     for (const std::string& seed : facts.unreachable_seeds)
-        out.add(
-            {facts.alone ? "this agent is alone: a seed could not be joined"
-                         : "a seed could not be joined: who is behind it is missing here",
-             seed,
-             "see whether musterd runs there, and whether its port is open both ways, UDP and TCP, "
-             "and whether both have the same keyring and label; it is tried again until it "
-             "answers"});
+        out.add({prefix + "a seed could not be joined", seed,
+                 "check that an agent is running there, that its port is open for UDP and TCP, "
+                 "and that both agents have the same keys and label; the join is retried"});
     if (facts.left_without_seeds)
-        out.add({"this agent is alone, and looks for nobody",
-                 "it left its cluster gracefully before, and has no seeds",
-                 "muster join ADDRESS, of any member; for next time `join` or "
-                 "`rejoin_after_leave` in its configuration"});
+        out.add({"this agent is alone and is not trying to rejoin",
+                 "it left its cluster gracefully before it was restarted, and has no seeds",
+                 "run muster join ADDRESS with any member's address; to rejoin automatically, set "
+                 "`join` or "
+                 "`cluster.rejoin_after_leave`"});
     if (!facts.own_seed.empty())
         out.add({"this agent is alone: every seed is its own advertised address",
-                 facts.own_seed + ", which is no address of this host",
-                 "if it is another host's, from a copied configuration: take `advertise` "
-                 "out of this one, or give it this host's own address (musterd --advertise "
-                 "ADDR[:PORT]); else name another member in `join`"});
+                 facts.own_seed + " is not an address of this host",
+                 "if `advertise` was copied from another host, remove or correct it (musterd "
+                 "--advertise "
+                 "ADDR[:PORT]); otherwise add another member to `join`"});
 }
 
 // Reports when most members that acknowledge probes do so only indirectly or over TCP. A single
@@ -90,22 +84,23 @@ void check_udp(const Facts& facts, Report& out) {
     if (paths.responded < std::min(paths.others, min_responders))
         return;
     if (paths.streamed > 0 && 2 * paths.streamed > paths.responded) {
-        out.add({"UDP does not come through, while TCP does",
+        out.add({"UDP probes fail, but TCP works",
                  std::to_string(paths.streamed) + " of " +
                      format::pluralize(paths.responded, "member", "members") +
-                     " answered probes by TCP alone in the last minutes",
+                     " answered recent probes only over TCP",
                  "open UDP port " + std::to_string(facts.bind.port()) +
-                     " both ways in the firewalls of this host and of the others, and see "
-                     "whether large packets are dropped (MTU), and whether others reach " +
-                     facts.advertise.plain().to_string() + " (behind NAT: musterd --advertise)"});
+                     " in both directions on all hosts, check the MTU, and check that other "
+                     "members can reach " +
+                     facts.advertise.plain().to_string() +
+                     " (behind NAT, set musterd --advertise)"});
     } else if (paths.relayed + paths.streamed > 0 &&
                2 * (paths.relayed + paths.streamed) > paths.responded) {
-        out.add({"packets are lost one way between this agent and others",
+        out.add({"direct UDP probes to most members time out",
                  std::to_string(paths.relayed + paths.streamed) + " of " +
                      format::pluralize(paths.responded, "member", "members") +
-                     " answered probes by way of others or by TCP alone in the last minutes",
-                 "look for asymmetric routes and for rules of firewalls that let only one "
-                 "direction of UDP pass"});
+                     " answered recent probes only indirectly, late or over TCP",
+                 "check for high latency, asymmetric routes, and firewall rules that allow UDP in "
+                 "only one direction"});
     }
 }
 
@@ -115,42 +110,42 @@ void check_tcp(const Facts& facts, Report& out) {
         3 * recent.push_pulls_failed < 2 * recent.push_pulls ||
         recent.probes_failed * probe_failure_divisor >= recent.probes)
         return;
-    out.add({"TCP does not come through, while UDP does",
+    out.add({"push/pull over TCP fails, but probes succeed",
              std::to_string(recent.push_pulls_failed) + " of " +
-                 format::pluralize(recent.push_pulls, "exchange", "exchanges") +
-                 " of state with other members failed in the last minutes",
+                 format::pluralize(recent.push_pulls, "push/pull", "push/pulls") +
+                 " failed recently",
              "open TCP port " + std::to_string(facts.bind.port()) +
-                 " both ways in the firewalls of this host and of the others: without it "
-                 "what gossip misses stays missed, and a partition does not heal"});
+                 " in both directions on all hosts; push/pull recovers lost updates and heals "
+                 "partitions"});
 }
 
 void check_address_family(const Facts& facts, Report& out) {
     if (facts.other_family_members.empty())
         return;
-    const bool has_ipv4 = facts.bind.is_ipv4();
-    out.add({std::string("members announce ") + (has_ipv4 ? "IPv6" : "IPv4") +
-                 " addresses, and this agent is bound to " + (has_ipv4 ? "IPv4" : "IPv6") +
-                 " alone",
+    const std::string ours = facts.bind.is_ipv4() ? "IPv4" : "IPv6";
+    const std::string theirs = facts.bind.is_ipv4() ? "IPv6" : "IPv4";
+    out.add({"members advertise " + theirs + " addresses, but this agent is bound only to " + ours,
              join_names(facts.other_family_members),
-             std::string("bind this one to both (musterd --bind [::]), or let those announce "
-                         "their ") +
-                 (has_ipv4 ? "IPv4" : "IPv6") + " address (musterd --advertise)"});
+             "bind this agent to both families (musterd --bind [::]), or make those members "
+             "advertise an " +
+                 ours + " address (musterd --advertise)"});
 }
 
 void check_refutations(const Facts& facts, Report& out) {
     const HealthCounters& recent = facts.recent;
     if (recent.refutations < min_refutations)
         return;
-    const bool receives_acks = recent.probes_failed * probe_failure_divisor < recent.probes;
-    out.add(
-        {receives_acks ? "others do not hear this agent, while it hears them"
-                       : "others do not hear this agent, nor does it hear them",
-         format::pluralize(recent.refutations, "suspicion", "suspicions") +
-             " of this agent refuted in the last minutes; " + std::to_string(recent.probes_failed) +
-             " of its own " + format::pluralize(recent.probes, "probe", "probes") + " failed",
-         "see whether others reach " + facts.advertise.plain().to_string() +
-             " by UDP (musterd --advertise), what is lost on the way there, and whether this host "
-             "is short of CPU"});
+    const bool probes_fail =
+        recent.probes > 0 && recent.probes_failed * probe_failure_divisor >= recent.probes;
+    out.add({probes_fail
+                 ? "other members keep suspecting this agent, and many of its own probes fail"
+                 : "other members keep suspecting this agent",
+             "it refuted " + format::pluralize(recent.refutations, "suspicion", "suspicions") +
+                 " recently; " + std::to_string(recent.probes_failed) + " of its own " +
+                 format::pluralize(recent.probes, "probe", "probes") + " failed",
+             "check that other members can reach " + facts.advertise.plain().to_string() +
+                 " over UDP (musterd --advertise), and check this host for packet loss and CPU "
+                 "starvation"});
 }
 
 void check_probe_failures(const Facts& facts, Report& out) {
@@ -159,49 +154,46 @@ void check_probe_failures(const Facts& facts, Report& out) {
         recent.probes_failed * probe_failure_divisor < recent.probes ||
         recent.refutations >= min_refutations)
         return;
-    out.add({"many probes of this agent fail",
+    out.add({"many of this agent's probes fail",
              std::to_string(recent.probes_failed) + " of " +
-                 format::pluralize(recent.probes, "probe", "probes") +
-                 " failed in the last minutes",
-             "look at the network of this host: packets are lost on the way to many members, "
-             "or many of them have gone at once"});
+                 format::pluralize(recent.probes, "probe", "probes") + " failed recently",
+             "check this host's network for packet loss, and check whether members are down "
+             "(muster members)"});
 }
 
 void check_stalls(const Facts& facts, Report& out) {
     if (facts.recent.stalls < min_stalls && facts.worst_lag < long_stall)
         return;
-    out.add({"this agent does not run when it should",
-             format::pluralize(facts.recent.stalls, "stall", "stalls") +
-                 " in the last minutes; its latest turn came " + rounded(facts.worst_lag) + " late",
-             "give musterd its CPU: look at the load of this host, at limits on the service "
-             "(CPUQuota), at swapping, and at pauses of a virtual machine"});
+    out.add({"this agent has stalled",
+             format::pluralize(facts.recent.stalls, "recent stall", "recent stalls") +
+                 "; the worst event loop lag was " + rounded(facts.worst_lag),
+             "check this host for high load, CPU limits on the service (CPUQuota), swapping and "
+             "virtual machine pauses"});
 }
 
 void check_health_score(const Facts& facts, Report& out) {
     if (facts.health == 0)
         return;
-    out.warn(Rank::Health,
-             "this agent's health score is " + std::to_string(facts.health) +
-                 " (0 is healthy): it hears less from the others than it should, or is short "
-                 "of CPU");
-    out.add({"this agent's health score is " + std::to_string(facts.health) + " (0 is healthy)",
-             "it hears less from the others than it should, and accuses more slowly",
-             "it falls by itself when probes are answered again; if it stays, look at the "
-             "load and the network of this host"});
+    const std::string score =
+        "this agent's health score is " + std::to_string(facts.health) + " (0 is healthy)";
+    out.warn(Rank::Health, score + ": it may be losing packets or be short of CPU");
+    out.add({score,
+             "the score rises when this agent stalls, is suspected or gets no answer to probes; a "
+             "higher score slows its failure detection",
+             "the score falls as probes succeed; if it stays high, check this host's load and "
+             "network"});
 }
 
 void check_keys(const Facts& facts, Report& out) {
     for (const RecentSender& sender : facts.decrypt_failures) {
+        const std::string packets = format::pluralize(sender.packets, "packet", "packets");
         if (sender.is_member)
-            out.warn(Rank::Keys, std::to_string(sender.packets) +
-                                     (sender.packets == 1 ? " packet from " : " packets from ") +
-                                     sender.description +
-                                     " could not be decrypted: is its key current?");
+            out.warn(Rank::Keys, packets + " from " + sender.description +
+                                     " could not be decrypted: check its keyring");
         out.add({"packets from " + sender.description + " cannot be decrypted",
-                 format::pluralize(sender.packets, "packet", "packets") +
-                     " that none of our keys opens",
-                 "compare the keys of both (muster keys status, and the keyring files): its "
-                 "key is not in this agent's keyring"});
+                 packets + " matched no key in this agent's keyring",
+                 "compare the keys on both hosts (muster keys status, or the keyring files), and "
+                 "check that the sender encrypts"});
     }
     for (const std::string& warning : facts.key_warnings)
         out.warn(Rank::Keys, warning);
@@ -211,17 +203,17 @@ void check_advertise_address(const Facts& facts, Report& out) {
     if (facts.advertise_warning.empty())
         return;
     out.warn(Rank::Address, facts.advertise_warning);
-    out.add({"the address that this agent advertises may not be reachable for others",
+    out.add({"other members may be unable to reach this agent's advertised address",
              facts.advertise_warning,
-             "say which address others can reach: musterd --advertise ADDR[:PORT]"});
+             "advertise a reachable address (musterd --advertise ADDR[:PORT])"});
 }
 
 void check_duplicate_address(const Facts& facts, Report& out) {
     for (const std::string& name : facts.members_at_own_address)
-        out.add({name + " and this agent announce the same address",
+        out.add({name + " and this agent advertise the same address",
                  facts.advertise.plain().to_string(),
-                 "let each announce its own: take `advertise` out of the configuration that "
-                 "was copied, or correct it (musterd --advertise ADDR[:PORT])"});
+                 "if `advertise` was copied from one host to the other, remove or correct it "
+                 "(musterd --advertise ADDR[:PORT])"});
 }
 
 void check_missing_voters(const Facts& facts, Report& out) {
@@ -229,14 +221,14 @@ void check_missing_voters(const Facts& facts, Report& out) {
         return;
     const Facts::ReducedQuorum& found = *facts.reduced_quorum;
     const std::size_t reachable = found.voters - found.missing_voters.size();
-    out.add({reachable == found.needed ? "a voter is missing: if one more is lost nobody can lead"
-                                       : "a voter is missing",
-             std::to_string(reachable) + " of " +
-                 format::pluralize(found.voters, "voter", "voters") + " reachable since " +
-                 found.since + ", " + std::to_string(found.needed) +
-                 " are needed; not: " + join_names(found.missing_voters),
-             "bring it back with its data directory; if it is gone for good, give its place "
-             "to another: muster voters replace NAME NEW"});
+    out.add(
+        {format::pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
+             (reachable == found.needed ? ": one more failure loses the quorum" : ""),
+         std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
+             " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
+             found.since + "; unreachable: " + join_names(found.missing_voters),
+         "restart each one with its data directory; if one is gone permanently, run "
+         "muster voters replace OLD NEW on the leader"});
 }
 
 void check_leader(const Facts& facts, Report& out) {
@@ -244,37 +236,39 @@ void check_leader(const Facts& facts, Report& out) {
         return;
     const Facts::NoLeader& found = *facts.no_leader;
     if (found.missing_voters.empty()) {
-        out.add({"there is no leader: the cluster of voters is not founded",
-                 found.reason + ", since " + found.since,
-                 "start musterd on all that are to vote, with --voter and the same --expect: "
-                 "they found it when all of them are there"});
+        out.add({"there is no leader: the voter cluster is not bootstrapped",
+                 found.reason + " (since " + found.since + ")",
+                 "start every voter with --voter and the same --expect; they bootstrap once all of "
+                 "them have joined"});
         return;
     }
-    out.add({"nobody can lead: no majority of the voters is reachable",
-             std::to_string(found.missing_voters.size()) + " of " +
-                 format::pluralize(found.voters, "voter", "voters") + " missing since " +
-                 found.since + ": " + join_names(found.missing_voters),
-             "bring them back with their data directories, which are their votes; if they "
-             "are gone for good, see \"Lost majority\" in docs/operations.md"});
+    // A majority may be reachable and still have no member that can lead (priority 0).
+    out.add({"no leader can be elected: too many voters are unreachable",
+             "no election possible since " + found.since + "; " +
+                 std::to_string(found.missing_voters.size()) + " of " +
+                 format::pluralize(found.voters, "voter", "voters") +
+                 " unreachable: " + join_names(found.missing_voters),
+             "restart them with their data directories; if a majority "
+             "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
 }
 
 void check_voter_clusters(const Facts& facts, Report& out) {
     for (const std::string& other : facts.other_clusters)
-        out.add({"there is more than one cluster of voters among the members",
-                 "besides that of this agent: " + other,
-                 "decide which one is to stay; on the voters of the other: muster leader "
+        out.add({"the members have more than one voter cluster", "found " + other,
+                 "choose the cluster to keep, and on each voter of the others run muster leader "
                  "reset"});
 }
 
 void check_name_conflicts(const Facts& facts, Report& out) {
     for (const Facts::Conflict& conflict : facts.conflicts)
-        out.add({conflict.own ? "another host has the name of this agent, " + conflict.name
-                              : "two hosts have the name " + conflict.name,
-                 conflict.ours + " and " + conflict.other + " claimed it in the last minutes",
-                 conflict.own ? "give one of the two another name (musterd --node NAME)"
-                              : "if the host has moved, or was replaced: wait, the new one has "
-                                "the name some two minutes after the old one has failed; if "
-                                "there are two: give one another name (musterd --node NAME)"});
+        out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
+                              : "two hosts use the name " + conflict.name,
+                 conflict.other + " recently claimed the name of " + conflict.ours,
+                 conflict.own ? "rename one of the two hosts (musterd --node NAME)"
+                              : "if both hosts are running, rename one (musterd --node NAME); if "
+                                "the host moved or was "
+                                "replaced, wait: the new address is accepted about two minutes "
+                                "after the old one fails"});
 }
 
 void check_missed_events(const Facts& facts, Report& out) {
@@ -282,96 +276,88 @@ void check_missed_events(const Facts& facts, Report& out) {
         return;
     out.add({"this agent has missed user events",
              format::pluralize(facts.recent.missed_events, "event", "events") +
-                 " came in the last minutes after more others than are remembered",
-             "fire fewer and smaller ones, wherever that is: gossip carries only so many, "
-             "and a serf refuses none"});
+                 " recently arrived too late for the event buffer",
+             "send fewer or smaller user events; gossip has limited capacity, and Serf agents do "
+             "not rate-limit events"});
 }
 
 void check_clock(const Facts& facts, Report& out) {
     if (!facts.clock_step)
         return;
     const bool forward = *facts.clock_step > Duration::zero();
-    out.add({"the wall clock of this host was stepped",
-             std::string("by ") + rounded(forward ? *facts.clock_step : -*facts.clock_step) +
-                 (forward ? " forward" : " back") + " in the last hour",
-             "let the clock be slewed (chrony, systemd-timesyncd): membership does not depend "
-             "on it, the times in the history do"});
+    out.add({"this host's wall clock was stepped",
+             std::string("it jumped ") + (forward ? "forward" : "back") + " by " +
+                 rounded(forward ? *facts.clock_step : -*facts.clock_step) + " in the last hour",
+             "configure time synchronization (chrony, systemd-timesyncd) to slew the clock; steps "
+             "affect "
+             "history timestamps, but not membership"});
 }
 
 void check_disk(const Facts& facts, Report& out) {
+    const std::string check = "check the free space and permissions of the data directory";
     if (!facts.store_error.empty()) {
-        out.warn(
-            Rank::Disk,
-            facts.store_error +
-                ": what this agent learns now would not survive its restart; it is tried again");
-        out.add({"this agent cannot keep its state", facts.store_error,
-                 "make room on the disk, or see to the rights of its data directory: until "
-                 "then a restart forgets what is new"});
+        out.warn(Rank::Disk,
+                 facts.store_error + ": retrying; a restart would lose the unsaved state");
+        out.add({"this agent cannot save its state", facts.store_error,
+                 check + "; until a write succeeds, a restart loses the unsaved state"});
     }
     if (!facts.vote_error.empty()) {
         out.warn(Rank::Disk, facts.vote_error + ": this agent does not vote until it is restarted");
         out.add({"this agent does not vote", facts.vote_error,
-                 "make room on the disk, or see to the rights of its data directory, and then "
-                 "restart musterd: until then one more lost voter may leave the cluster "
-                 "without a leader"});
+                 check + ", then restart musterd; until then it does not count toward the quorum"});
     }
     if (!facts.journal_error.empty()) {
-        out.warn(Rank::Disk,
-                 facts.journal_error +
-                     ": the history is kept in memory until it can be written; it is tried again");
-        out.add({"the history cannot be written", facts.journal_error,
-                 "make room on the disk, or see to the rights of its data directory: until "
-                 "then the history waits in memory"});
+        out.warn(Rank::Disk, facts.journal_error + ": retrying; new history is buffered in memory");
+        out.add(
+            {"the history cannot be written", facts.journal_error,
+             check +
+                 "; until a write succeeds, a limited number of changes is buffered in memory"});
     }
     if (facts.journal_lost > 0)
-        out.warn(Rank::Disk,
-                 std::to_string(facts.journal_lost) +
-                     " changes are missing in the history, because it was written too slowly");
+        out.warn(Rank::Disk, format::pluralize(facts.journal_lost, "change is", "changes are") +
+                                 " missing from the history because writes were slow or failed");
     if (facts.log_dropped > 0)
-        out.warn(Rank::Log,
-                 std::to_string(facts.log_dropped) +
-                     " log lines were dropped, because whoever reads stderr was too slow");
+        out.warn(Rank::Log, format::pluralize(facts.log_dropped, "log line was", "log lines were") +
+                                " dropped because the log reader was too slow");
     if (facts.recent.journal_lost > 0)
-        out.add({"changes are missing in the history",
-                 format::pluralize(facts.recent.journal_lost, "change", "changes") +
-                     " not written in the last minutes",
-                 "see why the disk is slow; the members themselves are right"});
+        out.add({"changes are missing from the history",
+                 format::pluralize(facts.recent.journal_lost, "recent change", "recent changes") +
+                     " could not be written",
+                 "check whether the disk is slow or full; the member list is not affected"});
     if (facts.recent.log_dropped > 0)
-        out.add({"log lines are dropped",
-                 format::pluralize(facts.recent.log_dropped, "line", "lines") +
-                     " dropped in the last minutes",
-                 "see why whoever reads the log (journald, a pipe) is too slow"});
+        out.add({"log lines were dropped",
+                 format::pluralize(facts.recent.log_dropped, "line", "lines") + " dropped recently",
+                 "check why the log reader (journald or a pipe) is slow"});
 }
 
 void check_hooks(const Facts& facts, Report& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
         if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
-            out.warn(Rank::Hooks,
-                     "hook " + hook.name + " keeps failing (" + hook.last_why +
-                         "): it is stopped, and what waits for it is kept (see `muster hooks "
-                         "status`)");
-            out.add({"hook " + hook.name + " is stopped, since it keeps failing",
-                     hook.last_why + "; " +
-                         format::pluralize(hook.waiting, "event waits", "events wait") + " for it",
-                     "mend its program (muster hooks test " + hook.name +
-                         " shows what it says); nothing that waits is lost"});
+            out.warn(
+                Rank::Hooks,
+                "hook " + hook.name + " keeps failing (" + hook.last_why +
+                    "): it is stopped, and its events stay queued (see `muster hooks status`)");
+            out.add({"hook " + hook.name + " is stopped because it keeps failing",
+                     hook.last_why + "; " + format::pluralize(hook.waiting, "event", "events") +
+                         " queued",
+                     "fix its command (muster hooks test " + hook.name +
+                         " shows the output); the agent retries the queued events"});
         }
         if (hook.dead > 0) {
-            out.warn(Rank::Hooks, std::to_string(hook.dead) + " events of hook " + hook.name +
-                                      " are set aside (see `muster hooks list --dead`)");
-            out.add({"events of hook " + hook.name + " are set aside",
-                     format::pluralize(hook.dead, "event", "events") + ", each after its last try" +
-                         (hook.last_why.empty() ? "" : "; lately: " + hook.last_why),
-                     "muster hooks list --dead " + hook.name +
-                         " shows them; when it is mended, muster hooks replay " + hook.name +
-                         " --all"});
+            out.warn(Rank::Hooks, "hook " + hook.name + " has " +
+                                      format::pluralize(hook.dead, "dead letter", "dead letters") +
+                                      " (see `muster hooks list --dead`)");
+            out.add({"hook " + hook.name + " has dead letters",
+                     format::pluralize(hook.dead, "event", "events") + " failed on every attempt" +
+                         (hook.last_why.empty() ? "" : "; last error: " + hook.last_why),
+                     "list them with muster hooks list --dead " + hook.name +
+                         ", fix the hook, then run muster hooks replay " + hook.name + " --all"});
         }
         if (hook.unreported > 0)
-            out.add({"hook " + hook.name + " is too slow for its events",
+            out.add({"hook " + hook.name + " has missed events",
                      format::pluralize(hook.unreported, "event", "events") +
-                         " not kept, since its queue was full: it is told so when there is "
-                         "room",
-                     "make it faster, give it more concurrency, or a larger queue"});
+                         " dropped because its queue was full",
+                     "make the hook faster, or raise its `concurrency` or `queue` setting"});
     }
 }
 

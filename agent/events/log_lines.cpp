@@ -35,18 +35,18 @@ std::string reason(const Cause& cause, BytesView self) {
             return text;
         }
         case CauseKind::Accused:
-            return "accused by " + name_or_self(cause.by, self);
+            return cause.by.empty() ? "" : "reported by " + quote_name(cause.by);
         case CauseKind::DeclaredDead:
-            return "declared dead by " + name_or_self(cause.by, self);
+            return "reported by " + name_or_self(cause.by, self);
         case CauseKind::PushPull:
-            return cause.by.empty() ? "learned in an exchange of everything known"
-                                    : "learned from " + quote_name(cause.by);
+            return cause.by.empty() ? "learned by push/pull"
+                                    : "learned by push/pull with " + quote_name(cause.by);
         case CauseKind::Refuted:
-            return "it says itself that it is alive";
+            return "it refuted the suspicion";
         case CauseKind::Relapsing:
-            return "it is accused again and again, and much of what it sends or is sent is lost";
+            return "held out because it keeps refuting suspicions, which indicates packet loss";
         case CauseKind::Left:
-            return "it went by itself, before its leave was heard";
+            return "it shut down before its leave intent arrived";
         case CauseKind::Alive:
         case CauseKind::Updated:
         case CauseKind::Reaped:
@@ -75,18 +75,21 @@ std::string describe(const MemberEvent& event, BytesView self) {
         case MemberEvent::Kind::Join:
             if (event.from == cluster::Status::None)
                 return member + " joined at " + event.endpoint.to_string();
-            return member + " is back at " + event.endpoint.to_string() + ", it was " +
-                   cluster::to_string(event.from);
+            return member + " rejoined at " + event.endpoint.to_string() +
+                   " (previous status: " + cluster::to_string(event.from) + ")";
         case MemberEvent::Kind::Leave:
             if (event.from == cluster::Status::Failed)
-                return member + " left: it was failed, and a leave was heard for it";
+                return member + " left (previous status: failed)";
             return member + " left";
         case MemberEvent::Kind::Failed:
+            if (event.from == cluster::Status::Left)
+                return member + " failed: it rejoined but is held out";
             return with_reason(member + " failed", why);
         case MemberEvent::Kind::Update:
-            return member + " changed its tags or its address";
+            return member + " was updated (address " + event.endpoint.to_string() + ")";
         case MemberEvent::Kind::Reap:
-            return member + " is forgotten, it was " + cluster::to_string(event.from);
+            return member + " was removed from the member list (previous status: " +
+                   cluster::to_string(event.from) + ")";
         case MemberEvent::Kind::Suspect:
             return with_reason(member + " is suspected", why);
         case MemberEvent::Kind::Cleared:
@@ -98,14 +101,13 @@ std::string describe(const MemberEvent& event, BytesView self) {
 std::string describe(const NameConflict& conflict, BytesView self) {
     const std::string name = quote_name(conflict.name);
     if (conflict.name == self) {
-        return "another host calls itself " + name + " too: it is at " +
-               conflict.other.to_string() + ", we are at " + conflict.ours.to_string() +
-               " (give one of the two another name, see --node)";
+        return "name conflict: the host at " + conflict.other.to_string() +
+               " also uses this agent's name " + name + "; this agent is at " +
+               conflict.ours.to_string() + " (rename one of them with --node)";
     }
-    return "two hosts call themselves " + name + ": " + conflict.ours.to_string() + " and " +
-           conflict.other.to_string() +
-           "; the first is believed (rename the other, see --node, or " +
-           "force-leave the first if it has moved)";
+    return "name conflict: " + conflict.ours.to_string() + " and " + conflict.other.to_string() +
+           " both use the name " + name +
+           "; ignoring the second (rename it with --node, or wait if it replaces the first)";
 }
 
 LogFields log_fields_of(const history::Change& change) {

@@ -99,6 +99,13 @@ std::string describe_tag_change(const format::TextMap& before, const format::Tex
     return join_phrases(phrases, "; ");
 }
 
+std::string describe_metadata_change(BytesView before, BytesView after) {
+    const auto decode = [](BytesView meta) {
+        return meta.empty() ? cluster::Tags() : cluster::decode_tags(meta);
+    };
+    return describe_tag_change(decode(before), decode(after));
+}
+
 std::string describe_ring_change(const ChangeRecord& change) {
     return describe_ring_change(change.subject, decode_ring_diff(change.others));
 }

@@ -17,6 +17,8 @@ namespace muster::history {
 //
 // "Voter" means that the member runs with --voter. The tag does not show whether it has a vote.
 std::string describe_tag_change(const format::TextMap& before, const format::TextMap& after);
+// The same for encoded tags. Empty metadata counts as no tags.
+std::string describe_metadata_change(BytesView before, BytesView after);
 
 // Returns a line such as "ring default: web-5 removed; web-6, web-7 added". If the change names no
 // members, as in journals of older versions, returns "ring default changed".

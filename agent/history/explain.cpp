@@ -7,6 +7,10 @@
 #include <iterator>
 #include <utility>
 
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "agent/history/describe.h"
+
 namespace muster::history {
 
 namespace {
@@ -62,7 +66,10 @@ class ExplanationBuilder {
 public:
     ExplanationBuilder(BytesView member, std::span<const Change> changes, const LiveStatus& live,
                        const Explainer& explainer)
-        : member_(member), live_(live), explainer_(explainer) {
+        : member_(member),
+          live_(live),
+          explainer_(explainer),
+          is_truncated_(changes.size() >= max_explained_changes) {
         std::copy_if(changes.begin(), changes.end(), std::back_inserter(changes_), is_relevant);
     }
 
@@ -91,7 +98,7 @@ private:
 
     std::string name_text(BytesView name) const {
         if (name.empty())
-            return "somebody";
+            return "another member";
         return name == explainer_.self ? "this agent (" + Bytes(name) + ")" : Bytes(name);
     }
     std::string list(const std::vector<Bytes>& names) const {
@@ -141,79 +148,112 @@ private:
         return since_ns;
     }
 
+    std::string time_text(std::int64_t wall_ns) const {
+        return timestamp_text(wall_ns) + " (" + ago(wall_ns) + ")";
+    }
+
+    std::string status_phrase() const {
+        if (live_.leaving)
+            return "has been leaving since";
+        if (live_.state == MemberState::Left)
+            return "left at";
+        if (live_.state == MemberState::Failed)
+            return "has been listed as failed since";
+        return live_.state == MemberState::Suspect ? "has been suspected since"
+                                                   : "has been alive since";
+    }
+
     void add_status() {
         explanation_.since_ns = live_.leaving ? live_.since_ns : since();
         if (live_.state == MemberState::None) {
             explanation_.status = "none";
-            add_sentence(explanation_.member + " is no member any more, since " +
-                         timestamp_text(explanation_.since_ns) + " (" + ago(explanation_.since_ns) +
-                         "): what follows is from the history.");
+            add_sentence(explanation_.member +
+                         " is not in the member list. Its last recorded change was at " +
+                         time_text(changes_.back().wall_ns) + ".");
             return;
         }
         explanation_.status = live_.leaving ? "leaving" : to_string(live_.state);
-        add_sentence(explanation_.member + (live_.self ? ", this agent itself," : "") + " at " +
-                     live_.endpoint.plain().to_string() + " is " + explanation_.status + " since " +
-                     timestamp_text(explanation_.since_ns) + " (" + ago(explanation_.since_ns) +
-                     "), incarnation " + std::to_string(live_.incarnation) + ".");
+        add_sentence(explanation_.member + " (" + (live_.self ? "this agent, " : "") +
+                     live_.endpoint.plain().to_string() + ", incarnation " +
+                     std::to_string(live_.incarnation) + ") " + status_phrase() + " " +
+                     time_text(explanation_.since_ns) + ".");
         if (live_.held_until_ns)
             add_sentence(
-                "It answers again, and is held out because it failed before: it is reported "
-                "failed " +
+                "It is held out because it recently failed or kept refuting suspicions. It stays "
+                "listed as failed " +
                 (*live_.held_until_ns == 0
-                     ? std::string("until it is no longer suspected, and quiet for a while.")
+                     ? std::string("until it is no longer suspected and its hold time has passed.")
                      : "until " + timestamp_text(*live_.held_until_ns) +
-                           " if nothing happens to it until then."));
+                           ", or longer if it is suspected again."));
     }
 
-    static std::string describe_resync(const Change& change, const char* state_text) {
-        const bool restart = change.cause == cause_restart;
-        return std::string("it was found ") + state_text +
-               (restart ? " after a restart of this agent" : " after a gap in the history") +
-               ": nobody saw here how that came";
+    static std::string describe_resync(const Change& change) {
+        return (change.to == MemberState::None
+                    ? std::string("it was no longer listed")
+                    : std::string("it was listed as ") + to_string(change.to)) +
+               (change.cause == cause_restart ? " after this agent restarted"
+                                              : " after a gap in the history") +
+               "; the cause was not recorded";
+    }
+
+    std::string push_pull_note(const Change& change) const {
+        if (change.cause != "push-pull")
+            return {};
+        return ", according to a push/pull with " + name_text(change.by);
     }
 
     std::string describe_join(const Change& change) const {
-        const bool returns = change.from != MemberState::None;
         const std::string at = " at " + change.endpoint.plain().to_string();
-        if (change.cause == "push-pull")
-            return "this agent learned from " +
-                   (change.by.empty() ? "another's table (push/pull)"
-                                      : "the table of " + name_text(change.by) + " (push/pull)") +
-                   " that it is alive" + at;
-        if (!returns)
-            return "it joined" + at;
-        return std::string("it came back") + at + ", having been " + to_string(change.from);
+        if (change.from == MemberState::None)
+            return "it joined" + at + push_pull_note(change);
+        return "it rejoined" + at + " (previous status: " + to_string(change.from) + ")" +
+               push_pull_note(change);
     }
 
     std::string describe_suspicion(const Change& change) const {
         if (change.cause == "probe-failed")
-            return "the probe of " + name_text(change.by) +
-                   " failed, directly and by way of others: it was suspected";
-        if (change.cause == "push-pull")
-            return "it was suspected, as the table of " + name_text(change.by) +
-                   " had it (push/pull)";
-        return name_text(change.by) + " accused it of being silent: it was suspected";
+            return "it was suspected because it did not answer a probe from " +
+                   name_text(change.by);
+        if (change.cause == "push-pull" || change.by.empty())
+            return "it was suspected" + push_pull_note(change);
+        return "it was suspected by " + name_text(change.by);
     }
 
     std::string describe_failure(const Change& change) const {
-        if (change.cause == "timed-out") {
-            std::string text = "it did not refute the suspicion in time, and failed: accused by " +
-                               name_text(change.by);
-            return text + (change.others.empty() ? ", confirmed by nobody else"
-                                                 : ", confirmed by " + list(change.others));
-        }
-        if (change.cause == "push-pull")
-            return "it failed, as the table of " + name_text(change.by) + " had it (push/pull)";
+        if (change.cause == "timed-out")
+            return "it failed because it did not refute the suspicion in time (suspected by " +
+                   name_text(change.by) +
+                   (change.others.empty() ? ", not confirmed)"
+                                          : ", confirmed by " + list(change.others) + ")");
         if (change.cause == "relapsing")
-            return "it was accused again and again, much of what it sends or is sent being lost: "
-                   "it failed";
-        return name_text(change.by) + " declared it failed";
+            return "it was held out because it kept refuting suspicions, which indicates packet "
+                   "loss";
+        if (change.from == MemberState::Left)
+            return "it rejoined, but was held out";
+        if (change.cause == "declared-dead")
+            return name_text(change.by) + " declared it failed";
+        return "it failed" + push_pull_note(change);
+    }
+
+    static std::string describe_leave(const Change& change) {
+        if (change.from == MemberState::Failed)
+            return "it was marked as left after it had failed, by force-leave or by its own leave";
+        // Any other cause is that of a failure, which counts as a leave if the member was leaving.
+        return change.cause == "left"
+                   ? "it left gracefully"
+                   : "it stopped responding while it was leaving, and was marked as left";
+    }
+
+    static std::string describe_update(const Change& change) {
+        const std::string tags =
+            change.tags_before ? describe_metadata_change(*change.tags_before, change.tags) : "";
+        return tags.empty() ? "it was updated (address " + change.endpoint.plain().to_string() + ")"
+                            : "it " + tags;
     }
 
     std::string describe(const Change& change) const {
         if (change.cause == cause_restart || change.cause == cause_resync)
-            return describe_resync(change,
-                                   change.to == MemberState::None ? "gone" : to_string(change.to));
+            return describe_resync(change);
         switch (change.kind) {
             case Kind::MemberJoin:
                 return describe_join(change);
@@ -221,57 +261,60 @@ private:
                 return describe_suspicion(change);
             case Kind::MemberCleared:
                 return change.cause == "refuted"
-                           ? "it refuted the suspicion itself, with incarnation " +
+                           ? "it refuted the suspicion with incarnation " +
                                  std::to_string(change.incarnation)
-                           : "the suspicion ended: it was heard to be alive";
+                           : "it was no longer suspected" + push_pull_note(change);
             case Kind::MemberFailed:
                 return describe_failure(change);
             case Kind::MemberLeave:
-                return change.from == MemberState::Failed ? "it counts as left, having failed: a "
-                                                            "leave was heard for it (its own, or "
-                                                            "a force-leave)"
-                                                          : "it left of its own will";
+                return describe_leave(change);
             case Kind::MemberReap:
-                return std::string("it was forgotten, having been ") + to_string(change.from);
+                return std::string("it was removed from the member list (previous status: ") +
+                       to_string(change.from) + ")";
             case Kind::Conflict:
-                return "another host, at " + change.endpoint.plain().to_string() +
-                       ", claimed its name; nothing was changed by that";
+                return "another host at " + change.endpoint.plain().to_string() +
+                       " claimed its name";
             default:
-                return "it changed its tags or its address";
+                return describe_update(change);
         }
     }
 
     static std::string health_note(const Change& change) {
         if (change.health == 0)
             return {};
-        return " (this agent's own health score was " + std::to_string(change.health) +
-               " then; 0 is healthy)";
+        return " (this agent's health score was " + std::to_string(change.health) +
+               "; 0 is healthy)";
     }
 
     void add_flaps() {
         const std::size_t today = count_recoveries(changes_, explainer_.now_ns - day);
         if (today == 0)
             return;
-        const auto times = [](std::size_t count) {
-            return std::to_string(count) + (count == 1 ? " time" : " times");
-        };
-        add_sentence("It was suspected or failed, and came back, " +
-                     times(count_recoveries(changes_, explainer_.now_ns - hour)) +
-                     " in the last hour and " + times(today) + " in the last day.");
+        const std::size_t recent = count_recoveries(changes_, explainer_.now_ns - hour);
+        add_sentence(std::string("It recovered from a suspicion or failure ") +
+                     (is_truncated_ ? "at least " : "") +
+                     format::pluralize(recent, "time", "times") + " in the last hour and " +
+                     format::pluralize(today, "time", "times") + " in the last 24 hours.");
     }
 
+    // The record of acks is lost on restart and soon after a member fails or leaves, so an empty
+    // record does not show that the member never answered.
     void add_probe_paths() {
         const std::optional<std::int64_t> newest =
             std::max({live_.direct_ns, live_.relayed_ns, live_.streamed_ns});
-        if (!newest)
-            return add_sentence("This agent's own probes have not been answered by it so far.");
-        std::string text = "It answered a probe of this agent last " + ago(*newest);
-        text += newest == live_.direct_ns    ? ", directly by UDP."
-                : newest == live_.relayed_ns ? ", by way of others or late."
-                                             : ", by TCP, as UDP brought no answer in time.";
+        if (!newest) {
+            if (live_.state == MemberState::Alive || live_.state == MemberState::Suspect)
+                add_sentence("This agent has not yet recorded an answer to its own probes.");
+            return;
+        }
+        std::string text = "It last answered a probe from this agent " + ago(*newest);
+        text += newest == live_.direct_ns    ? ", directly over UDP."
+                : newest == live_.relayed_ns ? ", indirectly or late."
+                                             : ", over TCP after UDP timed out.";
         if (newest != live_.direct_ns)
-            text += live_.direct_ns ? " Directly by UDP it was " + ago(*live_.direct_ns) + "."
-                                    : std::string(" Directly by UDP it never did.");
+            text += live_.direct_ns
+                        ? " Its last direct UDP answer was " + ago(*live_.direct_ns) + "."
+                        : std::string(" No direct UDP answer is recorded.");
         add_sentence(text);
     }
 
@@ -282,14 +325,10 @@ private:
             return std::string(text);
         };
         if (live_.distance)
-            add_sentence("The round trip to it takes about " + ms(*live_.distance) +
-                         " by the coordinates of both" +
-                         (live_.probe_time
-                              ? ", and took " + ms(*live_.probe_time) + " when last measured."
-                              : "."));
-        else if (live_.probe_time)
-            add_sentence("The round trip to it took " + ms(*live_.probe_time) +
-                         " when last measured.");
+            add_sentence("The round-trip time estimated from network coordinates is " +
+                         ms(*live_.distance) + ".");
+        if (live_.probe_time)
+            add_sentence("The last direct probe took " + ms(*live_.probe_time) + ".");
     }
 
     bool udp_is_blocked() const {
@@ -303,23 +342,22 @@ private:
         const std::size_t count_before = explanation_.sentences.size();
         if (is_contested())
             add_sentence(
-                "What to do: if its host has moved, or was replaced: muster force-leave " +
-                shell_quote(explanation_.member) +
-                ", as soon as the old one has failed; if there are two hosts: give one another "
-                "name (see musterd --node).");
+                live_.self ? "What to do: give one of the two hosts another name (musterd --node)."
+                           : "What to do: if two hosts use this name, rename one (musterd --node). "
+                             "If the host "
+                             "moved or was replaced, wait: the new address is accepted about two "
+                             "minutes after the old one fails.");
         if (live_.decrypt_failures > 0)
-            add_sentence("What to do: " + std::to_string(live_.decrypt_failures) +
-                         " packets from it cannot be decrypted here: compare the keys (muster keys "
-                         "status).");
+            add_sentence("What to do: compare the keys (muster keys status). " +
+                         format::pluralize(live_.decrypt_failures, "packet", "packets") +
+                         " from its address could not be decrypted.");
         if (udp_is_blocked())
-            add_sentence("What to do: see that UDP port " + port +
-                         " is open both ways between this host and its: other ways to it work.");
+            add_sentence("What to do: check that UDP port " + port +
+                         " is open in both directions between the two hosts.");
         if (live_.health > 0 && !live_.self)
             add_sentence(
-                "What to do: look at this agent first (muster doctor): its own health score is " +
-                std::to_string(live_.health) +
-                " (0 is healthy), and what it sees may be its own "
-                "fault.");
+                "What to do: check this agent first (muster doctor). Its health score is " +
+                std::to_string(live_.health) + " (0 is healthy), so the problem may be local.");
         add_state_advice(port, /*is_advised=*/explanation_.sentences.size() > count_before);
     }
 
@@ -340,28 +378,29 @@ private:
             live_.state == MemberState::None || live_.leaving || live_.state == MemberState::Left;
         if (needs_no_action && is_advised)
             return;
-        if (live_.state == MemberState::None)
+        if (needs_no_action)
             return add_sentence(
-                "What to do: nothing; it is a member again as soon as its musterd joins.");
-        if (live_.leaving || live_.state == MemberState::Left)
-            return add_sentence(
-                "What to do: nothing; it is alive again when its musterd is started.");
+                "What to do: nothing. To bring it back, start its agent and join it to the "
+                "cluster.");
         if (live_.state == MemberState::Suspect)
             return add_sentence(
-                "What to do: wait; within the suspicion's time it refutes it, or fails.");
+                "What to do: wait. It will either refute the suspicion or be marked as failed.");
         if (live_.held_until_ns)
             return add_sentence(
-                "What to do: find out on its host why it failed; it counts again by itself.");
+                "What to do: check the load and network of its host (run muster doctor there). The "
+                "hold ends automatically.");
         if (live_.state == MemberState::Failed)
             return add_sentence(
-                "What to do: see whether its host is up, musterd runs there, and port " + port +
-                " is open for UDP and TCP; it is tried again for ever. If it is gone for "
-                "good: muster force-leave " +
+                "What to do: check that its host is up, its agent is running, and port " + port +
+                " is open for UDP and TCP. This agent tries to reconnect for at most " +
+                format::duration_to_string(live_.forget_after) +
+                " after a failure (cluster.forget_after). If it is gone permanently, run muster "
+                "force-leave " +
                 shell_quote(explanation_.member) + ".");
         if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold)
             return add_sentence(
-                "What to do: it comes and goes: look at the load and the network of its host "
-                "(muster doctor there).");
+                "What to do: check the load and network of its host (run muster doctor there). It "
+                "is flapping.");
         if (!is_advised)
             add_sentence("What to do: nothing.");
     }
@@ -370,6 +409,7 @@ private:
     std::vector<Change> changes_;
     const LiveStatus& live_;
     const Explainer& explainer_;
+    bool is_truncated_;  // the journal may hold older changes than those given
     Explanation explanation_;
 };
 

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/cluster/config.h"
 #include "agent/history/change.h"
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
@@ -45,6 +46,8 @@ struct LiveStatus {
     std::optional<Duration> distance;    // round-trip time estimated from the coordinates
     std::uint64_t decrypt_failures = 0;  // packets from the member that failed to decrypt
     unsigned health = 0;                 // this agent's health score; 0 is healthy
+    // How long this agent tries to reconnect to a failed member.
+    Duration forget_after = cluster::Config().forget_after;
 };
 
 struct Explanation {

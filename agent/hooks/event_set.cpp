@@ -31,10 +31,10 @@ std::vector<std::string> known_filters() {
 
 Error unknown_event_error(std::string_view filter) {
     const std::vector<std::string> known = known_filters();
-    std::string text = "'" + format::printable(filter) + "' is not an event (";
+    std::string text = "unknown event '" + format::printable(filter) + "' (";
     if (const std::string suggestion = format::closest_match(filter, known); !suggestion.empty())
         text += "did you mean '" + suggestion + "'? ";
-    text += "It may be ";
+    text += "valid events: ";
     for (const std::string& name : known)
         text += name + ", ";
     return Error{text + "user:NAME or query:NAME)"};
@@ -74,10 +74,12 @@ Result<EventSet> EventSet::parse(std::string_view text) {
 
 Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
     if (filters.empty())
-        return Error{"no event is named (name some, or write * for Serf's and all for every one)"};
+        return Error{
+            "no events given (list event names, or use '*' for Serf's events or 'all' for every "
+            "event)"};
     if (filters.size() > max_filters)
-        return Error{std::to_string(filters.size()) + " events are named, at most " +
-                     std::to_string(max_filters) + " are possible (write all for every one)"};
+        return Error{std::to_string(filters.size()) + " events given, but the limit is " +
+                     std::to_string(max_filters) + " (use 'all' for every event)"};
     EventSet events;
     for (const std::string& filter : filters) {
         if (!events.add(filter))

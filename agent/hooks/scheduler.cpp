@@ -249,8 +249,8 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
         outcome.type = history::DeliveryOutcome::Type::Dead;
         outcome.output = result.output;
         hook.stats.given_up += seqs.size();
-        warning += "; change " + std::to_string(seqs.front()) + " is set aside after " +
-                   std::to_string(attempts) + (attempts == 1 ? " try" : " tries") +
+        warning += "; change " + std::to_string(seqs.front()) + " became a dead letter after " +
+                   std::to_string(attempts) + (attempts == 1 ? " attempt" : " attempts") +
                    " (see `muster hooks list --dead`, then `muster hooks replay`)";
         hook.queue.finish(id);
     } else {
@@ -258,7 +258,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
         outcome.next_ns = timestamp.wall_ns + delay.count();
         const Duration until_trial =
             stopped ? hook.breaker.open_until() - timestamp.monotonic : Duration::zero();
-        warning += "; change " + std::to_string(seqs.front()) + " is tried again in " +
+        warning += "; retrying change " + std::to_string(seqs.front()) + " in " +
                    seconds_text(std::max(delay, until_trial));
         hook.queue.postpone(id, timestamp.monotonic + delay, attempts);
     }
@@ -272,7 +272,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
         out.warnings.push_back({Notice::Level::Warning,
                                 "hook " + spec.name + " keeps failing: it is stopped for " +
                                     seconds_text(hook.breaker.open_until() - timestamp.monotonic) +
-                                    ", and what waits for it is kept",
+                                    ", and its events stay queued",
                                 spec.name});
     }
     // The journal needs an update only if the attempt count changed.
@@ -311,7 +311,7 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     } else if (result.ran) {
         if (hook->breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed)
             out.warnings.push_back(
-                {Notice::Level::Warning, "hook " + entry.hook + " works again", entry.hook});
+                {Notice::Level::Warning, "hook " + entry.hook + " recovered", entry.hook});
         hook->breaker.record_success();
         hook->last_trial = 0;
         ++hook->stats.done;

@@ -192,7 +192,7 @@ void Log::Shared::run() {
         if (newly_dropped > 0) {
             emit(make_line(LogLevel::Warn, line.wall_ns,
                            std::to_string(newly_dropped) +
-                               " log lines were dropped: whoever reads this log was too slow"));
+                               " log lines were dropped because the log reader was too slow"));
         }
         emit(line);
         if (is_last)

@@ -119,8 +119,8 @@ void Discovery::check_address() {
     const std::optional<net::AdvertiseChoice> choice = address_->refresh();
     if (!choice)
         return;
-    log_.warn("advertising " + choice->endpoint.plain().to_string() + " from now on (" +
-              net::to_string(choice->reason) + "), no longer " + before.plain().to_string());
+    log_.warn("advertised address changed from " + before.plain().to_string() + " to " +
+              choice->endpoint.plain().to_string() + " (" + net::to_string(choice->reason) + ")");
     if (!choice->warning.empty())
         log_.warn(choice->warning);
     driver_.set_advertise(choice->endpoint);

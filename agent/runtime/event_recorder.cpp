@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/events/log_lines.h"
+#include "agent/history/describe.h"
 #include "agent/ring/rings.h"
 
 namespace muster {
@@ -11,28 +12,28 @@ namespace {
 
 std::string election_log_line(const election::Event& event) {
     using Kind = election::Event::Kind;
-    const std::string term = ", term " + std::to_string(event.term);
+    const std::string term = " (term " + std::to_string(event.term) + ")";
     switch (event.kind) {
         case Kind::LeaderAcquired:
-            return "this agent leads" + term;
+            return "this agent became leader" + term;
         case Kind::LeaderLost:
-            return "this agent leads no longer" + term;
+            return "this agent lost leadership" + term;
         case Kind::NewLeader:
-            return event.leader + " leads" + term;
+            return event.leader + " became leader" + term;
         case Kind::QuorumLost:
-            return "fewer than a majority of the voters answer: nobody can be elected";
+            return "quorum lost: no majority of the voters is reachable, so no leader can be "
+                   "elected";
         case Kind::QuorumRegained:
-            return "a majority of the voters answers again";
+            return "quorum regained: a majority of the voters is reachable";
     }
     return "";
 }
 
-std::string ring_log_line(const ring::Change& change) {
-    const std::size_t members = change.after->members().size();
-    return "ring " + change.ring + ": " + std::to_string(members) +
-           (members == 1 ? " member" : " members") + ", fingerprint " +
-           ring::fingerprint_text(change.after->fingerprint()) + " after " +
-           ring::fingerprint_text(change.before->fingerprint());
+std::string ring_log_line(const ring::Change& change, const history::RingDiff& diff) {
+    return history::describe_ring_change(change.ring, diff) + " (" +
+           format::pluralize(change.after->members().size(), "member", "members") +
+           ", fingerprint " + ring::fingerprint_text(change.after->fingerprint()) + ", was " +
+           ring::fingerprint_text(change.before->fingerprint()) + ")";
 }
 
 }  // namespace
@@ -68,7 +69,7 @@ void EventRecorder::record(const NameConflict& conflict) {
 }
 
 void EventRecorder::record(const cluster::IncomingEvent& event) {
-    notices_.write({Notice::Level::Debug, "heard the user event " + event.name + " (" +
+    notices_.write({Notice::Level::Debug, "received user event " + event.name + " (" +
                                               std::to_string(event.payload.size()) + " bytes)"});
     append(history::change_of(event));
     bus_.publish_event(event);
@@ -76,8 +77,8 @@ void EventRecorder::record(const cluster::IncomingEvent& event) {
 
 void EventRecorder::record(const cluster::IncomingQuery& query) {
     notices_.write(
-        {Notice::Level::Debug, "heard the query " + query.name + " of " +
-                                   (query.source.empty() ? "an old agent" : query.source)});
+        {Notice::Level::Debug, "received query " + query.name + " from " +
+                                   (query.source.empty() ? "an unnamed sender" : query.source)});
     bus_.publish_event(query);
 }
 
@@ -92,8 +93,9 @@ void EventRecorder::record(const election::Event& event) {
 }
 
 void EventRecorder::record(const ring::Change& change) {
-    log_.info(ring_log_line(change));
-    append(history::change_of(change));
+    history::Change row = history::change_of(change);
+    log_.info(ring_log_line(change, history::decode_ring_diff(row.others)));
+    append(std::move(row));
 }
 
 void EventRecorder::record(const events::Reachability& reachability) {
@@ -101,8 +103,7 @@ void EventRecorder::record(const events::Reachability& reachability) {
     const std::string counts = std::to_string(reachability.alive) + " of " +
                                std::to_string(reachability.known) + " known members are reachable";
     log_.write(too_few ? LogLevel::Warn : LogLevel::Info,
-               too_few ? "only " + counts + ": this host, or many others, may be cut off"
-                       : counts + " again");
+               too_few ? "only " + counts + ": the network may be partitioned" : counts + " again");
     history::Change change;
     change.kind = *events::kind_of(reachability);
     change.number = reachability.alive;

@@ -86,10 +86,10 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
     if (reason == swim::RejectReason::Decrypt)
         decrypt_failures_.record_failure(now, from);
     notices_.write({Notice::Level::Warning,
-                    "a packet from " + from.to_string() +
+                    "packet from " + from.to_string() +
                         (reason == swim::RejectReason::Decrypt
-                             ? " was refused: none of our keys opens it (is its key current?)"
-                             : " was refused: it carries another label"),
+                             ? " was rejected: it cannot be decrypted (check the sender's keyring)"
+                             : " was rejected: its label does not match"),
                     to_string(reason)});
 }
 
@@ -114,15 +114,15 @@ void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const En
                                          sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
     }
     notices_.write({Notice::Level::Warning,
-                    "a stream from " + from.to_string() + " was refused: " + error.detail,
+                    "stream from " + from.to_string() + " was rejected: " + error.detail,
                     to_string(error.reason)});
     driver_.stream_rejected(now, id, error);
 }
 
 void GossipTransport::stream_mislabelled(const Endpoint& from, swim::RejectReason reason) {
     driver_.count_rejected(reason);
-    notices_.write({Notice::Level::Warning, "a stream from " + from.to_string() +
-                                                " was refused: it carries another label"});
+    notices_.write({Notice::Level::Warning,
+                    "stream from " + from.to_string() + " was rejected: its label does not match"});
 }
 
 }  // namespace muster

@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t max_queued = 64;
 // Without a file, a restart would bring back a key that the other members have removed.
 constexpr char no_file[] =
-    "this agent has no keyring file, and would have its old key after a restart (put that into a "
-    "file, and set `keyring` to it instead of encrypt_key)";
+    "this agent has no keyring file, so a key change would be lost on restart (put the key in a "
+    "file, and set `keyring` instead of `encrypt_key`)";
 
 }  // namespace
 
@@ -131,7 +131,7 @@ void KeyringUpdater::perform(const cluster::KeyRequest& request, Done done) {
     State& s = *state_;
     if (s.jobs.size() == max_queued) {
         asio::post(s.loop, [done = std::move(done)] {
-            done({false, "too many changes of the keyring are waiting (try again)", {}});
+            done({false, "too many keyring changes are pending (try again)", {}});
         });
         return;
     }

@@ -33,7 +33,7 @@ void NoticeLog::write(const Notice& notice, const LogFields& fields) {
         return;
     if (*suppressed == 0)
         return log_.write(level, notice.text, fields);
-    log_.write(level, notice.text + " (and " + std::to_string(*suppressed) + " more of this kind)",
+    log_.write(level, notice.text + " (" + std::to_string(*suppressed) + " similar suppressed)",
                fields);
 }
 

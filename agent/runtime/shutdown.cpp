@@ -51,11 +51,11 @@ void Shutdown::stop_for_restart() {
     if (in_progress())
         return;
     restarting_ = true;
-    log_.info("ending without a leave, to be back: handing over what others wait for");
+    log_.info("stopping for a restart, without leaving the cluster");
     leave_deadline_ = loop_.now() + lease() + leave_grace;
     driver_.leader_request(election::Resign{}, [this](const election::Reply& reply) {
         if (reply.error.empty())
-            log_.info("leadership is handed over, term " + std::to_string(reply.term));
+            log_.info("this agent resigned as leader (term " + std::to_string(reply.term) + ")");
         if (!leaving_)
             wait_for_hooks();
     });
@@ -77,8 +77,8 @@ void Shutdown::wait_for_hooks() {
 bool Shutdown::exit_if_overdue(TimePoint now) {
     if (now < leave_deadline_)
         return false;
-    log_.warn(leaving_ ? "the leave took too long, ending without it"
-                       : "handing over took too long, ending without it");
+    log_.warn(leaving_ ? "leave timed out; exiting anyway"
+                       : "leadership handover timed out; exiting anyway");
     on_exit_();
     return true;
 }

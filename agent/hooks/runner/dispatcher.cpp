@@ -26,7 +26,7 @@ std::string seconds_text(Duration duration) {
 
 std::string failure_reason(const ProcessPool::Completion& completion, Duration timeout) {
     if (completion.timed_out)
-        return "did not end within " + seconds_text(timeout) + ", and was ended";
+        return "timed out after " + seconds_text(timeout);
     return process::describe_failure(completion.end);
 }
 
@@ -105,15 +105,15 @@ std::vector<std::string> Dispatcher::describe_changes(const std::vector<Spec>& s
     for (const Spec& spec : specs) {
         const auto known = hooks_.find(spec.name);
         if (known == hooks_.end())
-            descriptions.push_back("hook " + spec.name + " is new");
+            descriptions.push_back("hook \"" + spec.name + "\" added");
         else if (!(*known->second.spec == spec))
-            descriptions.push_back("hook " + spec.name + " is another");
+            descriptions.push_back("hook \"" + spec.name + "\" changed");
     }
     for (const Spec& known : specs_) {
         const bool stays = std::any_of(specs.begin(), specs.end(),
                                        [&](const Spec& spec) { return spec.name == known.name; });
         if (!stays)
-            descriptions.push_back("hook " + known.name + " is gone");
+            descriptions.push_back("hook \"" + known.name + "\" removed");
     }
     return descriptions;
 }
@@ -231,9 +231,8 @@ void Dispatcher::start_pending() {
             if (finished_)
                 return;
             if (!found)
-                on_run_finished(
-                    start.run,
-                    {.ran = false, .why = "its event cannot be read: " + found.error().text});
+                on_run_finished(start.run, {.ran = false,
+                                            .why = "cannot read its event: " + found.error().text});
             else
                 invoke(start, filter_changes(start, *found));
             start_pending();
@@ -262,12 +261,11 @@ std::vector<history::Change> Dispatcher::filter_changes(const Scheduler::Start& 
     if (unmatched.empty())
         return changes;
     if (!std::exchange(hook->second.logged_unmatched, true)) {
-        deps_.log(Notice::Level::Warning,
-                  "hook " + name + ": change " + std::to_string(unmatched.front()) +
-                      " waited for it and is dropped, as all such are: since its "
-                      "configuration was changed it is not for that event any more (see "
-                      "`muster history`)",
-                  name);
+        deps_.log(
+            Notice::Level::Warning,
+            "hook " + name + ": dropping queued change " + std::to_string(unmatched.front()) +
+                " and any others that no longer match its configuration (see `muster history`)",
+            name);
     }
     apply(scheduler_.skip_deliveries(timestamp(), start.run, unmatched));
     return changes;
@@ -343,8 +341,9 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
         if (hook.running_queries >=
             std::max<std::size_t>(hook.spec->concurrency, min_query_concurrency)) {
             deps_.log(Notice::Level::Warning,
-                      "hook " + name + " does not answer the query " + query.name +
-                          ": it answers " + std::to_string(hook.running_queries) + " already",
+                      "hook " + name + " skipped query " + query.name +
+                          ": it is already handling " + std::to_string(hook.running_queries) +
+                          " queries",
                       name);
             continue;
         }
@@ -364,7 +363,7 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
                     }
                     if (!why.empty()) {
                         std::string text = "hook ";
-                        text.append(hook_name).append(" did not answer the query ");
+                        text.append(hook_name).append(" did not answer query ");
                         text.append(query_name).append(": ").append(why);
                         deps_.log(Notice::Level::Warning, text, hook_name);
                     }
@@ -423,7 +422,7 @@ void Dispatcher::test(const std::string& name,
                       const std::function<void(const Result<HookTest>&)>& done) {
     const auto found = hooks_.find(name);
     if (found == hooks_.end())
-        return done(Error{"there is no hook " + name + " (see `muster hooks list`)"});
+        return done(Error{"no hook named " + name + " (see `muster hooks list`)"});
     const Spec& spec = *found->second.spec;
     const Caller caller = deps_.caller();
     const Duration timeout = std::min(spec.timeout, max_test_timeout);

@@ -22,7 +22,7 @@ constexpr Duration read_interval = std::chrono::milliseconds(100);
 std::optional<Error> OrphanPipes::open() {
     epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC));
     if (!epoll_)
-        return Error{"cannot wait for what hooks leave behind: " + errno_text(errno)};
+        return Error{"cannot create an epoll instance for hook output: " + errno_text(errno)};
     return std::nullopt;
 }
 

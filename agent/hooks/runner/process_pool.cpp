@@ -34,7 +34,7 @@ ProcessPool::~ProcessPool() {
 std::optional<Error> ProcessPool::open() {
     epoll_ = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_ < 0)
-        return Error{"cannot wait for hooks: " + errno_text(errno)};
+        return Error{"cannot create an epoll instance for hooks: " + errno_text(errno)};
     if (std::optional<Error> error = orphan_pipes_.open())
         return error;
     epoll_event event{};

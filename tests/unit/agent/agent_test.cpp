@@ -249,7 +249,7 @@ TEST_CASE("a packet with another label is counted, logged, and answered by nobod
     });
     f.agent->run();
     CHECK(stats["rejected"]["label"] == "2");
-    CHECK(f.logged("was refused: it carries another label"));
+    CHECK(f.logged("was rejected: its label does not match"));
     // The one answer is that of the right one.
     CHECK(neighbour.receive().find("blue") != Bytes::npos);
     CHECK(recv(neighbour.fd(), nullptr, 0, MSG_DONTWAIT) < 0);
@@ -278,7 +278,7 @@ TEST_CASE("a ping is answered under the primary key, and one under another is co
     f.agent->run();
     CHECK(stats["rejected"]["decrypt"] == "2");
     CHECK(stats["serf"]["encrypted"] == "true");
-    CHECK(f.logged("was refused: none of our keys opens it (is its key current?)"));
+    CHECK(f.logged("was rejected: it cannot be decrypted (check the sender's keyring)"));
     const Bytes answer = neighbour.receive();
     CHECK(answer.find("SeqNo") == Bytes::npos);
     swim::Seal primary;
@@ -299,9 +299,9 @@ TEST_CASE("a ping is answered under the primary key, and one under another is co
 TEST_CASE("how gossip is sealed is said at the start, and no key with it") {
     const auto [keys, incoming, outgoing, text] =
         GENERATE(table<std::string, bool, bool, std::string>({
-            {"", true, true, "gossip is not encrypted: whoever is on this network can read it"},
-            {"k", false, false, "what this agent sends is not encrypted: verify_outgoing is off"},
-            {"k", false, true, "takes in what is not encrypted: verify_incoming is off"},
+            {"", true, true, "gossip is not encrypted: anyone on this network can read it"},
+            {"k", false, false, "outgoing gossip is not encrypted: verify_outgoing is off"},
+            {"k", false, true, "accepted even if it is not encrypted: verify_incoming is off"},
             {"k", true, true, ""},
         }));
     CAPTURE(keys, text);
@@ -328,7 +328,8 @@ TEST_CASE("a keyring that cannot be replaced is told at the start, before a rota
     f.config.keyring = test::ring_of("k");
     f.config.keyring_file = folder + "/keyring";
     f.start();
-    CHECK(f.logged("keys cannot be changed here: cannot write to /not-there: No such file") ==
+    CHECK(f.logged(
+              "keys cannot be changed on this agent: cannot write to /not-there: No such file") ==
           is_told);
     CHECK(f.agent->backend().status.warnings().empty() == !is_told);
     f.run([&] { f.agent->stop(0); });
@@ -349,7 +350,7 @@ TEST_CASE("info tells who we are, where, and what was refused") {
     CHECK(stats["serf"]["encrypted"] == "false");
     CHECK(stats["rejected"].size() == swim::reject_reason_count);
     CHECK(stats.count("event_handlers") == 1);
-    CHECK(f.logged("musterd test is n1, bound to " + own + ", advertising " + own));
+    CHECK(f.logged("musterd test started as n1, bound to " + own + ", advertising " + own));
     f.run([&] { f.agent->stop(0); });
 }
 

@@ -46,8 +46,8 @@ TEST_CASE("a member whose packets cannot be opened is named, with how many") {
                                           member("it is me", at("10.0.0.8")),
                                           member("n5", at("10.0.0.9"))};
     CHECK(info_warnings(table, start + 1s, members) ==
-          Texts{"5 packets from 10.0.0.7 (n3) could not be decrypted: is its key current?",
-                "1 packet from 10.0.0.8 ('it is me') could not be decrypted: is its key current?"});
+          Texts{"5 packets from 10.0.0.7 (n3) could not be decrypted: check its keyring",
+                "1 packet from 10.0.0.8 ('it is me') could not be decrypted: check its keyring"});
     CHECK(info_warnings(table, start + 1s, {}).empty());
 }
 

@@ -52,7 +52,7 @@ TEST_CASE("an agent that is alone says why") {
     const api::Finding seed = only(facts);
     CHECK_THAT(seed.finding, Contains("alone"));
     CHECK(seed.evidence == "10.0.0.9:7946: connection refused");
-    CHECK_THAT(seed.remedy, Contains("its port is open both ways"));
+    CHECK_THAT(seed.remedy, Contains("its port is open for UDP and TCP"));
     facts.unreachable_seeds.clear();
     facts.left_without_seeds = true;
     CHECK_THAT(only(facts).remedy, Contains("muster join ADDRESS"));
@@ -61,7 +61,7 @@ TEST_CASE("an agent that is alone says why") {
 TEST_CASE("a name server that does not answer takes no member away") {
     diagnostics::Facts facts = healthy();
     facts.unresolved_seeds = {"n2: Host not found"};
-    CHECK(only(facts).finding == "a seed's name has no address");
+    CHECK(only(facts).finding == "a seed's name cannot be resolved");
     CHECK_THAT(only(facts).remedy, Contains("getent hosts"));
     facts.alone = true;
     CHECK_THAT(only(facts).finding, Contains("alone"));
@@ -71,11 +71,11 @@ TEST_CASE("an agent that takes another host's address for its own finds it") {
     diagnostics::Facts facts = healthy();
     facts.own_seed = "10.0.0.1:7946";
     CHECK(only(facts).finding == "this agent is alone: every seed is its own advertised address");
-    CHECK(only(facts).evidence == "10.0.0.1:7946, which is no address of this host");
+    CHECK(only(facts).evidence == "10.0.0.1:7946 is not an address of this host");
     CHECK_THAT(only(facts).remedy, Contains("--advertise"));
     facts = healthy();
     facts.members_at_own_address = {"n1"};
-    CHECK(only(facts).finding == "n1 and this agent announce the same address");
+    CHECK(only(facts).finding == "n1 and this agent advertise the same address");
     CHECK(only(facts).evidence == "10.0.0.1:17946");
 }
 
@@ -83,15 +83,15 @@ TEST_CASE("UDP that is blocked, and loss one way") {
     diagnostics::Facts facts = healthy();
     facts.paths.streamed = 5;
     const api::Finding blocked = only(facts);
-    CHECK(blocked.finding == "UDP does not come through, while TCP does");
-    CHECK(blocked.evidence == "5 of 9 members answered probes by TCP alone in the last minutes");
-    CHECK_THAT(blocked.remedy, Contains("open UDP port 7946 both ways"));
+    CHECK(blocked.finding == "UDP probes fail, but TCP works");
+    CHECK(blocked.evidence == "5 of 9 members answered recent probes only over TCP");
+    CHECK_THAT(blocked.remedy, Contains("open UDP port 7946 in both directions"));
     facts.paths.streamed = 1;
     facts.paths.relayed = 4;
     const api::Finding lossy = only(facts);
-    CHECK(lossy.finding == "packets are lost one way between this agent and others");
+    CHECK(lossy.finding == "direct UDP probes to most members time out");
     CHECK(lossy.evidence ==
-          "5 of 9 members answered probes by way of others or by TCP alone in the last minutes");
+          "5 of 9 members answered recent probes only indirectly, late or over TCP");
     CHECK_THAT(lossy.remedy, Contains("asymmetric routes"));
     facts.paths = {.others = 1, .responded = 1, .relayed = 0, .streamed = 1};
     CHECK_THAT(only(facts).evidence, Contains("1 of 1 member answered"));
@@ -114,19 +114,21 @@ TEST_CASE("suspicions of ourselves, with and without deafness of our own") {
     facts.recent.refutations = 3;
     facts.recent.probes_failed = 4;
     const api::Finding unheard = only(facts);
-    CHECK(unheard.finding == "others do not hear this agent, while it hears them");
-    CHECK(unheard.evidence ==
-          "3 suspicions of this agent refuted in the last minutes; 4 of its own 300 probes failed");
-    CHECK_THAT(unheard.remedy, Contains("whether others reach 10.0.0.1:17946 by UDP"));
+    CHECK(unheard.finding == "other members keep suspecting this agent");
+    CHECK(unheard.evidence == "it refuted 3 suspicions recently; 4 of its own 300 probes failed");
+    CHECK_THAT(unheard.remedy, Contains("other members can reach 10.0.0.1:17946 over UDP"));
     facts.recent.probes_failed = 200;
-    CHECK(only(facts).finding == "others do not hear this agent, nor does it hear them");
+    CHECK(only(facts).finding ==
+          "other members keep suspecting this agent, and many of its own probes fail");
+    facts.recent.probes = facts.recent.probes_failed = 0;
+    CHECK(only(facts).finding == "other members keep suspecting this agent");
 }
 
 TEST_CASE("many probes that fail") {
     diagnostics::Facts facts = healthy();
     facts.recent.probes_failed = 100;
-    CHECK(only(facts).finding == "many probes of this agent fail");
-    CHECK(only(facts).evidence == "100 of 300 probes failed in the last minutes");
+    CHECK(only(facts).finding == "many of this agent's probes fail");
+    CHECK(only(facts).evidence == "100 of 300 probes failed recently");
     facts.recent.probes = 19;
     facts.recent.probes_failed = 19;
     CHECK(diagnostics::diagnose(facts).empty());  // too few to say anything
@@ -135,18 +137,17 @@ TEST_CASE("many probes that fail") {
 TEST_CASE("user events that came too late") {
     diagnostics::Facts facts = healthy();
     facts.recent.missed_events = 7;
-    CHECK(only(facts).evidence ==
-          "7 events came in the last minutes after more others than are remembered");
+    CHECK(only(facts).evidence == "7 events recently arrived too late for the event buffer");
 }
 
 TEST_CASE("stalls of our own") {
     diagnostics::Facts facts = healthy();
     facts.recent.stalls = 3;
-    CHECK(only(facts).finding == "this agent does not run when it should");
-    CHECK(only(facts).evidence == "3 stalls in the last minutes; its latest turn came 20ms late");
+    CHECK(only(facts).finding == "this agent has stalled");
+    CHECK(only(facts).evidence == "3 recent stalls; the worst event loop lag was 20ms");
     facts.recent.stalls = 1;
     facts.worst_lag = 1500ms;
-    CHECK(only(facts).evidence == "1 stall in the last minutes; its latest turn came 1s500ms late");
+    CHECK(only(facts).evidence == "1 recent stall; the worst event loop lag was 1s500ms");
     CHECK_THAT(only(facts).remedy, Contains("CPUQuota"));
 }
 
@@ -154,14 +155,13 @@ TEST_CASE("a bad health score") {
     diagnostics::Facts facts = healthy();
     facts.health = 2;
     CHECK(only(facts).finding == "this agent's health score is 2 (0 is healthy)");
-    CHECK_THAT(only(facts).evidence, Contains("hears less"));
+    CHECK_THAT(only(facts).evidence, Contains("no answer to probes"));
 }
 
 TEST_CASE("members that are missing") {
     diagnostics::Facts facts = healthy();
     facts.missing_since = "3 of 10 known members reachable since 03:12";
-    CHECK(only(facts).finding ==
-          "fewer than half of the members that this agent remembers are reachable");
+    CHECK(only(facts).finding == "fewer than half of the known members are reachable");
     CHECK(only(facts).evidence == "3 of 10 known members reachable since 03:12");
     CHECK_THAT(only(facts).remedy, Contains("muster force-leave"));
 }
@@ -170,11 +170,12 @@ TEST_CASE("packets that no key opens, of each sender") {
     diagnostics::Facts facts = healthy();
     facts.decrypt_failures = {{"10.0.0.7 (n3)", 5}};
     CHECK(only(facts).finding == "packets from 10.0.0.7 (n3) cannot be decrypted");
-    CHECK(only(facts).evidence == "5 packets that none of our keys opens");
+    CHECK(only(facts).evidence == "5 packets matched no key in this agent's keyring");
     CHECK_THAT(only(facts).remedy, Contains("muster keys status"));
     facts.decrypt_failures.push_back({"10.0.0.8", 1});
     REQUIRE(diagnostics::diagnose(facts).size() == 2);
-    CHECK(diagnostics::diagnose(facts)[1].evidence == "1 packet that none of our keys opens");
+    CHECK(diagnostics::diagnose(facts)[1].evidence ==
+          "1 packet matched no key in this agent's keyring");
 }
 
 TEST_CASE("an address that may not be reachable") {
@@ -186,21 +187,22 @@ TEST_CASE("an address that may not be reachable") {
 
 TEST_CASE("two clusters of voters") {
     diagnostics::Facts facts = healthy();
-    facts.other_clusters = {"one led by n9 in term 4"};
-    CHECK(only(facts).finding == "there is more than one cluster of voters among the members");
-    CHECK(only(facts).evidence == "besides that of this agent: one led by n9 in term 4");
+    facts.other_clusters = {"a voter cluster led by n9 in term 4"};
+    CHECK(only(facts).finding == "the members have more than one voter cluster");
+    CHECK(only(facts).evidence == "found a voter cluster led by n9 in term 4");
     CHECK_THAT(only(facts).remedy, EndsWith("muster leader reset"));
 }
 
 TEST_CASE("voters that cannot elect a leader") {
     diagnostics::Facts facts = healthy();
     facts.no_leader = {"03:12", {"n2", "n3"}, 3, "1 of 3 voters reachable"};
-    CHECK(only(facts).finding == "nobody can lead: no majority of the voters is reachable");
-    CHECK(only(facts).evidence == "2 of 3 voters missing since 03:12: n2, n3");
-    CHECK_THAT(only(facts).remedy, Contains("\"Lost majority\" in docs/operations.md"));
+    CHECK(only(facts).finding == "no leader can be elected: too many voters are unreachable");
+    CHECK(only(facts).evidence ==
+          "no election possible since 03:12; 2 of 3 voters unreachable: n2, n3");
+    CHECK_THAT(only(facts).remedy, Contains("muster voters recover in docs/guides/maintain.md"));
     facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there"};
-    CHECK(only(facts).finding == "there is no leader: the cluster of voters is not founded");
-    CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there, since 03:12");
+    CHECK(only(facts).finding == "there is no leader: the voter cluster is not bootstrapped");
+    CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there (since 03:12)");
 }
 
 TEST_CASE("streams that fail while packets come through") {
@@ -209,9 +211,8 @@ TEST_CASE("streams that fail while packets come through") {
     facts.recent.push_pulls_failed = 7;
     CHECK(diagnostics::diagnose(facts).empty());
     facts.recent.push_pulls_failed = 8;
-    CHECK(only(facts).finding == "TCP does not come through, while UDP does");
-    CHECK(only(facts).evidence ==
-          "8 of 12 exchanges of state with other members failed in the last minutes");
+    CHECK(only(facts).finding == "push/pull over TCP fails, but probes succeed");
+    CHECK(only(facts).evidence == "8 of 12 push/pulls failed recently");
     facts.recent.push_pulls = facts.recent.push_pulls_failed = 3;
     CHECK(diagnostics::diagnose(facts).empty());
 }
@@ -220,45 +221,48 @@ TEST_CASE("members of a family of addresses that is not bound here") {
     diagnostics::Facts facts = healthy();
     facts.other_family_members = {"n2 at [fd07::1]:7946", "n3 at [fd07::2]:7946"};
     CHECK(only(facts).finding ==
-          "members announce IPv6 addresses, and this agent is bound to IPv4 alone");
+          "members advertise IPv6 addresses, but this agent is bound only to IPv4");
     CHECK(only(facts).evidence == "n2 at [fd07::1]:7946, n3 at [fd07::2]:7946");
     facts.bind = *Endpoint::parse("[fd07::3]:7946", 0);
     CHECK(only(facts).finding ==
-          "members announce IPv4 addresses, and this agent is bound to IPv6 alone");
+          "members advertise IPv4 addresses, but this agent is bound only to IPv6");
 }
 
 TEST_CASE("a voter that is missing") {
     diagnostics::Facts facts = healthy();
     facts.reduced_quorum = {"03:12", {"n3"}, 3, 2};
-    CHECK(only(facts).finding == "a voter is missing: if one more is lost nobody can lead");
-    CHECK(only(facts).evidence == "2 of 3 voters reachable since 03:12, 2 are needed; not: n3");
+    CHECK(only(facts).finding == "1 voter is unreachable: one more failure loses the quorum");
+    CHECK(only(facts).evidence ==
+          "2 of 3 voters reachable, 2 needed; degraded since 03:12; unreachable: n3");
     CHECK_THAT(only(facts).remedy, Contains("muster voters replace"));
     facts.reduced_quorum = {"03:12", {"n3"}, 5, 3};
-    CHECK(only(facts).finding == "a voter is missing");
+    CHECK(only(facts).finding == "1 voter is unreachable");
+    facts.reduced_quorum = {"03:12", {"n3", "n4"}, 7, 4};
+    CHECK(only(facts).finding == "2 voters are unreachable");
 }
 
 TEST_CASE("names that two hosts have") {
     diagnostics::Facts facts = healthy();
     facts.conflicts = {{"n3", "10.0.0.3:7946", "10.0.0.9:7946", false}};
-    CHECK(only(facts).finding == "two hosts have the name n3");
-    CHECK(only(facts).evidence == "10.0.0.3:7946 and 10.0.0.9:7946 claimed it in the last minutes");
-    CHECK_THAT(only(facts).remedy, Contains("two minutes after the old one has failed"));
+    CHECK(only(facts).finding == "two hosts use the name n3");
+    CHECK(only(facts).evidence == "10.0.0.9:7946 recently claimed the name of 10.0.0.3:7946");
+    CHECK_THAT(only(facts).remedy, Contains("two minutes after the old one fails"));
     facts.conflicts[0].own = true;
-    CHECK(only(facts).finding == "another host has the name of this agent, n3");
+    CHECK(only(facts).finding == "another host uses this agent's name, n3");
 }
 
 TEST_CASE("a wall clock that was stepped") {
     diagnostics::Facts facts = healthy();
     facts.clock_step = 90s;
-    CHECK(only(facts).evidence == "by 1m30s forward in the last hour");
+    CHECK(only(facts).evidence == "it jumped forward by 1m30s in the last hour");
     facts.clock_step = -2s - 3us;
-    CHECK(only(facts).evidence == "by 2s back in the last hour");
+    CHECK(only(facts).evidence == "it jumped back by 2s in the last hour");
 }
 
 TEST_CASE("what cannot be written") {
     diagnostics::Facts facts = healthy();
     facts.store_error = "cannot write /d/state.db: disk full";
-    CHECK(only(facts).finding == "this agent cannot keep its state");
+    CHECK(only(facts).finding == "this agent cannot save its state");
     CHECK(only(facts).evidence == facts.store_error);
     facts = healthy();
     facts.journal_error = "cannot write /d/journal.db: disk full";
@@ -268,10 +272,10 @@ TEST_CASE("what cannot be written") {
     CHECK(only(facts).finding == "this agent does not vote");
     facts = healthy();
     facts.recent.journal_lost = 7;
-    CHECK(only(facts).evidence == "7 changes not written in the last minutes");
+    CHECK(only(facts).evidence == "7 recent changes could not be written");
     facts = healthy();
     facts.recent.log_dropped = 1;
-    CHECK(only(facts).evidence == "1 line dropped in the last minutes");
+    CHECK(only(facts).evidence == "1 line dropped recently");
 }
 
 TEST_CASE("a hook that is stopped, has set events aside or lost some is found, with its reason") {
@@ -286,18 +290,18 @@ TEST_CASE("a hook that is stopped, has set events aside or lost some is found, w
     bad.waiting = 4;
     SECTION("stopped") {
         bad.breaker = hooks::CircuitBreaker::State::Open;
-        CHECK(only(facts).finding == "hook page is stopped, since it keeps failing");
-        CHECK(only(facts).evidence == "exit status 3; 4 events wait for it");
+        CHECK(only(facts).finding == "hook page is stopped because it keeps failing");
+        CHECK(only(facts).evidence == "exit status 3; 4 events queued");
     }
     SECTION("set aside") {
         bad.dead = 1;
-        CHECK(only(facts).evidence == "1 event, each after its last try; lately: exit status 3");
+        CHECK(only(facts).evidence == "1 event failed on every attempt; last error: exit status 3");
         bad.last_why.clear();  // the agent was restarted since
-        CHECK(only(facts).evidence == "1 event, each after its last try");
+        CHECK(only(facts).evidence == "1 event failed on every attempt");
     }
     SECTION("lost") {
         bad.unreported = 9;
-        CHECK(only(facts).finding == "hook page is too slow for its events");
+        CHECK(only(facts).finding == "hook page has missed events");
     }
 }
 
@@ -308,7 +312,7 @@ TEST_CASE("what explains more comes first") {
     facts.missing_since = "1 of 9 known members reachable since 03:12";
     const auto all = diagnostics::diagnose(facts);
     REQUIRE(all.size() == 3);
-    CHECK(all[0].finding == "this agent does not run when it should");
+    CHECK(all[0].finding == "this agent has stalled");
     CHECK_THAT(all[1].finding, Contains("health score"));
     CHECK_THAT(all[2].finding, Contains("fewer than half"));
 }

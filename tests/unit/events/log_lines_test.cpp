@@ -31,7 +31,7 @@ TEST_CASE("each change of a member is one sentence with its reason") {
     const auto row = GENERATE(values<Row>({
         {event(Kind::Join, Status::None, Status::Alive), "member n2 joined at 10.0.0.2:7946"},
         {event(Kind::Join, Status::Failed, Status::Alive),
-         "member n2 is back at 10.0.0.2:7946, it was failed"},
+         "member n2 rejoined at 10.0.0.2:7946 (previous status: failed)"},
         {event(Kind::Failed, Status::Alive, Status::Failed, {CauseKind::TimedOut, "", {"n3"}}),
          "member n2 failed: no answer to probes from n1, confirmed by n3"},
         {event(Kind::Failed, Status::Alive, Status::Failed, {CauseKind::TimedOut, "n4", {}}),
@@ -40,27 +40,32 @@ TEST_CASE("each change of a member is one sentence with its reason") {
                {CauseKind::TimedOut, "n1", {"n3", "n4"}}),
          "member n2 failed: no answer to probes from n1, confirmed by n3, n4"},
         {event(Kind::Failed, Status::Alive, Status::Failed, {CauseKind::DeclaredDead, "n3", {}}),
-         "member n2 failed: declared dead by n3"},
+         "member n2 failed: reported by n3"},
         {event(Kind::Failed, Status::Alive, Status::Failed, {CauseKind::PushPull, "n3", {}}),
-         "member n2 failed: learned from n3"},
+         "member n2 failed: learned by push/pull with n3"},
         {event(Kind::Failed, Status::Alive, Status::Failed, {CauseKind::Relapsing, "", {}}),
-         "member n2 failed: it is accused again and again, and much of what it sends or is sent is "
-         "lost"},
+         "member n2 failed: held out because it keeps refuting suspicions, which indicates packet "
+         "loss"},
         {event(Kind::Failed, Status::Alive, Status::Failed, {CauseKind::Alive, "", {}}),
          "member n2 failed"},
         {event(Kind::Leave, Status::Leaving, Status::Left, {CauseKind::Left, "", {}}),
          "member n2 left"},
         {event(Kind::Leave, Status::Failed, Status::Left, {CauseKind::Left, "", {}}),
-         "member n2 left: it was failed, and a leave was heard for it"},
+         "member n2 left (previous status: failed)"},
+        {event(Kind::Failed, Status::Left, Status::Failed, {CauseKind::PushPull, "n3", {}}),
+         "member n2 failed: it rejoined but is held out"},
+        {event(Kind::Suspect, Status::Alive, Status::Alive, {CauseKind::Accused, "", {}}),
+         "member n2 is suspected"},
         {event(Kind::Update, Status::Alive, Status::Alive),
-         "member n2 changed its tags or its address"},
-        {event(Kind::Reap, Status::Failed, Status::None), "member n2 is forgotten, it was failed"},
+         "member n2 was updated (address 10.0.0.2:7946)"},
+        {event(Kind::Reap, Status::Failed, Status::None),
+         "member n2 was removed from the member list (previous status: failed)"},
         {event(Kind::Suspect, Status::Alive, Status::Alive, {CauseKind::ProbeFailed, "", {}}),
          "member n2 is suspected: no answer to probes from n1"},
         {event(Kind::Suspect, Status::Alive, Status::Alive, {CauseKind::Accused, "n3", {}}),
-         "member n2 is suspected: accused by n3"},
+         "member n2 is suspected: reported by n3"},
         {event(Kind::Cleared, Status::Alive, Status::Alive, {CauseKind::Refuted, "", {}}),
-         "member n2 is no longer suspected: it says itself that it is alive (incarnation 4)"},
+         "member n2 is no longer suspected: it refuted the suspicion (incarnation 4)"},
     }));
     CHECK(events::describe(row.event, "n1") == row.text);
 }
@@ -79,11 +84,11 @@ TEST_CASE("a conflict names both addresses and what to do") {
     NameConflict conflict{"n1", *Endpoint::parse("10.0.0.1:7946", 0),
                           *Endpoint::parse("10.0.0.9:7946", 0)};
     CHECK(events::describe(conflict, "n1") ==
-          "another host calls itself n1 too: it is at 10.0.0.9:7946, we are at 10.0.0.1:7946 (give "
-          "one of the two another name, see --node)");
+          "name conflict: the host at 10.0.0.9:7946 also uses this agent's name n1; this agent is "
+          "at 10.0.0.1:7946 (rename one of them with --node)");
     CHECK(events::describe(conflict, "n2") ==
-          "two hosts call themselves n1: 10.0.0.1:7946 and 10.0.0.9:7946; the first is believed "
-          "(rename the other, see --node, or force-leave the first if it has moved)");
+          "name conflict: 10.0.0.1:7946 and 10.0.0.9:7946 both use the name n1; ignoring the "
+          "second (rename it with --node, or wait if it replaces the first)");
 }
 
 TEST_CASE("the fields of a change are its member, from where to where, and the leader's term") {

@@ -1,4 +1,5 @@
 muster_test(history_tests
+    describe_test.cpp
     explain_test.cpp
     history_test.cpp
     LIBS muster_history)

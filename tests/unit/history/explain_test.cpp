@@ -5,6 +5,8 @@
 #include <catch2/catch.hpp>
 #include <utility>
 
+#include "agent/cluster/tags.h"
+
 namespace muster::history {
 
 namespace {
@@ -107,20 +109,17 @@ TEST_CASE("a failure is told from the first silence on, with who accused and who
     CHECK(story->status == "failed");
     CHECK(story->since_ns == now - 10 * second);
     CHECK(story->evidence.size() == 2);
-    CHECK(
-        story->sentences ==
-        std::vector<std::string>{
-            ("n3 at 10.0.0.3:7946 is failed since 2026-01-31 03:11:57 UTC (10 s ago), incarnation "
-             "4."),
-            ("2026-01-31 03:11:47 UTC: the probe of this agent (n1) failed, directly and by way "
-             "of others: it was suspected (this agent's own health score was 2 then; 0 is "
-             "healthy)."),
-            ("2026-01-31 03:11:57 UTC: it did not refute the suspicion in time, and failed: "
-             "accused by this agent (n1), confirmed by n2, n5."),
-            "This agent's own probes have not been answered by it so far.",
-            ("What to do: see whether its host is up, musterd runs there, and port 7946 is open "
-             "for UDP and TCP; it is tried again for ever. If it is gone for good: muster "
-             "force-leave n3.")});
+    CHECK(story->sentences ==
+          std::vector<std::string>{
+              ("n3 (10.0.0.3:7946, incarnation 4) has been listed as failed since 2026-01-31 "
+               "03:11:57 UTC (10 s ago)."),
+              ("2026-01-31 03:11:47 UTC: it was suspected because it did not answer a probe from "
+               "this agent (n1) (this agent's health score was 2; 0 is healthy)."),
+              ("2026-01-31 03:11:57 UTC: it failed because it did not refute the suspicion in time "
+               "(suspected by this agent (n1), confirmed by n2, n5)."),
+              ("What to do: check that its host is up, its agent is running, and port 7946 is open "
+               "for UDP and TCP. This agent tries to reconnect for at most 720h after a failure "
+               "(cluster.forget_after). If it is gone permanently, run muster force-leave n3.")});
 }
 
 TEST_CASE("each kind of row has its sentence") {
@@ -132,37 +131,39 @@ TEST_CASE("each kind of row has its sentence") {
     const auto [change, words] = GENERATE_COPY(table<Change, std::string>({
         {joined(0), "it joined at 10.0.0.3:7946."},
         {accused(step(Kind::MemberJoin, S::None, S::Alive, "push-pull"), "n2"),
-         "this agent learned from the table of n2 (push/pull) that it is alive at 10.0.0.3:7946."},
+         "it joined at 10.0.0.3:7946, according to a push/pull with n2."},
         {step(Kind::MemberJoin, S::None, S::Alive, "push-pull"),
-         "this agent learned from another's table (push/pull) that it is alive at 10.0.0.3:7946."},
+         "it joined at 10.0.0.3:7946, according to a push/pull with another member."},
         {step(Kind::MemberJoin, S::Failed, S::Alive, "refuted"),
-         "it came back at 10.0.0.3:7946, having been failed."},
-        {suspected(0, "accused", "n2"), "n2 accused it of being silent: it was suspected."},
-        {suspected(0, "push-pull", "n2"),
-         "it was suspected, as the table of n2 had it (push/pull)."},
-        {cleared(0), "it refuted the suspicion itself, with incarnation 4."},
-        {step(Kind::MemberCleared, S::Suspect, S::Alive, "alive"),
-         "the suspicion ended: it was heard to be alive."},
+         "it rejoined at 10.0.0.3:7946 (previous status: failed)."},
+        {suspected(0, "accused", "n2"), "it was suspected by n2."},
+        {suspected(0, "accused", ""), "it was suspected."},
+        {suspected(0, "push-pull", "n2"), "it was suspected, according to a push/pull with n2."},
+        {cleared(0), "it refuted the suspicion with incarnation 4."},
+        {step(Kind::MemberCleared, S::Suspect, S::Alive, "alive"), "it was no longer suspected."},
         {failed(0, "n2"),
-         "it did not refute the suspicion in time, and failed: accused by n2, confirmed by nobody "
-         "else."},
+         "it failed because it did not refute the suspicion in time (suspected by n2, not "
+         "confirmed)."},
         {accused(step(Kind::MemberFailed, S::Suspect, S::Failed, "declared-dead"), "n2"),
          "n2 declared it failed."},
         {accused(step(Kind::MemberFailed, S::Alive, S::Failed, "push-pull"), "n2"),
-         "it failed, as the table of n2 had it (push/pull)."},
-        {step(Kind::MemberLeave, S::Alive, S::Left, "left"), "it left of its own will."},
+         "it failed, according to a push/pull with n2."},
+        {step(Kind::MemberFailed, S::Left, S::Failed, "alive"), "it rejoined, but was held out."},
+        {step(Kind::MemberLeave, S::Alive, S::Left, "left"), "it left gracefully."},
+        {step(Kind::MemberLeave, S::Suspect, S::Left, "timed-out"),
+         "it stopped responding while it was leaving, and was marked as left."},
         {step(Kind::MemberLeave, S::Failed, S::Left),
-         "it counts as left, having failed: a leave was heard for it (its own, or a force-leave)."},
+         "it was marked as left after it had failed, by force-leave or by its own leave."},
         {step(Kind::MemberReap, S::Failed, S::None, "reaped"),
-         "it was forgotten, having been failed."},
+         "it was removed from the member list (previous status: failed)."},
         {step(Kind::MemberFailed, S::Alive, S::Failed, "restart"),
-         "it was found failed after a restart of this agent: nobody saw here how that came."},
+         "it was listed as failed after this agent restarted; the cause was not recorded."},
         {step(Kind::MemberReap, S::Left, S::None, "resync"),
-         "it was found gone after a gap in the history: nobody saw here how that came."},
+         "it was no longer listed after a gap in the history; the cause was not recorded."},
         {step(Kind::MemberUpdate, S::Alive, S::Alive, "updated"),
-         "it changed its tags or its address."},
+         "it was updated (address 10.0.0.3:7946)."},
         {step(Kind::Conflict, S::None, S::None, "conflict"),
-         "another host, at 10.0.0.3:7946, claimed its name; nothing was changed by that."},
+         "another host at 10.0.0.3:7946 claimed its name."},
     }));
     CHECK(of_row(change) == "2026-01-31 03:12:07 UTC: " + words);
 }
@@ -192,10 +193,12 @@ TEST_CASE("a member that is only in the history is told from it") {
     CHECK(story->status == "none");
     CHECK(story->since_ns == now - minute);
     CHECK(story->sentences.front() ==
-          "n3 is no member any more, since 2026-01-31 03:11:07 UTC (60 s ago): what follows is "
-          "from the history.");
+          "n3 is not in the member list. Its last recorded change was at 2026-01-31 03:11:07 UTC "
+          "(60 s ago).");
     CHECK(story->evidence.size() == 2);
-    CHECK(says(*story, "What to do: nothing; it is a member again as soon as its musterd joins."));
+    CHECK(
+        says(*story,
+             "What to do: nothing. To bring it back, start its agent and join it to the cluster."));
 }
 
 TEST_CASE("an agent's memory begins with its start: since when is the journal's") {
@@ -220,16 +223,16 @@ TEST_CASE("how often it came back is counted by the hour and by the day") {
     }
     const auto story = told(changes, is(MemberState::Alive));
     CHECK(says(*story,
-               "It was suspected or failed, and came back, 3 times in the last hour and 4 times in "
-               "the last day."));
+               "It recovered from a suspicion or failure 3 times in the last hour and 4 times in "
+               "the last 24 hours."));
     CHECK(says(*story,
-               "What to do: it comes and goes: look at the load and the network of its host "
-               "(muster doctor there)."));
+               "What to do: check the load and network of its host (run muster doctor there). It "
+               "is flapping."));
     CHECK(count_recoveries(changes, now - 48 * hour) == 5);
     const auto once = told({suspected(5 * hour), cleared(4 * hour)}, is(MemberState::Alive));
     CHECK(says(*once,
-               "It was suspected or failed, and came back, 0 times in the last hour and 1 "
-               "time in the last day."));
+               "It recovered from a suspicion or failure 0 times in the last hour and 1 "
+               "time in the last 24 hours."));
 }
 
 TEST_CASE("what each way to it last did is told, and a blocked UDP port is named") {
@@ -238,28 +241,27 @@ TEST_CASE("what each way to it last did is told, and a blocked UDP port is named
     live.probe_time = std::chrono::microseconds(410);
     live.distance = std::chrono::microseconds(640);
     const auto direct = told({joined(hour)}, live);
-    CHECK(says(*direct, "It answered a probe of this agent last 200 ms ago, directly by UDP."));
-    CHECK(says(*direct,
-               "The round trip to it takes about 0.64 ms by the coordinates of both, and "
-               "took 0.41 ms when last measured."));
+    CHECK(says(*direct, "It last answered a probe from this agent 200 ms ago, directly over UDP."));
+    CHECK(says(*direct, "The round-trip time estimated from network coordinates is 0.64 ms."));
+    CHECK(says(*direct, "The last direct probe took 0.41 ms."));
     CHECK(says(*direct, "What to do: nothing."));
     live.direct_ns = now - 3 * hour;
     live.streamed_ns = now - 2 * second;
     live.distance.reset();
     const auto streamed = told({joined(hour)}, live);
     CHECK(says(*streamed,
-               "It answered a probe of this agent last 2 s ago, by TCP, as UDP brought "
-               "no answer in time. Directly by UDP it was 3 h ago."));
-    CHECK(says(*streamed, "The round trip to it took 0.41 ms when last measured."));
-    CHECK(says(*streamed,
-               "What to do: see that UDP port 7946 is open both ways between this host "
-               "and its: other ways to it work."));
+               "It last answered a probe from this agent 2 s ago, over TCP after UDP timed out. "
+               "Its last direct UDP answer was 3 h ago."));
+    CHECK(says(*streamed, "The last direct probe took 0.41 ms."));
+    CHECK(says(
+        *streamed,
+        "What to do: check that UDP port 7946 is open in both directions between the two hosts."));
     live.direct_ns.reset();
     live.relayed_ns = now - second;
     const auto relayed = told({joined(hour)}, live);
     CHECK(says(*relayed,
-               "It answered a probe of this agent last 1 s ago, by way of others or late. "
-               "Directly by UDP it never did."));
+               "It last answered a probe from this agent 1 s ago, indirectly or late. No direct "
+               "UDP answer is recorded."));
 }
 
 TEST_CASE("what to do depends on how it stands") {
@@ -267,33 +269,32 @@ TEST_CASE("what to do depends on how it stands") {
         return told({joined(hour)}, live)->sentences.back();
     };
     CHECK(last(is(MemberState::Suspect)) ==
-          "What to do: wait; within the suspicion's time it refutes it, or fails.");
+          "What to do: wait. It will either refute the suspicion or be marked as failed.");
     CHECK(last(is(MemberState::Left)) ==
-          "What to do: nothing; it is alive again when its musterd is started.");
+          "What to do: nothing. To bring it back, start its agent and join it to the cluster.");
     LiveStatus held = is(MemberState::Failed);
     held.held_until_ns = now + minute;
     CHECK(last(held) ==
-          "What to do: find out on its host why it failed; it counts again by itself.");
-    CHECK(says(*told({}, held),
-               "It answers again, and is held out because it failed before: it is "
-               "reported failed until 2026-01-31 03:13:07 UTC if nothing happens "
-               "to it until then."));
+          "What to do: check the load and network of its host (run muster doctor there). The hold "
+          "ends automatically.");
+    CHECK(says(
+        *told({}, held),
+        "It is held out because it recently failed or kept refuting suspicions. It stays listed as "
+        "failed until 2026-01-31 03:13:07 UTC, or longer if it is suspected again."));
     held.held_until_ns = 0;
     CHECK(says(*told({}, held),
-               "It answers again, and is held out because it failed before: it is "
-               "reported failed until it is no longer suspected, and quiet for a "
-               "while."));
+               "It is held out because it recently failed or kept refuting suspicions. It stays "
+               "listed as failed until it is no longer suspected and its hold time has passed."));
     LiveStatus sick = is(MemberState::Suspect);
     sick.health = 3;
     CHECK(says(*told({}, sick),
-               "What to do: look at this agent first (muster doctor): its own "
-               "health score is 3 (0 is healthy), and what it sees may be its own "
-               "fault."));
+               "What to do: check this agent first (muster doctor). Its health score is 3 (0 is "
+               "healthy), so the problem may be local."));
     LiveStatus locked = is(MemberState::Alive);
     locked.decrypt_failures = 7;
     CHECK(last(locked) ==
-          "What to do: 7 packets from it cannot be decrypted here: compare the keys "
-          "(muster keys status).");
+          "What to do: compare the keys (muster keys status). 7 packets from its address could not "
+          "be decrypted.");
 }
 
 TEST_CASE("a conflict of today is told, whatever came after it") {
@@ -305,10 +306,10 @@ TEST_CASE("a conflict of today is told, whatever came after it") {
                             is(MemberState::Alive));
     REQUIRE(story->evidence.size() == 3);
     CHECK(story->evidence[0].wall_ns == fresh.wall_ns);
-    CHECK(
-        story->sentences.back() ==
-        "What to do: if its host has moved, or was replaced: muster force-leave n3, as soon as the "
-        "old one has failed; if there are two hosts: give one another name (see musterd --node).");
+    CHECK(story->sentences.back() ==
+          "What to do: if two hosts use this name, rename one (musterd --node). If the host moved "
+          "or was replaced, wait: the new address is accepted about two minutes after the old one "
+          "fails.");
 }
 
 TEST_CASE("a host that took the place of another of its name has no conflict with it any more") {
@@ -321,10 +322,10 @@ TEST_CASE("a host that took the place of another of its name has no conflict wit
     Change other = claimed;
     other.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     CHECK(told({joined(hour), other}, is(MemberState::Left))->sentences.back() ==
-          "What to do: nothing; it is alive again when its musterd is started.");
+          "What to do: nothing. To bring it back, start its agent and join it to the cluster.");
     CHECK(story->sentences.back() == "What to do: nothing.");
     CHECK(std::none_of(story->sentences.begin(), story->sentences.end(), [](const auto& sentence) {
-        return sentence.find("another name") != std::string::npos;
+        return sentence.find("--node") != std::string::npos;
     }));
 }
 
@@ -345,10 +346,53 @@ TEST_CASE("of itself an agent tells neither probes nor distance") {
     self.self = true;
     const auto story = told({joined(hour)}, self);
     CHECK(story->sentences.front() ==
-          "n3, this agent itself, at 10.0.0.3:7946 is alive since 2026-01-31 02:12:07 UTC (60 min "
-          "ago), incarnation 4.");
+          "n3 (this agent, 10.0.0.3:7946, incarnation 4) has been alive since 2026-01-31 02:12:07 "
+          "UTC (60 min ago).");
     CHECK(story->sentences.back() == "What to do: nothing.");
     CHECK(story->sentences.size() == 3);
+}
+
+TEST_CASE("explain: a departed member's missing probe record is not reported") {
+    const auto state = GENERATE(MemberState::Failed, MemberState::Left);
+    const auto story = told({joined(hour)}, is(state));
+    for (const std::string& sentence : story->sentences)
+        CHECK_THAT(sentence, !Catch::Contains("probe"));
+    CHECK(says(*told({joined(second)}, is(MemberState::Alive)),
+               "This agent has not yet recorded an answer to its own probes."));
+}
+
+TEST_CASE("explain: states the configured reconnect limit") {
+    LiveStatus live = is(MemberState::Failed);
+    live.forget_after = std::chrono::hours(60);
+    CHECK_THAT(told({}, live)->sentences.back(),
+               Catch::Contains("for at most 60h after a failure"));
+}
+
+TEST_CASE("explain: an update says what changed") {
+    Change change = step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive, "updated");
+    change.tags_before = *cluster::encode_tags({{"muster", "1"}});
+    change.tags = *cluster::encode_tags({{"muster", "1d"}});
+    CHECK(of_row(change) == "2026-01-31 03:12:07 UTC: it was drained.");
+}
+
+TEST_CASE("explain: recoveries are a lower bound if the history was truncated") {
+    std::vector<Change> changes;
+    while (changes.size() < max_explained_changes) {
+        changes.push_back(suspected(minute));
+        changes.push_back(cleared(minute));
+    }
+    CHECK(says(*told(changes, is(MemberState::Alive)),
+               "It recovered from a suspicion or failure at least 256 times in the last hour and "
+               "256 times in the last 24 hours."));
+}
+
+TEST_CASE("explain: a conflict over this agent's own name can only be solved by renaming") {
+    Change claim = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
+    claim.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
+    LiveStatus self = is(MemberState::Alive);
+    self.self = true;
+    CHECK(told({joined(hour), claim}, self)->sentences.back() ==
+          "What to do: give one of the two hosts another name (musterd --node).");
 }
 
 TEST_CASE("lengths of time are told in one unit") {

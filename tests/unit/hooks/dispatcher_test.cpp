@@ -244,7 +244,7 @@ TEST_CASE("a hook that does not end is ended with all that it has started, and a
     world.pass(3s);
     world.until([&] { return world.status().dead == 1; });
     world.rest();
-    CHECK(world.dead().front().why == "did not end within 5 s, and was ended");
+    CHECK(world.dead().front().why == "timed out after 5 s");
     const pid_t child = std::stoi(lines_of(out).front());
     world.until([&] {
         return kill(child, 0) != 0 ||
@@ -322,7 +322,7 @@ TEST_CASE("hooks are changed while they run: nothing is run again, and what is g
     world.until([&] { return world.status(0).done == 1 && world.status(1).failed == 1; });
     const std::vector<Spec> specs{shell_hook("new", "user", "echo new >> " + out), stays};
     CHECK(world.hooking->describe_changes(specs) ==
-          std::vector<std::string>{"hook new is new", "hook goes is gone"});
+          std::vector<std::string>{"hook \"new\" added", "hook \"goes\" removed"});
     REQUIRE_FALSE(world.hooking->configure(specs));
     world.pass(10s);
     world.rest();
@@ -348,10 +348,9 @@ TEST_CASE("a hook that is for other events by now is not run for those that wait
     CHECK(world.status().done == 1);
     CHECK(world.status().skipped == 2);
     CHECK(world.notes ==
-          std::vector<std::string>{
-              "hook h: change 1 waited for it and is dropped, as all such are: since its "
-              "configuration was changed it is not for that event any more (see `muster "
-              "history`)"});
+          std::vector<std::string>{"hook h: dropping queued change 1 and any others that no longer "
+                                   "match its configuration (see `muster "
+                                   "history`)"});
     world.rest();
     CHECK(world.dead().empty());
 }
@@ -374,7 +373,7 @@ TEST_CASE("a query is answered by what the hook writes, if it ends well and in t
     CHECK(world.answers.front() == "how\n\nload query\n");
     ask("bad");
     world.until([&] { return world.notes.size() == 1; });
-    CHECK(world.notes.back() == "hook bad did not answer the query bad: exit code 3");
+    CHECK(world.notes.back() == "hook bad did not answer query bad: exit code 3");
     ask("slow");
     ask("nobody's");
     world.pass(11s);
@@ -397,7 +396,7 @@ TEST_CASE("a hook is run for a test, whatever its filters say") {
     end.reset();
     world.hooking->test("x", [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
     REQUIRE(end);
-    CHECK((*end).error().text == "there is no hook x (see `muster hooks list`)");
+    CHECK((*end).error().text == "no hook named x (see `muster hooks list`)");
 }
 
 TEST_CASE("for a test a hook is given an event that it is for") {

@@ -82,23 +82,24 @@ TEST_CASE("of a list each is one filter, commas and spaces and all") {
 
 TEST_CASE("what is no event is named, with what it may be and what was probably meant") {
     CHECK(error("member-jion") ==
-          "'member-jion' is not an event (did you mean 'member-join'? It may be *, all, start, "
+          "unknown event 'member-jion' (did you mean 'member-join'? valid events: *, all, start, "
           "member-join, member-leave, member-failed, member-update, member-reap, member-suspect, "
           "member-cleared, conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, "
           "quorum-regained, ring-changed, gap, members-missing, members-back, query, user:NAME or "
           "query:NAME)");
-    CHECK_THAT(error("bogus"), StartsWith("'bogus' is not an event (It may be *, all,"));
-    CHECK_THAT(error("member-join,,gap"), StartsWith("'' is not an event"));
-    CHECK_THAT(error(""), StartsWith("'' is not an event"));
+    CHECK_THAT(error("bogus"), StartsWith("unknown event 'bogus' (valid events: *, all,"));
+    CHECK_THAT(error("member-join,,gap"), StartsWith("unknown event ''"));
+    CHECK_THAT(error(""), StartsWith("unknown event ''"));
     CHECK_THAT(error("users"), Contains("did you mean 'user'?"));
     CHECK_THAT(error("Member-Join"), Contains("did you mean 'member-join'?"));
-    CHECK_THAT(error("a\x1b\n"), StartsWith("'a\\x1b\\x0a' is not an event"));
+    CHECK_THAT(error("a\x1b\n"), StartsWith("unknown event 'a\\x1b\\x0a'"));
     CHECK(EventSet::parse(std::vector<std::string>{}).error().text ==
-          "no event is named (name some, or write * for Serf's and all for every one)");
+          "no events given (list event names, or use '*' for Serf's events or 'all' for every "
+          "event)");
     std::string many = "gap";
     for (std::size_t i = 1; i < EventSet::max_filters; ++i)
         many += ",gap";
     CHECK(EventSet::parse(many));
     CHECK(error(many + ",gap") ==
-          "65 events are named, at most 64 are possible (write all for every one)");
+          "65 events given, but the limit is 64 (use 'all' for every event)");
 }

@@ -137,7 +137,7 @@ TEST_CASE("a wrong expression is named by its key") {
     wanted.tags.clear();
     for (int i = 0; i < 17; ++i)
         wanted.tags["t" + std::to_string(i)] = "x";
-    CHECK(error(wanted) == "tags: expressions for 17 tags, the limit is 16");
+    CHECK(error(wanted) == "tags: 17 regexes given, but the limit is 16");
 }
 
 TEST_CASE("an expression that makes others backtrack for ever is answered at once") {
