@@ -1,6 +1,7 @@
 #include "cli/table.h"
 
 #include <algorithm>
+#include <cstdio>
 
 #include "agent/format/escape.h"
 
@@ -23,6 +24,20 @@ std::string render_table(const std::vector<Row>& rows) {
         table += '\n';
     }
     return table;
+}
+
+std::string name_list(std::span<const Bytes> names) {
+    std::string text;
+    for (const Bytes& name : names)
+        text += (text.empty() ? "" : ", ") + format::printable(name);
+    return text;
+}
+
+std::string fixed_ms(Duration time, int decimals) {
+    char text[48];
+    std::snprintf(text, sizeof text, "%.*f ms", decimals,
+                  std::chrono::duration<double, std::milli>(time).count());
+    return text;
 }
 
 }  // namespace muster::cli

@@ -1,90 +1,198 @@
 #include "cli/commands/wait.h"
 
 #include <algorithm>
+#include <thread>
 
-#include "agent/api/messages/shapes.h"
+#include "agent/api/protocol/ring.h"
+#include "agent/api/protocol/session.h"
 #include "agent/format/duration.h"
-#include "agent/format/encoder.h"
-#include "agent/format/escape.h"
-#include "cli/render.h"
+#include "agent/format/suggest.h"
+#include "cli/commands/members.h"
+#include "cli/table.h"
 
 namespace muster::cli {
 
 namespace {
 
-std::uint64_t whole_ms(Duration duration) {
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
+// No event announces that an agent has started, that the rings agree or that a leader is lost.
+constexpr auto wait_poll_interval = std::chrono::milliseconds(500);
+
+// Returns why the agents do not agree on the ring, or an empty string if they do.
+Result<std::string> ring_disagreement(Client& client, const Bytes& ring,
+                                      Clock::time_point deadline) {
+    const Duration timeout = std::clamp<Duration>(
+        deadline - Clock::now(), std::chrono::milliseconds(100), std::chrono::seconds(2));
+    const auto status = client.call(commands::ring_status, {.ring = ring, .timeout = timeout});
+    if (!status)
+        return status.error();
+    if (!status->differ.empty())
+        return format::printable(status->differ.front().name) + " uses a different ring";
+    if (!status->silent.empty())
+        return "no ring status from " + name_list(status->silent);
+    return std::string(status->pending ? "a ring change is pending" : "");
 }
 
-// "none" for a member that the agent does not know.
-BytesView status_of(const std::string& name, const api::MembersReply& found) {
-    for (const api::MemberInfo& member : found.members) {
-        if (member.name == name)
-            return member.shown_status();
+struct WaitForCluster final : Command {
+    WaitConditions conditions;
+    std::vector<std::string> member_flags;
+    bool ring_agreed = false;
+    Bytes ring;
+    Duration timeout{};
+    std::string missing;  // the result of the last complete check
+
+    void declare(FlagSet& flags) override {
+        flags.option("--members", "N", conditions.members, "at least N members are alive")
+            .check(format::whole_number_error);
+        flags.option("--member", "NAME=STATUS", member_flags,
+                     "this member is alive, suspect, leaving, left, failed or none (unknown); "
+                     "repeatable");
+        flags.toggle("--leader", conditions.leader, "there is a leader");
+        flags
+            .option("--voters", "N", conditions.voters,
+                    "there are at least N voters, and all are reachable")
+            .check(format::whole_number_error);
+        flags.toggle("--ring-agreed", ring_agreed,
+                     "all agents use the same ring, and no change is pending");
+        flags
+            .option("--ring", "NAME", ring,
+                    "the ring for --ring-agreed (default: 'default', or else the first)")
+            .needs("--ring-agreed");
+        flags.option("--timeout", "DURATION", timeout, "give up after this long").required();
     }
-    return "none";
-}
+
+    std::string validate(bool /*json*/) override {
+        for (const std::string& text : member_flags) {
+            const std::size_t equals = text.rfind('=');  // a name may contain '='
+            if (equals == 0 || equals == text.npos || !is_member_status(text.substr(equals + 1)))
+                return "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
+                       "left, failed or none, got '" +
+                       text + "'";
+            conditions.statuses.emplace_back(text.substr(0, equals), text.substr(equals + 1));
+        }
+        if (conditions.members || !member_flags.empty() || needs_election() || ring_agreed)
+            return {};
+        return "a condition is required: --members, --member, --leader, --voters or --ring-agreed";
+    }
+
+    bool needs_election() const { return conditions.leader || conditions.voters; }
+
+    // Retries while nothing listens, because the agent may be starting.
+    Result<Client> connect_by(const Context& context, Clock::time_point deadline) const {
+        for (;;) {
+            Result<Client> client = ring_agreed ? context.connect_to_musterd() : context.connect();
+            const Clock::duration left = deadline - Clock::now();
+            if (client || client.error().code != ErrorCode::NoAgent || left.count() <= 0)
+                return client;
+            std::this_thread::sleep_for(std::min<Clock::duration>(wait_poll_interval, left));
+        }
+    }
+
+    // Checks the conditions until they hold or the deadline passes, and at least once.
+    std::optional<Error> wait_until(Client& client, Clock::time_point deadline) {
+        // Subscribe before the first check, so that no change is missed in between.
+        if (const auto stream = client.subscribe(commands::stream, {.type = "*"}); !stream)
+            return stream.error();
+        do {
+            const Result<api::MembersReply> list = client.members();
+            if (!list)
+                return list.error();
+            const Result<api::LeaderReply> election =
+                needs_election() ? client.call(commands::leader) : api::LeaderReply{};
+            if (!election)
+                return election.error();
+            Result<std::string> unmet = conditions.unmet(*list, *election);
+            const bool checks_ring = ring_agreed && unmet->empty();
+            if (checks_ring)
+                unmet = ring_disagreement(client, ring, deadline);
+            if (!unmet)
+                return unmet.error();
+            missing = *unmet;
+            if (missing.empty())
+                break;
+            const Clock::time_point next =
+                needs_election() || checks_ring ? Clock::now() + wait_poll_interval : deadline;
+            if (const auto changed = wait_for_change(client, std::min(next, deadline)); !changed)
+                return changed.error();
+        } while (Clock::now() < deadline);
+        return std::nullopt;
+    }
+
+    ExitStatus run(const Context& context) override {
+        const Clock::time_point start = Clock::now();
+        const Clock::time_point deadline =
+            start + std::min<Duration>(timeout, std::chrono::hours(24 * 365));
+        // Allow time for one check even with a timeout of zero.
+        Target target = context.target();
+        target.overall_deadline = std::max(deadline, start + std::chrono::seconds(1));
+        Result<Client> client = connect_by({target, context.terminal(), context.json()}, deadline);
+        if (const std::optional<Error> error =
+                client ? wait_until(*client, deadline) : client.error()) {
+            // An agent that is absent or hangs until the deadline is a timeout, not an error.
+            if (error->code != ErrorCode::NoAgent &&
+                (error->code != ErrorCode::AgentSilent || Clock::now() < deadline))
+                return context.fail(*error);
+            missing = missing.empty() ? error->text : missing;
+        }
+        return context.print(
+            (context.json() ? wait_json : wait_text)(Clock::now() - start, missing),
+            missing.empty() ? ExitStatus::Done : ExitStatus::NotReached);
+    }
+};
 
 }  // namespace
 
-std::string unmet(const WaitOptions& wanted, const api::MembersReply& found) {
-    std::string missing;
-    const auto add = [&](const std::string& what) {
-        missing += (missing.empty() ? "" : "; ") + what;
-    };
-    if (wanted.members) {
-        const auto alive = static_cast<std::uint64_t>(
-            std::count_if(found.members.begin(), found.members.end(),
-                          [](const api::MemberInfo& member) { return member.status == "alive"; }));
-        if (alive < *wanted.members)
-            add(std::to_string(alive) + " of " + std::to_string(*wanted.members) +
-                " members are alive");
-    }
-    for (const auto& [name, status] : wanted.statuses) {
-        const BytesView now = status_of(name, found);
-        if (now != status)
+std::string WaitConditions::unmet(const api::MembersReply& list,
+                                  const api::LeaderReply& election) const {
+    std::string text;
+    const auto add = [&](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
+    const auto alive = static_cast<std::uint64_t>(
+        std::count_if(list.members.begin(), list.members.end(),
+                      [](const api::MemberInfo& member) { return member.status == "alive"; }));
+    if (alive < members.value_or(0))
+        add(std::to_string(alive) + " of " + std::to_string(*members) + " members are alive");
+    for (const auto& [name, expected] : statuses) {
+        BytesView status = "none";
+        for (const api::MemberInfo& member : list.members)
+            status = member.name == name ? member.shown_status() : status;
+        if (status != expected)
             add(format::printable(name) + " is " +
-                (now == "none" ? "not known" : format::printable(now)) + ", not " + status);
+                (status == "none" ? "unknown" : format::printable(status)) + ", not " + expected);
     }
-    return missing;
-}
-
-std::string unmet(const WaitOptions& wanted, const api::LeaderReply& found) {
-    std::string missing;
-    const auto add = [&](const std::string& what) {
-        missing += (missing.empty() ? "" : "; ") + what;
-    };
-    if (wanted.leader && !found.leader)
-        add("nobody leads: " + found.reason);
-    if (!wanted.voters)
-        return missing;
-    if (found.voters.size() < *wanted.voters)
-        add("there are " + std::to_string(found.voters.size()) + " of " +
-            std::to_string(*wanted.voters) + " voters");
-    for (const api::LeaderReply::Voter& voter : found.voters) {
-        if (!voter.reachable)
+    if (leader && !election.leader)
+        add("no leader: " + election.reason);
+    if (election.voters.size() < voters.value_or(0))
+        add("there are " + std::to_string(election.voters.size()) + " of " +
+            std::to_string(*voters) + " voters");
+    for (const api::LeaderReply::Voter& voter : election.voters) {
+        if (voters && !voter.reachable)
             add("voter " + format::printable(voter.name) + " is not reachable");
     }
-    return missing;
+    return text;
 }
 
-std::string wait_text(bool reached, Duration after, const std::string& missing) {
-    const std::string time = format::duration_to_string(std::chrono::milliseconds(whole_ms(after)));
-    return reached ? "reached after " + time + "\n"
-                   : "not reached within " + time + ": " + missing + "\n";
+std::string wait_text(Duration elapsed, const std::string& missing) {
+    const std::string time =
+        format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(elapsed));
+    return (missing.empty() ? "reached after " + time
+                            : "timed out after " + time + ": " + missing) +
+           "\n";
 }
 
-std::string wait_json(bool reached, Duration after, const std::string& missing) {
-    std::string text;
-    format::JsonEncoder json(text, api::true_bytes);
-    json.begin_map(0);
-    json.boolean_field("reached", reached);
-    json.uint_field("after_ms", whole_ms(after));
-    if (!reached)
-        json.text_field("missing", missing);
-    json.end_map();
-    return text += '\n';
+std::string wait_json(Duration elapsed, const std::string& missing) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.boolean_field("reached", missing.empty());
+        api::json_field(json, "after_ms", elapsed, api::Field::WholeMillis);
+        if (!missing.empty())
+            json.text_field("missing", missing);
+    });
+}
+
+void add_wait_command(CommandTable& table) {
+    table.add<WaitForCluster>(
+        {"wait", Topic::Members, "Wait until the cluster meets the given conditions",
+         "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m",
+         "All conditions must hold at once. If no agent is running yet, the command waits for it. "
+         "Exits with 3 if the timeout expires."});
 }
 
 }  // namespace muster::cli

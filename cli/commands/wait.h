@@ -1,24 +1,34 @@
-// What `muster wait` waits for, as a question about a list of members. Pure.
+// The command `wait`.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
-#include <string_view>
+#include <utility>
+#include <vector>
 
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/reply_reader_leader.h"
-#include "cli/options.h"
+#include "agent/api/protocol/leader.h"
+#include "cli/command.h"
 
 namespace muster::cli {
 
-// Empty if everything that was asked for holds. Else what does not, for a person: "2 of 3 members
-// are alive", "n1 is suspect, not failed". A member that is alive but suspected counts as alive
-// among --members, and as suspect where it is asked for by name.
-std::string unmet(const WaitOptions& wanted, const api::MembersReply& found);
-// The same of the leader and its voters: "nobody leads: ...", "voter n3 is not reachable". A host
-// that came back with an empty data directory is none until the voters have taken it in.
-std::string unmet(const WaitOptions& wanted, const api::LeaderReply& found);
+void add_wait_command(CommandTable& table);
 
-std::string wait_text(bool reached, Duration after, const std::string& missing);
-std::string wait_json(bool reached, Duration after, const std::string& missing);
+struct WaitConditions {
+    std::optional<std::uint64_t> members = {};  // alive members, including suspected ones
+    // Names and statuses. Here a suspected member is "suspect" and not "alive".
+    std::vector<std::pair<std::string, std::string>> statuses = {};
+    bool leader = false;
+    // All voters must also be reachable. A host that restarted with an empty data directory is
+    // unreachable until the other voters have added it again.
+    std::optional<std::uint64_t> voters = {};
+
+    // Describes the conditions that do not hold. Returns an empty string if all of them hold.
+    std::string unmet(const api::MembersReply& list, const api::LeaderReply& election) const;
+};
+
+// `missing` is empty if the wait succeeded.
+std::string wait_text(Duration elapsed, const std::string& missing);
+std::string wait_json(Duration elapsed, const std::string& missing);
 
 }  // namespace muster::cli

@@ -91,7 +91,7 @@ struct TagsReply {
     std::optional<std::uint64_t> index = {};
     std::optional<format::TextMap> tags = {};
 
-    Fields fields() { return {{"Index", "index", index}, {"Tags", "tags", tags}}; }
+    Fields fields() { return {{"Tags", "tags", tags}, {"Index", "index", index}}; }
 };
 
 struct CoordinateRequest {

@@ -10,27 +10,18 @@ namespace muster::cli {
 
 namespace {
 
-constexpr BytesView purpose = "muster key rotation";
-
-class Sha256 {
-public:
-    Sha256() { sha256_init(&state_); }
-    Sha256& add(BytesView bytes) {
-        sha256_update(&state_, bytes.size(), reinterpret_cast<const std::uint8_t*>(bytes.data()));
-        return *this;
-    }
-    std::array<std::uint8_t, SHA256_DIGEST_SIZE> digest() {
-        std::array<std::uint8_t, SHA256_DIGEST_SIZE> digest{};
-        sha256_digest(&state_, digest.size(), digest.data());
-        return digest;
-    }
-
-private:
-    sha256_ctx state_{};
-};
+std::array<std::uint8_t, SHA256_DIGEST_SIZE> sha256_of(std::initializer_list<BytesView> parts) {
+    sha256_ctx state{};
+    sha256_init(&state);
+    for (const BytesView part : parts)
+        sha256_update(&state, part.size(), reinterpret_cast<const std::uint8_t*>(part.data()));
+    std::array<std::uint8_t, SHA256_DIGEST_SIZE> digest{};
+    sha256_digest(&state, digest.size(), digest.data());
+    return digest;
+}
 
 bool raw_follows(BytesView next, BytesView previous) {
-    const auto digest = Sha256().add(purpose).add(previous).add(next).digest();
+    const auto digest = sha256_of({"muster key rotation", previous, next});
     return digest[0] == 0 && digest[1] == 0;
 }
 
@@ -40,7 +31,7 @@ std::string fingerprint(BytesView base64_key) {
     const auto key = format::decode_base64(base64_key);
     if (!key || key->empty())
         return "?";
-    const auto digest = Sha256().add(*key).digest();
+    const auto digest = sha256_of({*key});
     std::string text;
     for (std::size_t i = 0; i < 4; ++i) {
         constexpr char digits[] = "0123456789abcdef";

@@ -5,18 +5,46 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <system_error>
 
 #include "agent/os/descriptor.h"
+#include "cli/commands/keys/fingerprint.h"
 #include "swim/base/assert.h"
 #include "swim/base/errno_text.h"
 #include "swim/wire/keyring.h"
 
 namespace muster::cli {
 
+namespace {
+
+struct GenerateKey final : Command {
+    std::string path;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--keyring", "FILE", path,
+                     "write the key to this new keyring file instead of printing it");
+    }
+
+    ExitStatus run(const Context& context) override {
+        std::string key;
+        format::append_base64(random_key(), key);
+        if (path.empty())
+            return context.print(context.json() ? R"({"key":")" + key + "\"}\n" : key + "\n");
+        if (const auto error = write_new_keyring(path, key))
+            return context.fail(*error);
+        if (!context.json())
+            return context.print("wrote new key " + fingerprint(key) + " to " + path + "\n");
+        return context.print(api::json_object([&](format::JsonEncoder& json) {
+            json.text_field("keyring", path);
+            json.text_field("fingerprint", fingerprint(key));
+        }));
+    }
+};
+
+}  // namespace
+
 Bytes random_key() {
     Bytes key(swim::max_key_size, '\0');
-    // Never fails for so few bytes once the kernel is seeded, and waits until it is.
+    // This blocks until the kernel's generator is seeded. A read this small then cannot fail.
     const ssize_t size = ::getrandom(key.data(), key.size(), 0);
     MUSTER_ASSERT(size == static_cast<ssize_t>(key.size()));
     return key;
@@ -32,10 +60,9 @@ std::optional<Error> write_new_keyring(const std::string& path, const std::strin
     const int file =
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (file < 0)
-        return Error{"cannot make the keyring file " + path + ": " + errno_text(errno) +
-                     (errno == EEXIST
-                          ? " (a keyring is never overwritten: move it away first)"
-                          : " (does its directory exist, and may this user write to it?)")};
+        return Error{"cannot create the keyring file " + path + ": " + errno_text(errno) +
+                     (errno == EEXIST ? " (a keyring is never overwritten: move it away first)"
+                                      : " (its directory must exist and be writable)")};
     std::string text = swim::write_keyring(ring);
     const bool written = os::write_all(file, text) && ::fsync(file) == 0;
     const int error = errno;
@@ -45,6 +72,11 @@ std::optional<Error> write_new_keyring(const std::string& path, const std::strin
         return std::nullopt;
     ::unlink(path.c_str());
     return Error{"cannot write the keyring file " + path + ": " + errno_text(error)};
+}
+
+void add_keygen_command(CommandTable& table) {
+    table.add<GenerateKey>({"keygen", Topic::Agent, "Generate an encryption key",
+                            "keygen\nkeygen --keyring /var/lib/muster/keyring"});
 }
 
 }  // namespace muster::cli

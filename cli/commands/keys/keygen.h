@@ -1,18 +1,19 @@
-// New keys, and new files for them.
+// The command `keygen`, which generates keys and keyring files.
 #pragma once
 
 #include <optional>
 #include <string>
 
-#include "swim/base/bytes.h"
-#include "swim/base/result.h"
+#include "cli/command.h"
 
 namespace muster::cli {
 
-// 32 bytes of the kernel's chance.
+void add_keygen_command(CommandTable& table);
+
+// Returns 32 random bytes from the kernel.
 Bytes random_key();
-// Makes `path` with the key, in base64, as its only one: readable for its owner alone, and on the
-// disk before it is told. A file that is there already is left as it is; that is an error.
+// Creates a keyring file with mode 0600 that holds the base64 `key`, and syncs it to disk. Fails if
+// `path` exists, and leaves that file unchanged.
 std::optional<Error> write_new_keyring(const std::string& path, const std::string& key);
 
 }  // namespace muster::cli

@@ -1,8 +1,6 @@
 #include "cli/commands/keys/rotation_plan.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 #include "cli/commands/keys/fingerprint.h"
 
@@ -10,202 +8,185 @@ namespace muster::cli {
 
 namespace {
 
-using Keys = std::vector<Bytes>;
-
-bool holds(const Keys& keys, const Bytes& key) {
-    return std::find(keys.begin(), keys.end(), key) != keys.end();
-}
-
-bool encrypts_with(const Keys& keys, const Bytes& key) {
-    return !keys.empty() && keys.front() == key;
-}
-
-// Every key that a member has told, and of how many it is the primary.
-std::map<Bytes, std::size_t> primaries(std::span<const Holding> holdings) {
-    std::map<Bytes, std::size_t> counts;
-    for (const Holding& holding : holdings) {
-        if (!holding.keys)
-            continue;
-        for (const Bytes& key : *holding.keys)
-            counts[key] += encrypts_with(*holding.keys, key) ? 1U : 0U;
+// Returns every reported key with the number of members whose primary key it is.
+api::CountMap primary_counts(std::span<const MemberKeys> members) {
+    api::CountMap counts;
+    for (const MemberKeys& member : members) {
+        for (const Bytes& key : member.keys.value_or(std::vector<Bytes>()))
+            counts[key] += key == member.keys->front() ? 1U : 0U;
     }
     return counts;
 }
 
-std::string describe(const std::map<Bytes, std::size_t>& primaries) {
+std::string primary_counts_text(const api::CountMap& counts) {
     std::string text;
-    for (const auto& [key, users] : primaries)
-        text += (text.empty() ? "" : ", ") + fingerprint(key) + " (" + std::to_string(users) +
-                (users == 1 ? " encrypts with it)" : " encrypt with it)");
+    for (const auto& [key, count] : counts)
+        text += (text.empty() ? "" : ", ") + fingerprint(key) + " (primary on " +
+                std::to_string(count) + ")";
     return text;
 }
 
-std::vector<Rotation> made_rotations(const std::map<Bytes, std::size_t>& keys) {
-    std::vector<Rotation> found;
-    for (const auto& [from, unused] : keys) {
-        for (const auto& [to, unused_too] : keys) {
-            if (from != to && follows(to, from))
-                found.push_back({from, to});
+std::vector<Rotation> successor_pairs(const api::CountMap& keys) {
+    std::vector<Rotation> pairs;
+    for (const auto& from : keys) {
+        for (const auto& to : keys) {
+            if (from.first != to.first && follows(to.first, from.first))
+                pairs.push_back({from.first, to.first});
         }
     }
-    return found;
+    return pairs;
 }
 
-// The names of those that are to be waited for and of which `is_missing` holds.
-template <class Predicate>
-std::vector<Bytes> names(std::span<const Holding> holdings, Predicate is_missing) {
-    std::vector<Bytes> names;
-    for (const Holding& holding : holdings) {
-        if (is_missing(holding))
-            names.push_back(holding.name);
-    }
-    return names;
-}
-
-// One member's keys, as far as an agent of Serf tells: if all that were asked have answered, each
-// of them holds what all hold. What only some hold counts for `to` as missing, by not being there,
-// and for a key to be removed as still there, by being last.
-Keys common_keys(const api::KeysReply& keys, const Bytes& used) {
-    Keys all, some;
-    for (const auto& [key, count] : *keys.keys)
-        (count >= keys.members ? all : some).push_back(key);
-    if (const auto primary = std::find(all.begin(), all.end(), used); primary != all.end())
+// Derives one keyring for all members from a Serf agent's counts. A key that only some members have
+// is omitted before the primary key is known, so that it is installed again. Afterwards it is
+// included, so that it is removed again.
+//
+// REQUIRES: all queried members have responded.
+std::vector<Bytes> keys_from_counts(const api::KeysReply& reply, const Bytes& known_primary) {
+    std::vector<Bytes> all, some;
+    for (const auto& [key, count] : *reply.keys)
+        (count >= reply.members ? all : some).push_back(key);
+    if (const auto primary = std::find(all.begin(), all.end(), known_primary); primary != all.end())
         std::rotate(all.begin(), primary, primary + 1);
     else if (all.size() > 1)
-        all.insert(all.begin(), Bytes());  // which of them is the primary is not known
-    if (!used.empty())
+        all.insert(all.begin(), Bytes());  // the primary key is not known
+    if (!known_primary.empty())
         all.insert(all.end(), some.begin(), some.end());
     return all;
 }
 
-Error no_keys(std::span<const Holding> holdings) {
-    const std::string why = unencrypted(holdings);
-    return Error{why.empty() ? "no member has told its keys (see muster keys status)" : why};
+Error no_keys_error(std::span<const MemberKeys> members) {
+    const std::string notice = unencrypted_notice(members);
+    return Error{notice.empty() ? "no member reported its keys (see muster keys status)" : notice};
 }
 
 }  // namespace
 
-std::vector<Holding> holdings(const api::MembersReply& members, const api::KeysReply& keys,
-                              const Bytes& used) {
-    std::vector<Holding> all;
-    const bool all_answered = keys.responses >= keys.members && keys.errors == 0;
-    for (const api::MemberInfo& member : members.members) {
-        Holding holding{.name = member.name, .status = member.status, .keys = std::nullopt};
-        if (keys.key_lists) {
-            const auto found = keys.key_lists->find(member.name);
-            if (found != keys.key_lists->end())
-                holding.keys = found->second;
-        } else if (keys.keys && all_answered && member.status == "alive") {
-            holding.keys = common_keys(keys, used);
+std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::KeysReply& reply,
+                                    const Bytes& known_primary) {
+    std::vector<MemberKeys> members;
+    const bool all_responded = reply.responses >= reply.members && reply.errors == 0;
+    for (const api::MemberInfo& info : list.members) {
+        MemberKeys& member = members.emplace_back(MemberKeys{info.name, info.status, std::nullopt});
+        if (reply.key_lists) {
+            for (const api::KeysReply::MemberKeys& entry : *reply.key_lists) {
+                if (entry.name == info.name)
+                    member.keys = entry.keys;
+            }
+        } else if (reply.keys && all_responded && info.status == "alive") {
+            member.keys = keys_from_counts(reply, known_primary);
         }
-        if (const auto said = keys.messages.find(member.name);
-            !holding.keys && keys.errors > 0 && said != keys.messages.end())
-            holding.why = said->second;
-        all.push_back(std::move(holding));
+        if (!member.keys && reply.errors > 0 && reply.messages.contains(info.name))
+            member.error = reply.messages.at(info.name);
     }
-    for (const Bytes& name : keys.gone)
-        all.push_back({.name = name, .status = "gone", .keys = std::nullopt});
-    return all;
+    for (const Bytes& name : reply.gone)
+        members.push_back({name, "gone", std::nullopt});
+    return members;
 }
 
-std::vector<Bytes> names_of_absent(std::span<const Holding> holdings) {
-    return names(holdings, [](const Holding& holding) {
-        return holding.status == "left" || holding.status == "gone";
-    });
+std::vector<Bytes> absent_members(std::span<const MemberKeys> members) {
+    std::vector<Bytes> names;
+    for (const MemberKeys& member : members) {
+        if (member.status == "left" || member.status == "gone")
+            names.push_back(member.name);
+    }
+    return names;
 }
 
-std::string unencrypted(std::span<const Holding> holdings) {
-    const auto may_encrypt = [](const Holding& holding) {
-        return holding.status == "alive" &&
-               holding.why.find("encryption not enabled") == std::string::npos;
+std::string unencrypted_notice(std::span<const MemberKeys> members) {
+    // Serf's protocol fixes this error text.
+    const auto may_encrypt = [](const MemberKeys& member) {
+        return member.status == "alive" &&
+               member.error.find("encryption not enabled") == std::string::npos;
     };
-    if (std::any_of(holdings.begin(), holdings.end(), may_encrypt))
+    if (std::any_of(members.begin(), members.end(), may_encrypt))
         return "";
-    return "gossip is not encrypted: no member has a key. To begin, make one with `muster keygen "
-           "--keyring FILE`, and follow ENCRYPTION in musterd(8)";
+    return "gossip is not encrypted: no member has a key. Create one with `muster keygen "
+           "--keyring FILE`, and follow ENCRYPTION in musterd(8).";
 }
 
-Result<Bytes> begin_rotation(std::span<const Holding> holdings) {
-    const auto keys = primaries(holdings);
+Result<Bytes> begin_rotation(std::span<const MemberKeys> members) {
+    const api::CountMap keys = primary_counts(members);
     if (keys.empty())
-        return no_keys(holdings);
-    if (const auto under_way = made_rotations(keys); !under_way.empty())
-        return Error{"a rotation is under way, from " + fingerprint(under_way.front().from) +
-                     " to " + fingerprint(under_way.front().to) + ": complete it with --resume"};
-    std::vector<Bytes> used;
-    for (const auto& [key, users] : keys) {
-        if (users > 0)
-            used.push_back(key);
-    }
-    if (used.size() != 1)
-        return Error{"the members do not encrypt with one key: there are " + describe(keys) +
-                     " (see muster keys status; complete what was begun with --resume)"};
-    if (used.front().empty())
-        return Error{"an agent of Serf does not tell which of " + std::to_string(keys.size() - 1) +
-                     " keys is in use: remove the others first (see muster keys list)"};
-    return used.front();
+        return no_keys_error(members);
+    if (const auto pairs = successor_pairs(keys); !pairs.empty())
+        return Error{"a rotation is in progress from " + fingerprint(pairs.front().from) + " to " +
+                     fingerprint(pairs.front().to) + ": complete it with --resume"};
+    api::CountMap primaries = keys;
+    std::erase_if(primaries, [](const auto& entry) { return entry.second == 0; });
+    if (primaries.size() != 1)
+        return Error{"the members have different primary keys: " + primary_counts_text(keys) +
+                     "; see muster keys status, or complete the change with --resume"};
+    if (primaries.begin()->first.empty())
+        return Error{"a Serf agent does not report which of its " +
+                     std::to_string(keys.size() - 1) +
+                     " keys is primary: remove the unused keys first (see muster keys list)"};
+    return primaries.begin()->first;
 }
 
-Result<std::optional<Rotation>> find_rotation(std::span<const Holding> holdings,
+Result<std::optional<Rotation>> find_rotation(std::span<const MemberKeys> members,
                                               const std::string& to_fingerprint) {
     using Found = std::optional<Rotation>;
-    auto keys = primaries(holdings);
+    api::CountMap keys = primary_counts(members);
     keys.erase(Bytes());
     if (keys.empty())
-        return no_keys(holdings);
+        return no_keys_error(members);
     if (keys.size() == 1)
         return Found();
+    const std::string listing = primary_counts_text(keys);
+    const Error too_many{"there are more than two keys: " + listing +
+                         "; first remove those that are not part of the rotation"};
     if (to_fingerprint.empty()) {
-        const auto made = made_rotations(keys);
-        if (made.size() == 1)
-            return Found(made.front());
-        return Error{"the keys do not tell which of them is new: there are " + describe(keys) +
-                     (keys.size() == 2 ? "; say it with --to FINGERPRINT"
-                                       : "; remove those that are not part of it first")};
+        if (const auto pairs = successor_pairs(keys); pairs.size() == 1)
+            return Found(pairs.front());
+        return keys.size() > 2 ? too_many
+                               : Error{"cannot determine which key is new: " + listing +
+                                       "; select it with --to FINGERPRINT"};
     }
-    const auto is_meant = [&](const auto& entry) {
+    const auto to = std::find_if(keys.begin(), keys.end(), [&](const auto& entry) {
         return fingerprint(entry.first) == to_fingerprint;
-    };
-    const auto to = std::find_if(keys.begin(), keys.end(), is_meant);
+    });
     if (to == keys.end())
         return Error{"no member has a key with the fingerprint '" + to_fingerprint +
-                     "': there are " + describe(keys)};
+                     "'; the keys are " + listing};
     if (keys.size() > 2)
-        return Error{"there are more than two keys, " + describe(keys) +
-                     ": remove those that are not part of it first"};
-    const auto from = to == keys.begin() ? std::next(to) : keys.begin();
-    return Found(Rotation{from->first, to->first});
+        return too_many;
+    return Found(Rotation{(to == keys.begin() ? std::next(to) : keys.begin())->first, to->first});
 }
 
 const char* to_string(NextStep::Kind kind) {
-    static constexpr const char* words[] = {"install", "use", "remove", "done", "wait"};
-    return words[static_cast<std::size_t>(kind)];
+    static constexpr const char* names[] = {"install", "use", "remove", "done", "wait"};
+    return names[static_cast<std::size_t>(kind)];
 }
 
-NextStep next_step(const Rotation& rotation, std::span<const Holding> holdings, bool force) {
+NextStep next_step(const Rotation& rotation, std::span<const MemberKeys> members, bool force) {
     using Kind = NextStep::Kind;
-    const auto lacks_new = [&](const Holding& holding) {
-        return holding.keys && !holds(*holding.keys, rotation.to);
-    };
-    const auto uses_another = [&](const Holding& holding) {
-        return holding.keys && !encrypts_with(*holding.keys, rotation.to);
-    };
-    const auto has_old = [&](const Holding& holding) {
-        return holding.keys && holds(*holding.keys, rotation.from);
-    };
-    const auto is_silent = [](const Holding& holding) { return holding.counts() && !holding.keys; };
-    if (auto missing = names(holdings, lacks_new); !missing.empty())
-        return {Kind::Install, std::move(missing)};
-    auto silent = names(holdings, is_silent);
-    const bool all_silent =
-        names(holdings, [](const Holding& holding) { return holding.keys.has_value(); }).empty();
-    if (all_silent || (!silent.empty() && !force))
-        return {Kind::Wait, std::move(silent)};
-    if (auto others = names(holdings, uses_another); !others.empty())
-        return {Kind::Use, std::move(others)};
-    if (auto old = names(holdings, has_old); !old.empty())
-        return {Kind::Remove, std::move(old)};
-    return {Kind::Done, std::move(silent)};
+    std::vector<Bytes> silent, lack_new, use_other, have_old;
+    bool any_reported = false;
+    for (const MemberKeys& member : members) {
+        if (!member.keys) {
+            if (member.is_required())
+                silent.push_back(member.name);
+            continue;
+        }
+        any_reported = true;
+        const std::vector<Bytes>& keys = *member.keys;
+        if (std::count(keys.begin(), keys.end(), rotation.to) == 0)
+            lack_new.push_back(member.name);
+        else if (keys.front() != rotation.to)
+            use_other.push_back(member.name);
+        else if (std::count(keys.begin(), keys.end(), rotation.from) > 0)
+            have_old.push_back(member.name);
+    }
+    if (!lack_new.empty())
+        return {Kind::Install, lack_new};
+    if (!any_reported || (!silent.empty() && !force))
+        return {Kind::Wait, silent};
+    if (!use_other.empty())
+        return {Kind::Use, use_other};
+    if (!have_old.empty())
+        return {Kind::Remove, have_old};
+    return {Kind::Done, silent};
 }
 
 }  // namespace muster::cli

@@ -1,12 +1,11 @@
-// Replacing the cluster's key, decided: which step is next, from what the members hold. Pure; the
-// runner (cli/run_rotate.cpp) looks, asks this, does it, and looks again.
+// Chooses the next step of a key rotation from the keys that the members have. Pure. rotate.cpp
+// lists the keys, calls next_step(), performs the step and repeats.
 //
-// The order is: every member gets the new key, every member encrypts with it, the old key goes.
-// Each step waits for all: before it, whoever has not left has confirmed the one before. So at
-// every point where it may stop, or be stopped, all members understand each other, also one that
-// has failed and comes back with the keyring that it had: it never goes back, and is gone on with
-// from what the members hold, by anybody, days later. Serf's `keys` has the steps and not the
-// waiting.
+// The steps are: install the new key, make it the primary key, remove the old key. A step starts
+// only when every member that has not left has confirmed the previous one; Serf's `keys` command
+// does not wait for that. So all members can communicate wherever the rotation stops, including a
+// failed member that restarts with its old keyring. A rotation never rolls back and stores no
+// state, so any host can resume it at any time.
 #pragma once
 
 #include <optional>
@@ -14,61 +13,60 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/reply_reader.h"
-#include "swim/base/bytes.h"
-#include "swim/base/result.h"
+#include "agent/api/protocol/members.h"
+#include "agent/api/protocol/messaging.h"
 
 namespace muster::cli {
 
-// A member, and its keys.
-struct Holding {
+struct MemberKeys {
     Bytes name;
-    Bytes status;                            // as Serf says it; "gone": failed long ago
-    std::optional<std::vector<Bytes>> keys;  // base64, the primary first; none: it has not said
-    std::string why = {};                    // and this is why, if it answered
+    Bytes status;  // Serf's status, or "gone" for a failed member that was reaped
+    // In base64, or nullopt if the member did not report them. The first is the primary key, and
+    // it is empty if that is not known.
+    std::optional<std::vector<Bytes>> keys;
+    std::string error = {};  // the member's response in place of its keys
 
-    // It may still come and talk with the others.
-    bool counts() const { return status != "left" && status != "none" && status != "gone"; }
+    // Returns true if a rotation waits for this member.
+    bool is_required() const { return status != "left" && status != "none" && status != "gone"; }
 };
 
-// What an agent knows of who holds what. From an agent of Serf, which tells only how many have
-// which key: what follows from that, and `used`, the key that all have just confirmed to encrypt
-// with (empty: none).
-std::vector<Holding> holdings(const api::MembersReply& members, const api::KeysReply& keys,
-                              const Bytes& used);
+// Combines the member list with the reply to `list-keys`. A Serf agent reports only how many
+// members have each key. `known_primary` then supplies the key that all members have just confirmed
+// as their primary key. It is empty if there is none.
+std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::KeysReply& reply,
+                                    const Bytes& known_primary);
 
-// Who has left, or is gone, is not waited for, and may come back all the same: after a reboot, say.
-std::vector<Bytes> names_of_absent(std::span<const Holding> holdings);
+// Returns the members that have left or were reaped. A rotation does not wait for them, although
+// they may return, for example after a reboot.
+std::vector<Bytes> absent_members(std::span<const MemberKeys> members);
 
-// For a person, if all that are alive say that they do not encrypt; else empty.
-std::string unencrypted(std::span<const Holding> holdings);
+// Returns advice if all live members report that encryption is off, or else an empty string.
+std::string unencrypted_notice(std::span<const MemberKeys> members);
 
-// From one key to another, both in base64.
+// Both keys are in base64.
 struct Rotation {
     Bytes from;
     Bytes to;
 };
 
-// The key to replace: everybody's primary. The error says why a rotation cannot begin now.
-Result<Bytes> begin_rotation(std::span<const Holding> holdings);
-// The rotation that is under way: told by the keys themselves (cli/commands/keys/fingerprint.h), or
-// by `to_fingerprint`, if it is not empty. None: there is only one key. The error says why it
-// cannot be told.
-Result<std::optional<Rotation>> find_rotation(std::span<const Holding> holdings,
+// Returns the key to replace, which is every member's primary key, or why a rotation cannot start.
+Result<Bytes> begin_rotation(std::span<const MemberKeys> members);
+// Returns the rotation in progress, or nullopt if there is only one key. If `to_fingerprint` is
+// empty, follows() identifies the new key.
+Result<std::optional<Rotation>> find_rotation(std::span<const MemberKeys> members,
                                               const std::string& to_fingerprint);
 
 struct NextStep {
     enum class Kind : std::uint8_t { Install, Use, Remove, Done, Wait };
     Kind kind = Kind::Done;
-    // Of Install, Use and Remove: who has not done it yet. Of Wait: who has not said what it holds.
-    // Of Done: whom nobody waited for, by force.
+    // The members that have not completed this step. For Wait, and for Done with `force`, those
+    // that did not report their keys.
     std::vector<Bytes> members;
-
-    bool operator==(const NextStep&) const = default;
 };
-const char* to_string(NextStep::Kind kind);  // "install", ...
+// Returns the step's name in JSON, such as "install".
+const char* to_string(NextStep::Kind kind);
 
-// `force`: do not wait for members that say nothing.
-NextStep next_step(const Rotation& rotation, std::span<const Holding> holdings, bool force);
+// With `force`, members that did not report their keys are ignored, unless no member did.
+NextStep next_step(const Rotation& rotation, std::span<const MemberKeys> members, bool force);
 
 }  // namespace muster::cli

@@ -3,16 +3,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
-#include "agent/format/escape.h"
+#include "tests/unit/cli/agent.h"
 
 using namespace muster;
 using namespace muster::cli;
 using Catch::Matchers::Contains;
+using Catch::Matchers::EndsWith;
 using Catch::Matchers::StartsWith;
 
 namespace {
@@ -38,12 +38,12 @@ constexpr char key[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
 }  // namespace
 
-TEST_CASE("keys are 32 bytes, and no two are the same") {
+TEST_CASE("random_key: returns 32 bytes that differ each time") {
     CHECK(random_key().size() == 32);
     CHECK(random_key() != random_key());
 }
 
-TEST_CASE("a new keyring is its owner's alone, and in the reference's form") {
+TEST_CASE("write_new_keyring: uses mode 0600 and Serf's format") {
     Directory directory;
     const std::string path = directory.path + "/keyring";
     REQUIRE_FALSE(write_new_keyring(path, key));
@@ -53,13 +53,13 @@ TEST_CASE("a new keyring is its owner's alone, and in the reference's form") {
     CHECK((found.st_mode & 0777) == 0600);
 }
 
-TEST_CASE("a file that is there is never written to, nor what a link points at") {
+TEST_CASE("write_new_keyring: never overwrites a file or follows a symlink") {
     Directory directory;
     const std::string path = directory.path + "/keyring";
     std::ofstream(path) << "precious";
     const auto error = write_new_keyring(path, key);
     REQUIRE(error);
-    CHECK_THAT(error->text, StartsWith("cannot make the keyring file " + path) &&
+    CHECK_THAT(error->text, StartsWith("cannot create the keyring file " + path) &&
                                 Contains("a keyring is never overwritten"));
     CHECK(content(path) == "precious");
     const std::string link = directory.path + "/link";
@@ -68,10 +68,27 @@ TEST_CASE("a file that is there is never written to, nor what a link points at")
     CHECK_FALSE(std::filesystem::exists(directory.path + "/elsewhere"));
 }
 
-TEST_CASE("where no file can be made, the error says so") {
+TEST_CASE("write_new_keyring: the error names the path and the cause") {
     const auto error = write_new_keyring("/nowhere/keyring", key);
     REQUIRE(error);
     CHECK_THAT(error->text, Contains("/nowhere/keyring") && Contains("No such file"));
     CHECK(write_new_keyring("/nowhere/keyring", "no key")->text.find("/nowhere") ==
           std::string::npos);
+}
+
+TEST_CASE("keygen: prints the key or writes a new keyring file") {
+    RecordingTerminal printed;
+    CHECK(run({"keygen"}, {}, printed) == ExitStatus::Done);
+    REQUIRE(printed.output.size() == 45);
+    CHECK(format::decode_base64(printed.output.substr(0, 44))->size() == 32);
+    char name[] = "/tmp/muster-keygen-XXXXXX";
+    REQUIRE(::mkdtemp(name) != nullptr);
+    const std::string path = std::string(name) + "/keyring";
+    RecordingTerminal written;
+    CHECK(run({"keygen", "--keyring", path}, {}, written) == ExitStatus::Done);
+    CHECK_THAT(written.output, StartsWith("wrote new key ") && EndsWith(" to " + path + "\n"));
+    RecordingTerminal again;
+    CHECK(run({"keygen", "--keyring", path}, {}, again) == ExitStatus::Error);
+    CHECK_THAT(again.errors, Contains("a keyring is never overwritten"));
+    std::filesystem::remove_all(name);
 }

@@ -24,3 +24,8 @@ TEST_CASE("rows may be short, and there may be none") {
     CHECK(render_table({{"a", "b"}, {"long"}}) == "a     b\nlong\n");
     CHECK(render_table({}).empty());
 }
+
+TEST_CASE("name_list: separates and escapes the names") {
+    CHECK(name_list(std::vector<std::string>{"n1", "n\x1b"}) == "n1, n\\x1b");
+    CHECK(name_list({}).empty());
+}

@@ -1,10 +1,12 @@
 #include "cli/commands/wait.h"
 
-#include <catch2/catch.hpp>
+#include "tests/unit/cli/agent.h"
 
 using namespace muster;
 using namespace muster::cli;
 using namespace std::chrono_literals;
+using Catch::Matchers::Contains;
+using Catch::Matchers::StartsWith;
 
 namespace {
 
@@ -22,21 +24,21 @@ const api::MembersReply found{
                 member("n4", "alive", std::nullopt)}};
 
 std::string unmet_status(const char* name, const char* status) {
-    return unmet({.members = std::nullopt, .statuses = {{name, status}}, .timeout = 1s}, found);
+    return WaitConditions{.statuses = {{name, status}}}.unmet(found, {});
 }
 
 }  // namespace
 
-TEST_CASE("a number of members counts those alive, suspected or not") {
+TEST_CASE("wait: --members counts suspected members as alive") {
     const auto missing = [](std::uint64_t wanted) {
-        return unmet({.members = wanted, .statuses = {}, .timeout = 1s}, found);
+        return WaitConditions{.members = wanted}.unmet(found, {});
     };
     CHECK(missing(0).empty());
     CHECK(missing(3).empty());
     CHECK(missing(4) == "3 of 4 members are alive");
 }
 
-TEST_CASE("a member's status is the word that people see") {
+TEST_CASE("wait: --member compares the displayed status") {
     const auto [name, status, missing] = GENERATE(table<const char*, const char*, const char*>({
         {"n1", "alive", ""},
         {"n1", "failed", "n1 is alive, not failed"},
@@ -46,43 +48,112 @@ TEST_CASE("a member's status is the word that people see") {
         {"n4", "alive", ""},
         {"n5", "none", ""},
         {"n1", "none", "n1 is alive, not none"},
-        {"n5", "alive", "n5 is not known, not alive"},
-        {"n\x1b", "alive", "n\\x1b is not known, not alive"},
+        {"n5", "alive", "n5 is unknown, not alive"},
+        {"n\x1b", "alive", "n\\x1b is unknown, not alive"},
     }));
     CHECK(unmet_status(name, status) == missing);
 }
 
-TEST_CASE("all that is missing is said") {
-    CHECK(unmet({.members = 9, .statuses = {{"n1", "left"}, {"n3", "failed"}}, .timeout = 1s},
-                found) == "3 of 9 members are alive; n1 is alive, not left");
+TEST_CASE("wait: every unmet condition is reported") {
+    CHECK(WaitConditions{.members = 9, .statuses = {{"n1", "left"}, {"n3", "failed"}}}.unmet(
+              found, {}) == "3 of 9 members are alive; n1 is alive, not left");
 }
 
-TEST_CASE("voters are there when there are as many as wanted, and each is reachable") {
+TEST_CASE("wait: --voters needs enough voters, all reachable") {
     api::LeaderReply leader;
     leader.leader = "n1";
     leader.voters = {{"n1", "", true}, {"n2", "", true}, {"n3", "", false}};
-    WaitOptions wanted;
-    CHECK(unmet(wanted, leader).empty());
+    WaitConditions wanted;
+    CHECK(wanted.unmet(found, leader).empty());
     wanted.leader = true;
-    CHECK(unmet(wanted, leader).empty());
-    // The disk of n3 was replaced: it is alive, and no voter yet.
+    CHECK(wanted.unmet(found, leader).empty());
+    // The disk of n3 was replaced: it is alive but not yet a voter again.
     wanted.voters = 3;
-    CHECK(unmet(wanted, leader) == "voter n3 is not reachable");
+    CHECK(wanted.unmet(found, leader) == "voter n3 is not reachable");
     leader.voters[2].reachable = true;
-    CHECK(unmet(wanted, leader).empty());
+    CHECK(wanted.unmet(found, leader).empty());
     wanted.voters = 5;
-    CHECK(unmet(wanted, leader) == "there are 3 of 5 voters");
+    CHECK(wanted.unmet(found, leader) == "there are 3 of 5 voters");
     leader.leader.reset();
     leader.reason = "an election is under way";
-    CHECK(unmet(wanted, leader) ==
-          "nobody leads: an election is under way; there are 3 of 5 voters");
+    CHECK(wanted.unmet(found, leader) ==
+          "no leader: an election is under way; there are 3 of 5 voters");
 }
 
-TEST_CASE("how a wait ended is told in text and in JSON") {
-    CHECK(wait_text(true, 812'400us, "") == "reached after 812ms\n");
-    CHECK(wait_text(false, 10s, "2 of 3 members are alive") ==
-          "not reached within 10s: 2 of 3 members are alive\n");
-    CHECK(wait_json(true, 812'400us, "") == "{\"reached\":true,\"after_ms\":812}\n");
-    CHECK(wait_json(false, 10s, "why") ==
-          "{\"reached\":false,\"after_ms\":10000,\"missing\":\"why\"}\n");
+TEST_CASE("wait: the result is printed as text or JSON") {
+    CHECK(wait_text(812'400us, "") == "reached after 812ms\n");
+    CHECK(wait_text(10s, "2 of 3 members are alive") ==
+          "timed out after 10s: 2 of 3 members are alive\n");
+    CHECK(wait_json(812'400us, "") == "{\"reached\":true,\"after_ms\":812}\n");
+    CHECK(wait_json(10s, "why") == "{\"reached\":false,\"after_ms\":10000,\"missing\":\"why\"}\n");
+}
+
+TEST_CASE("wait: returns at once if the condition holds") {
+    Agent agent;
+    agent.start();
+    const Outcome outcome =
+        muster_at(agent, {"wait", "--members", "2", "--timeout", "1h", "--format", "json"});
+    CHECK(outcome.status == ExitStatus::Done);
+    CHECK_THAT(outcome.output, StartsWith("{\"reached\":true,\"after_ms\":"));
+}
+
+TEST_CASE("wait: an event triggers another check") {
+    Agent agent;
+    // The change happens after the first check, so only the stream reports it.
+    agent.backend.when_listed = [&, first = true]() mutable {
+        if (!std::exchange(first, false))
+            return;
+        agent.later([&] {
+            agent.backend.table[1].status = cluster::Status::Failed;
+            agent.backend.tell(MemberEvent::Kind::Failed, agent.backend.table[1]);
+        });
+    };
+    agent.start();
+    const Outcome outcome = muster_at(agent, {"wait", "--member", "n2=failed", "--timeout", "1h"});
+    CHECK(outcome.status == ExitStatus::Done);
+    CHECK_THAT(outcome.output, StartsWith("reached after "));
+}
+
+TEST_CASE("wait: a timeout reports the unmet condition") {
+    Agent agent;
+    agent.start();
+    const Outcome outcome =
+        muster_at(agent, {"wait", "--members", "3", "--timeout", "20ms", "--format", "json"});
+    CHECK(outcome.status == ExitStatus::NotReached);
+    CHECK_THAT(outcome.output, StartsWith("{\"reached\":false,\"after_ms\":"));
+    CHECK_THAT(outcome.output, Contains("\"missing\":\"2 of 3 members are alive\"}"));
+}
+
+TEST_CASE("wait: constant events do not delay the timeout") {
+    Agent agent;
+    int checks = 0;
+    agent.backend.when_listed = [&] {
+        if (++checks < 100)
+            agent.backend.tell(MemberEvent::Kind::Update, agent.backend.table[1]);
+    };
+    agent.start();
+    CHECK(muster_at(agent, {"wait", "--members", "3", "--timeout", "0s"}).status ==
+          ExitStatus::NotReached);
+    CHECK(checks == 1);
+}
+
+TEST_CASE("wait: fails if the agent closes the connection") {
+    Agent agent;
+    agent.backend.when_listed = [&] { agent.later([&] { agent.stop(); }); };
+    agent.start();
+    const Outcome outcome = muster_at(agent, {"wait", "--members", "9", "--timeout", "1h"});
+    CHECK(outcome.status == ExitStatus::Error);
+    CHECK(outcome.errors ==
+          "muster: the agent at " + agent.config.path + " has closed the connection\n");
+}
+
+TEST_CASE("wait: times out if the agent hangs; a Unix socket ignores the token") {
+    Agent agent;
+    agent.start();
+    CHECK(muster_at(agent, {"members", "--rpc-auth", "of another agent"}).status ==
+          ExitStatus::Done);
+    const Pause pause(agent);
+    CHECK(muster_at(agent, {"wait", "--members", "1", "--timeout", "200ms"}).status ==
+          ExitStatus::NotReached);
+    CHECK(pause.end());
 }

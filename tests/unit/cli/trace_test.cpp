@@ -1,4 +1,4 @@
-#include "cli/render_trace.h"
+#include "cli/commands/trace.h"
 
 #include <catch2/catch.hpp>
 
@@ -23,19 +23,19 @@ api::TraceReply trace() {
 
 }  // namespace
 
-TEST_CASE("a trace is shown as a tree, and no name drives the terminal") {
+TEST_CASE("trace: the text is a tree with escaped names") {
     CHECK(trace_text(trace()) ==
-          "n1  sent it\n"
+          "n1  origin\n"
           "  n2  1.2 ms\n"
           "    n\\x1b  2.0 ms\n"
-          "  n4  203.0 ms, by way of serf agent s1\n"
-          "  n5  3.0 ms, from 10.0.0.9:7946, of a second message: it did not answer the first\n"
-          "  n6  no answer\n"
-          "5 of 6 musterds had it, the last after 203.0 ms at most\n");
+          "  n4  203.0 ms, via Serf agent s1\n"
+          "  n5  3.0 ms, from 10.0.0.9:7946, on attempt 2\n"
+          "  n6  no response\n"
+          "5 of 6 musterd agents responded; the message reached them within 203.0 ms\n");
 }
 
-TEST_CASE("programs get a line for each agent") {
-    const std::string json = api::trace_json(trace());
+TEST_CASE("trace: the JSON has one line per agent") {
+    const std::string json = api::to_json_lines(trace().members);
     CHECK(std::count(json.begin(), json.end(), '\n') == 6);
     CHECK(json.starts_with("{\"member\":\"n1\",\"from\":null,\"by_serf\":false,\"after_ms\":0"));
     CHECK(json.find("{\"member\":\"n2\",\"from\":\"n1\",\"by_serf\":false,\"after_ms\":1.2,"

@@ -1,0 +1,197 @@
+#include "cli/commands/keys/keys.h"
+
+#include <algorithm>
+
+#include "cli/commands/keys/fingerprint.h"
+#include "cli/commands/keys/key_requests.h"
+#include "cli/commands/keys/keygen.h"
+#include "cli/commands/keys/rotate.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using format::printable;
+
+std::vector<MemberKeys> key_status_members(std::span<const MemberKeys> members) {
+    std::vector<MemberKeys> shown(members.begin(), members.end());
+    std::erase_if(shown, [](const auto& member) { return !member.is_required() && !member.keys; });
+    std::sort(shown.begin(), shown.end(),
+              [](const auto& a, const auto& b) { return a.name < b.name; });
+    return shown;
+}
+
+std::optional<std::string> primary_fingerprint(const MemberKeys& member) {
+    if (!member.keys || member.keys->empty() || member.keys->front().empty())
+        return std::nullopt;
+    return fingerprint(member.keys->front());
+}
+
+std::optional<std::uint64_t> key_count(const MemberKeys& member) {
+    if (!member.keys)
+        return std::nullopt;
+    return std::count_if(member.keys->begin(), member.keys->end(),
+                         [](const Bytes& key) { return !key.empty(); });
+}
+
+// Installs, uses or removes a key. Lists the keys if `command` is null.
+struct KeyOperation final : Command {
+    explicit KeyOperation(const KeyCommand* operation = nullptr) : command(operation) {}
+    const KeyCommand* command;
+    std::string key;
+
+    void declare(FlagSet& flags) override {
+        if (command != nullptr)
+            flags.argument("KEY", key, "the key in base64; - reads it from standard input")
+                .required();
+    }
+
+    ExitStatus run(const Context& context) override {
+        constexpr std::size_t max_input = 256;
+        Result<std::string> text = key == "-" ? context.terminal().in(max_input) : key;
+        if (!text)
+            return context.fail(text.error());
+        text->erase(0, text->find_first_not_of(" \t\r\n"));
+        text->erase(text->find_last_not_of(" \t\r\n") + 1);
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        const Result<KeyOutcome> outcome = request_keys(*client, command, *text);
+        if (!outcome)
+            return context.fail(outcome.error());
+        const auto& [error, reply] = *outcome;
+        const ExitStatus status =
+            context.print(context.json() ? keys_json(reply) : keys_text(reply));
+        if (status != ExitStatus::Done || !error)
+            return status;
+        context.warn(error->text);
+        return reply.errors == 0 ? ExitStatus::NotReached : ExitStatus::Error;
+    }
+};
+
+struct KeyStatus final : Command {
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        const Result<std::vector<MemberKeys>> members = request_member_keys(*client, {});
+        if (!members)
+            return context.fail(members.error());
+        return context.print(context.json() ? key_status_json(*members) : key_status_text(*members),
+                             keys_agree(*members) == true ? ExitStatus::Done : ExitStatus::No);
+    }
+};
+
+}  // namespace
+
+std::string keys_text(const api::KeysReply& reply) {
+    const std::string of_all = " of " + std::to_string(reply.members);
+    std::string text =
+        "succeeded on " + std::to_string(success_count(reply)) + of_all + " members\n";
+    if (reply.keys) {
+        std::optional<api::CountMap> primaries = reply.primary_keys;  // Serf does not report them
+        std::vector<Row> rows{primaries ? Row{"KEY", "INSTALLED", "PRIMARY"}
+                                        : Row{"KEY", "INSTALLED"}};
+        for (const auto& [key, count] : *reply.keys) {
+            rows.push_back({printable(key), std::to_string(count) + of_all});
+            if (primaries)
+                rows.back().push_back(std::to_string((*primaries)[key]));
+        }
+        text = render_table(rows);
+    }
+    for (const auto& [name, message] : reply.messages)
+        text += printable(name) + ": " + printable(message) + "\n";
+    if (reply.silent && !reply.silent->empty())
+        text += "no response from " + name_list(*reply.silent) + "\n";
+    return text;
+}
+
+std::string keys_json(const api::KeysReply& reply) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.uint_field("ok", success_count(reply));
+        json.uint_field("total", reply.members);
+        api::json_field(json, "keys", reply.keys);
+        api::json_field(json, "primary_keys", reply.primary_keys);
+        // Serf puts errors and other messages into one map. If no member failed, none is an error.
+        api::json_field(json, "errors", reply.errors > 0 ? reply.messages : format::TextMap());
+        api::json_field(json, "messages", reply.messages);
+        api::json_field(json, "silent", reply.silent);
+    });
+}
+
+std::optional<bool> keys_agree(std::span<const MemberKeys> members) {
+    std::optional<std::string> common;
+    for (const MemberKeys& member : members) {
+        if (!member.is_required())
+            continue;
+        const std::optional<std::string> primary = primary_fingerprint(member);
+        if (!primary && member.keys && !member.keys->empty())
+            return std::nullopt;
+        if (!primary || (common && common != primary))
+            return false;
+        common = primary;
+    }
+    return common.has_value();
+}
+
+std::string key_status_text(std::span<const MemberKeys> members) {
+    std::vector<Row> rows{{"NAME", "STATUS", "PRIMARY", "KEYS", "NOTE"}};
+    for (const MemberKeys& member : key_status_members(members)) {
+        Row& row = rows.emplace_back(Row{printable(member.name), printable(member.status),
+                                         primary_fingerprint(member).value_or("-"),
+                                         member.keys ? std::to_string(*key_count(member)) : "-"});
+        if (!member.error.empty())
+            row.push_back(printable(member.error));
+        else if (!member.keys)
+            row.emplace_back(member.status == "alive" ? "no response" : "not queried");
+    }
+    const std::string notice = unencrypted_notice(members);
+    return render_table(rows) + (notice.empty() ? "" : notice + "\n");
+}
+
+std::string key_status_json(std::span<const MemberKeys> members) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        api::json_field(json, "agree", keys_agree(members));
+        json.key("members");
+        json.begin_list(0);
+        for (const MemberKeys& member : key_status_members(members)) {
+            json.begin_map(0);
+            json.text_field("name", member.name);
+            json.text_field("status", member.status);
+            api::json_field(json, "primary", primary_fingerprint(member));
+            api::json_field(json, "keys", key_count(member));
+            json.boolean_field("asked", member.status == "alive");
+            json.boolean_field("answered", member.keys || !member.error.empty());
+            json.end_map();
+        }
+        json.end_list();
+    });
+}
+
+void add_key_commands(CommandTable& table) {
+    constexpr std::string_view exit_codes =
+        "Exits with 3 if a live member does not respond and no member reports an error.";
+    table.add_group(
+        {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate"});
+    table.add<KeyOperation>({"keys list", Topic::Agent,
+                             "List the keys and how many members have each", "keys list",
+                             exit_codes});
+    table.add<KeyStatus>({"keys status", Topic::Agent,
+                          "Show each member's primary key by fingerprint", "keys status",
+                          "Exits with 4 unless all members that have not left report the same "
+                          "primary key."});
+    add_rotate_command(table);
+    table.add<KeyOperation, &commands::install_key>({"keys install", Topic::Agent,
+                                                     "Add a key to every member's keyring",
+                                                     "keys install -", exit_codes});
+    table.add<KeyOperation, &commands::use_key>({"keys use", Topic::Agent,
+                                                 "Make every member encrypt with an installed key",
+                                                 "keys use -", exit_codes});
+    table.add<KeyOperation, &commands::remove_key>({"keys remove", Topic::Agent,
+                                                    "Remove a key from every member's keyring",
+                                                    "keys remove -", exit_codes});
+    add_keygen_command(table);
+}
+
+}  // namespace muster::cli

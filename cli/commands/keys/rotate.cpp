@@ -1,0 +1,189 @@
+#include "cli/commands/keys/rotate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/commands/keys/fingerprint.h"
+#include "cli/commands/keys/key_requests.h"
+#include "cli/commands/keys/keygen.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+class RotateKeys final : public Command {
+public:
+    void declare(FlagSet& flags) override {
+        flags.toggle("--resume", resume_, "continue an unfinished rotation");
+        flags.toggle("--force", force_, "do not wait for members that do not respond");
+        flags.toggle("--show", show_, "print the new key if a host needs it, and always in JSON");
+        flags
+            .option("--to", "FINGERPRINT", to_fingerprint_,
+                    "the new key, if --resume cannot identify it")
+            .needs("--resume");
+    }
+
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        const Result<ExitStatus> status = rotate(context, *client);
+        return status ? *status : context.fail(status.error());
+    }
+
+private:
+    using Kind = NextStep::Kind;
+    static constexpr int max_attempts = 3;  // per step, because packets can be lost
+
+    static std::string describe(Kind step) {
+        return step == Kind::Install ? "installing the new key"
+               : step == Kind::Use   ? "switching to the new key"
+                                     : "removing the old key";
+    }
+
+    Result<ExitStatus> rotate(const Context& context, Client& client);
+    std::optional<Error> perform(const Context& context, Client& client, Kind step);
+    std::string done_text(std::span<const Bytes> skipped, std::span<const Bytes> absent) const;
+    std::string stopped_text(const NextStep& step) const;
+    // Prints `text`, or a line of JSON. A failed write does not interrupt the rotation.
+    void report(const Context& context, const std::string& text, std::string_view step,
+                std::span<const Bytes> waiting = {}) const;
+
+    bool resume_ = false;
+    bool force_ = false;
+    bool show_ = false;
+    std::string to_fingerprint_;
+    Rotation rotation_;
+    Bytes known_primary_;  // see member_keys()
+};
+
+Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
+    Result<std::vector<MemberKeys>> members = request_member_keys(client, {});
+    if (!members)
+        return members.error();
+    if (resume_) {
+        const Result<std::optional<Rotation>> found = find_rotation(*members, to_fingerprint_);
+        if (!found)
+            return found.error();
+        if (!*found) {
+            report(context, "no rotation is in progress: there is only one key\n", "none");
+            return ExitStatus::Done;
+        }
+        rotation_ = **found;
+    } else {
+        const Result<Bytes> from = begin_rotation(*members);
+        if (!from)
+            return from.error();
+        rotation_ = {*from, make_successor(*from, random_key)};
+    }
+    report(context,
+           "rotating from key " + fingerprint(rotation_.from) + " to key " +
+               fingerprint(rotation_.to) + "\n",
+           "begin");
+    Kind previous = Kind::Done;
+    for (int attempt = 1;; ++attempt) {
+        members = request_member_keys(client, known_primary_);
+        if (!members)
+            return members.error();
+        const NextStep step = next_step(rotation_, *members, force_);
+        if (step.kind == Kind::Done) {
+            report(context, done_text(step.members, absent_members(*members)), "done",
+                   step.members);
+            return ExitStatus::Done;
+        }
+        if (step.kind != std::exchange(previous, step.kind))
+            attempt = 1;
+        // Only live members are queried, so a retry cannot help if the silent ones have failed.
+        const bool can_retry =
+            step.kind != Kind::Wait ||
+            std::any_of(members->begin(), members->end(), [](const auto& member) {
+                return member.status == "alive" && !member.keys;
+            });
+        if (attempt > max_attempts || !can_retry) {
+            report(context, stopped_text(step), "stopped", step.members);
+            return ExitStatus::NotReached;
+        }
+        if (step.kind == Kind::Wait)
+            continue;
+        if (const auto error = perform(context, client, step.kind))
+            return *error;
+    }
+}
+
+std::optional<Error> RotateKeys::perform(const Context& context, Client& client, Kind step) {
+    const KeyCommand& command = step == Kind::Install ? commands::install_key
+                                : step == Kind::Use   ? commands::use_key
+                                                      : commands::remove_key;
+    const Result<KeyOutcome> outcome =
+        request_keys(client, &command, step == Kind::Remove ? rotation_.from : rotation_.to);
+    if (!outcome)
+        return outcome.error();
+    if (step == Kind::Use && !outcome->error)
+        known_primary_ = rotation_.to;
+    const api::KeysReply& reply = outcome->reply;
+    std::string text = describe(step) + ": " + std::to_string(success_count(reply)) + " of " +
+                       std::to_string(reply.members) + "\n";
+    if (reply.errors > 0) {
+        for (const auto& [name, message] : reply.messages)
+            text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
+    }
+    report(context, text, to_string(step), reply.silent.value_or(std::vector<Bytes>()));
+    return std::nullopt;
+}
+
+std::string RotateKeys::done_text(std::span<const Bytes> skipped,
+                                  std::span<const Bytes> absent) const {
+    std::string text = "done: the primary key is " + fingerprint(rotation_.to) + ", and " +
+                       fingerprint(rotation_.from) + " was removed\n";
+    if (skipped.empty() && absent.empty())
+        return text;
+    if (!skipped.empty())
+        text += name_list(skipped) +
+                " did not confirm the new key and cannot communicate without it.\n";
+    if (!absent.empty())
+        text += name_list(absent) + (absent.size() == 1 ? " is" : " are") +
+                " not in the cluster and cannot rejoin without the new key.\n";
+    // The key is printed only on request, to keep it out of terminal scrollback.
+    return text + "On each such host, run this as root before the agent starts:\n    printf '[\"" +
+           (show_ ? rotation_.to : "KEY") +
+           "\"]' | install -m 600 -o muster /dev/stdin KEYRING_FILE\n"
+           "Replace muster with the agent's user if it does not run under musterd.service.\n" +
+           (show_ ? "" : "To get KEY, run `muster keys list` on a member.\n");
+}
+
+std::string RotateKeys::stopped_text(const NextStep& step) const {
+    const std::string cause =
+        step.kind == Kind::Wait ? "no key list from " : describe(step.kind) + " failed on ";
+    return "stopped: " + cause + name_list(step.members) + "\n" +
+           (force_ ? "" : "All members can still communicate: no key in use was removed.\n") +
+           "Repair each member named above, or remove it with `muster force-leave`. Then run:\n"
+           "    muster keys rotate --resume\n";
+}
+
+void RotateKeys::report(const Context& context, const std::string& text, std::string_view step,
+                        std::span<const Bytes> waiting) const {
+    const auto write_json = [&](format::JsonEncoder& json) {
+        json.text_field("step", step);
+        for (const auto& [name, key] : {std::pair("from", &rotation_.from), {"to", &rotation_.to}})
+            api::json_field(json, name, key->empty() ? "" : fingerprint(*key),
+                            api::Field::JsonNullIfEmpty);
+        json.text_list_field("waiting", waiting);
+        if (show_ && !rotation_.to.empty())
+            json.text_field("key", rotation_.to);
+    };
+    context.print(context.json() ? api::json_object(write_json) : text);
+}
+
+}  // namespace
+
+void add_rotate_command(CommandTable& table) {
+    table.add<RotateKeys>(
+        {"keys rotate", Topic::Agent, "Replace the cluster's key with a new one",
+         "keys rotate\nkeys rotate --resume",
+         "Installs a new key, makes it the primary key and removes the old one. Each step waits "
+         "for all members that have not left. Exits with 3 if the rotation stops early. Any member "
+         "can then resume it."});
+}
+
+}  // namespace muster::cli

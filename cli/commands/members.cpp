@@ -1,0 +1,294 @@
+#include "cli/commands/members.h"
+
+#include <algorithm>
+#include <cctype>
+#include <sstream>
+
+#include "agent/api/protocol/history.h"
+#include "agent/api/protocol/session.h"
+#include "agent/api/protocol/status.h"
+#include "agent/cluster/muster_tag.h"
+#include "agent/format/timestamp.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using format::printable;
+
+// Omits the encoded muster tag. The status column shows a drain.
+std::string user_tag_list(const format::TextMap& tags) {
+    std::string text;
+    for (const auto& [key, value] : tags) {
+        if (key != cluster::muster_tag_name)
+            text += (text.empty() ? "" : ",") + printable(key) + "=" + printable(value);
+    }
+    return text;
+}
+
+Row member_list_row(const api::MemberInfo& member, bool detailed) {
+    std::string status = printable(member.shown_status());
+    if (const auto until = member.held_until_ns)
+        status += " (held out" + (*until == 0 ? "" : " until " + format::to_rfc3339(*until)) + ")";
+    if (cluster::is_drained(member.tags))
+        status += " (drained)";
+    Row row{printable(member.name), member.endpoint.plain().to_string(), status};
+    if (detailed) {
+        row.push_back(member.since_ns ? format::to_rfc3339(*member.since_ns) : "-");
+        row.push_back(member.incarnation ? std::to_string(*member.incarnation) : "-");
+        row.push_back(std::to_string(member.versions.delegate_current) + " (" +
+                      std::to_string(member.versions.delegate_min) + " to " +
+                      std::to_string(member.versions.delegate_max) + ")");
+    }
+    // An empty last cell would leave white space at the end of the line.
+    if (std::string tags = user_tag_list(member.tags); !tags.empty())
+        row.push_back(std::move(tags));
+    return row;
+}
+
+// Rejects an alternative that is a plain word but not a status, because it could never match. The
+// agent checks the rest of the regex.
+std::string check_status_regex(const std::string& regex) {
+    const auto is_letter = [](unsigned char c) { return std::isalpha(c) != 0; };
+    std::istringstream words(regex);
+    for (std::string word; std::getline(words, word, '|');) {
+        if (std::all_of(word.begin(), word.end(), is_letter) && !is_member_status(word))
+            return "expected alive, suspect, leaving, left or failed, got '" + word + "'";
+    }
+    return {};
+}
+
+struct ListMembers final : Command {
+    api::FilterRequest filter;
+    bool detailed = false;
+    bool watch = false;
+    std::optional<api::TimeSpec> at;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--status", "REGEX", filter.status, "only members whose status matches")
+            .check(check_status_regex);
+        flags.option("--name", "REGEX", filter.name, "only members whose name matches");
+        flags
+            .option("--tag", "KEY=REGEX", filter.tags, "only members whose tag matches; repeatable")
+            .assign = [this](const std::string& text) {
+            // A repeated key is not an error here. Its first regex applies.
+            format::TextMap tag;
+            std::string error = parse_value(text, tag);
+            filter.tags.merge(tag);
+            return error;
+        };
+        flags.toggle("--detailed", detailed, "add the SINCE, INCARNATION and PROTOCOL columns");
+        flags.toggle("--watch", watch, "print the list again after every event");
+        flags
+            .option("--at", "TIME", at,
+                    "show a past list: a change number, a duration ago (10m) or a UTC timestamp")
+            .excluded = {"--watch", "--status", "--name", "--tag"};
+    }
+
+    ExitStatus run(const Context& context) override {
+        const auto text = [&](const api::MembersReply& reply) {
+            std::string table = members_text(reply, detailed);
+            if (!watch)
+                return table;
+            return context.terminal().is_interactive() ? "\x1b[H\x1b[2J" + table : table + "\n";
+        };
+        if (at) {
+            api::MembersAtRequest request;
+            api::set_time(*at, request);
+            return context.show(context.request(commands::members_at, request), text);
+        }
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        if (!watch)
+            return context.show(client->members(filter), text);
+        if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
+            return context.fail(stream.error());
+        while (context.show(client->members(filter), text) == ExitStatus::Done) {
+            if (const Result<bool> changed = wait_for_change(*client, std::nullopt); !changed)
+                return context.fail(changed.error());
+        }
+        return ExitStatus::Error;
+    }
+};
+
+struct JoinCluster final : Command {
+    api::JoinRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("HOST[:PORT]", request.seeds, "the gossip address of a member").required();
+        flags.toggle("--replay", request.replay, "also deliver user events sent before the join");
+    }
+
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        const auto outcome = client->exchange(commands::join, request);
+        if (!outcome)
+            return context.fail(outcome.error());
+        if (!outcome->error)
+            return context.show(Result(outcome->reply), join_text);
+        if (context.json())
+            context.print(to_json(outcome->reply));
+        return context.fail(*outcome->error);
+    }
+};
+
+ExitStatus show_leave(const Context& context, const Result<api::NoBody>& reply,
+                      const std::string& text) {
+    if (!reply)
+        return context.fail(reply.error());
+    return context.print(context.json() ? "{\"left\":true}\n" : text);
+}
+
+struct LeaveCluster final : Command {
+    bool for_good = false;
+
+    void declare(FlagSet& flags) override {
+        flags.toggle("--for-good", for_good, "leave permanently: a voter is replaced by a spare");
+    }
+
+    ExitStatus run(const Context& context) override {
+        return show_leave(context, context.request(commands::leave, {}, {.for_good = for_good}),
+                          "left the cluster; the agent is exiting\n");
+    }
+};
+
+struct ForceLeave final : Command {
+    api::ForceLeaveRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("MEMBER", request.node, "the failed member").required();
+        flags.toggle("--prune", request.prune, "also remove it from the member list");
+    }
+
+    ExitStatus run(const Context& context) override {
+        return show_leave(
+            context, context.request(commands::force_leave, request),
+            printable(request.node) +
+                (request.prune ? " was removed from the member list\n" : " was marked as left\n"));
+    }
+};
+
+struct ChangeTags final : Command {
+    explicit ChangeTags(bool is_set) : sets(is_set) {}
+    bool sets;
+    api::TagsRequest request;
+
+    void declare(FlagSet& flags) override {
+        if (sets)
+            flags.argument("KEY=VALUE", request.set, "a tag to add or change").required();
+        else
+            flags.argument("KEY", request.remove, "the key of a tag to delete").required();
+    }
+
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::tags, request), own_tags_text);
+    }
+};
+
+struct EstimateRtt final : Command {
+    Bytes a;
+    Bytes b;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("MEMBER", a, "the first member").required();
+        flags.argument("MEMBER", b, "the second member (default: this agent)");
+    }
+
+    Result<RttEstimate> estimate(Client& client) {
+        if (b.empty()) {
+            const Result<api::StatsReply> stats = client.call(commands::stats);
+            if (!stats)
+                return stats.error();
+            b = api::stat(*stats, "agent", "name");
+            if (b.empty())
+                return Error{"the agent did not report its name: specify two members"};
+        }
+        std::vector<cluster::Coordinate> ends;
+        for (const Bytes& name : {a, b}) {
+            const auto reply = client.call(commands::get_coordinate, {.node = name});
+            if (!reply)
+                return reply.error();
+            if (!reply->coordinate())
+                return Error{"no network coordinate for " + name +
+                             ": it is not a member, or it has not been probed yet"};
+            ends.push_back(*reply->coordinate());
+        }
+        return RttEstimate{a, b, cluster::distance(ends[0], ends[1])};
+    }
+
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        const Result<RttEstimate> result = estimate(*client);
+        if (!result)
+            return context.fail(result.error());
+        return context.print(context.json() ? api::to_json(*result) : rtt_text(*result));
+    }
+};
+
+}  // namespace
+
+bool is_member_status(std::string_view word) {
+    constexpr std::string_view all[] = {"alive", "suspect", "leaving", "left", "failed", "none"};
+    return std::find(std::begin(all), std::end(all), word) != std::end(all);
+}
+
+std::string members_text(const api::MembersReply& reply, bool detailed) {
+    std::vector<Row> rows{
+        detailed ? Row{"NAME", "ADDRESS", "STATUS", "SINCE", "INCARNATION", "PROTOCOL", "TAGS"}
+                 : Row{"NAME", "ADDRESS", "STATUS", "TAGS"}};
+    for (const api::MemberInfo* member : api::by_name(reply.members))
+        rows.push_back(member_list_row(*member, detailed));
+    return render_table(rows);
+}
+
+std::string join_text(const api::JoinReply& reply) {
+    std::string text = "joined through " + format::pluralize(reply.joined, "agent\n", "agents\n");
+    for (const auto& [seed, error] : reply.failed.value_or(std::vector<api::JoinReply::Failure>()))
+        text += "failed to join " + printable(seed) + ": " + printable(error) + "\n";
+    return text;
+}
+
+std::string own_tags_text(const api::TagsReply& reply) {
+    if (!reply.tags)
+        return "tags updated\n";
+    const std::string tags = user_tag_list(*reply.tags);
+    return "tags updated: " + (tags.empty() ? "none" : tags) + "\n";
+}
+
+std::string rtt_text(const RttEstimate& estimate) {
+    return "estimated round-trip time between " + printable(estimate.a) + " and " +
+           printable(estimate.b) + ": " + fixed_ms(estimate.rtt, 3) + "\n";
+}
+
+void add_member_commands(CommandTable& table) {
+    table.add<ListMembers>(
+        {"members", Topic::Members, "List the members that this agent knows",
+         "members\nmembers --status alive --tag role=web\nmembers --at 10m",
+         "A regex must match the whole value. The statuses are alive, suspect, leaving, left and "
+         "failed."});
+    table.add<JoinCluster>({"join", Topic::Members, "Join a cluster through one or more members",
+                            "join 10.0.0.1 10.0.0.2:7946",
+                            "The join succeeds if at least one address is reached."});
+    table.add<LeaveCluster>({"leave", Topic::Members,
+                             "Leave the cluster gracefully and stop the agent",
+                             "leave\nleave --for-good"});
+    table.add<ForceLeave>({"force-leave", Topic::Members, "Mark a failed member as left",
+                           "force-leave web-3\nforce-leave web-3 --prune"});
+    table.add_group({"tags", Topic::Members, "Change this agent's tags", "tags set role=web"});
+    table.add<ChangeTags, true>(
+        {"tags set", Topic::Members, "Add or change tags", "tags set role=web zone=eu-1"});
+    table.add<ChangeTags, false>(
+        {"tags delete", Topic::Members, "Delete tags", "tags delete zone"});
+    table.add<EstimateRtt>(
+        {"rtt", Topic::Diagnostics, "Estimate the round-trip time between two members",
+         "rtt web-1\nrtt web-1 db-2",
+         "The estimate comes from network coordinates, not from a new measurement."});
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,237 @@
+#include "cli/commands/messaging.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using format::pluralize;
+using format::printable;
+
+constexpr char payload_help[] = "the payload; - reads it from standard input";
+
+// Replaces a payload of "-" with standard input.
+std::optional<Error> read_payload(const Context& context, Bytes& payload) {
+    // More than any event or query can carry. The agent reports its own limit.
+    constexpr std::size_t max_size = std::size_t{64} * 1024;
+    const Result<std::string> input = payload == "-" ? context.terminal().in(max_size) : payload;
+    if (!input)
+        return input.error();
+    payload = *input;
+    return std::nullopt;
+}
+
+// Sends a query and passes each record to `on_record`, until that returns false or the query ends.
+std::optional<Error> stream_query(Client& client, const api::QueryRequest& request,
+                                  const std::function<bool(const api::QueryResponse&)>& on_record) {
+    constexpr Duration max_default_timeout = std::chrono::minutes(1);
+    constexpr Duration grace = std::chrono::seconds(10);
+    if (const auto reply = client.subscribe(commands::query, request); !reply)
+        return reply.error();
+    const Deadline deadline =
+        Clock::now() + (request.timeout.count() > 0 ? request.timeout : max_default_timeout) +
+        grace;
+    for (;;) {
+        const Result<std::optional<api::Value>> value = client.next_record(deadline);
+        if (!value)
+            return value.error();
+        if (!*value)
+            return Error{"the agent did not end the query in time (is it stopped or overloaded?)"};
+        const auto record = api::decode<api::QueryResponse>(**value, "query record");
+        if (!record)
+            return record.error();
+        const bool is_last = record->type == "done";
+        // At the end, Serf may read from closed channels and send records without a sender.
+        if (!is_last && record->from.empty())
+            continue;
+        if (!on_record(*record) || is_last)
+            return std::nullopt;
+    }
+}
+
+// Indents a payload of several lines, so that a member cannot forge a line of the output.
+std::string response_payload_text(BytesView payload) {
+    if (payload.ends_with('\n'))
+        payload.remove_suffix(1);
+    const char* const separator = payload.find('\n') == BytesView::npos ? " " : "\n  ";
+    std::string text;
+    for (std::size_t start = 0; start <= payload.size();) {
+        const std::size_t end = std::min(payload.find('\n', start), payload.size());
+        text += separator + printable(payload.substr(start, end - start));
+        start = end + 1;
+    }
+    return text + "\n";
+}
+
+std::vector<Bytes> names_except(std::vector<Bytes> names, const std::vector<Bytes>& others) {
+    const std::set<BytesView> excluded(others.begin(), others.end());
+    std::erase_if(names, [&](const Bytes& name) { return excluded.contains(name); });
+    return names;
+}
+
+struct SendEvent final : Command {
+    api::EventRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("NAME", request.name, "the event's name").required();
+        flags.argument("PAYLOAD", request.payload, payload_help);
+        flags.toggle("--coalesce", request.coalesce,
+                     "let receivers keep only the last of a burst of events with this name");
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (const auto error = read_payload(context, request.payload))
+            return context.fail(*error);
+        return context.show(context.request(commands::event, request), [&](const auto& reply) {
+            return sent_event_text(request.name, reply);
+        });
+    }
+};
+
+struct SendQuery final : Command {
+    api::QueryRequest request;
+    bool no_ack = false;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("NAME", request.name, "the query's name").required();
+        flags.argument("PAYLOAD", request.payload, payload_help);
+        flags.option("--filter-node", "MEMBER", request.filter_nodes,
+                     "query only this member; repeatable");
+        flags.option("--filter-tag", "KEY=REGEX", request.filter_tags,
+                     "query only members whose tag matches; repeatable");
+        flags.option("--timeout", "DURATION", request.timeout,
+                     "how long to wait for responses (default: depends on the cluster size)");
+        flags.toggle("--no-ack", no_ack, "do not request acknowledgements");
+        flags
+            .option("--relay-factor", "N", request.relay_factor,
+                    "also relay each response through N other members; musterd uses at most 5 "
+                    "(default: 0)")
+            .range(0, 255);
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (const auto error = read_payload(context, request.payload))
+            return context.fail(*error);
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        request.wants_acks = !no_ack;
+        QueryCounts counts;
+        ExitStatus status = ExitStatus::Done;
+        const auto error = stream_query(*client, request, [&](const api::QueryResponse& record) {
+            counts.acks += record.type == "ack" ? 1U : 0U;
+            counts.responses += record.type == "response" ? 1U : 0U;
+            status = context.print(context.json() ? query_record_json(record, counts)
+                                                  : query_record_text(record, counts, !no_ack));
+            return status == ExitStatus::Done;
+        });
+        return error ? context.fail(*error) : status;
+    }
+};
+
+struct CheckReachability final : Command {
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect();
+        if (!client)
+            return context.fail(client.error());
+        const Result<api::MembersReply> list = client->members();
+        if (!list)
+            return context.fail(list.error());
+        Reachability result{.total = list->members.size()};
+        for (const api::MemberInfo& member : list->members) {
+            if (member.status == "alive")
+                result.live.push_back(member.name);
+        }
+        // Stop at the last expected ack. Only a silent member makes the query run to its timeout.
+        std::set<Bytes> pending(result.live.begin(), result.live.end());
+        const auto on_record = [&](const api::QueryResponse& record) {
+            if (record.type == "ack")
+                pending.erase(result.acks.emplace_back(record.from));
+            return !pending.empty();
+        };
+        if (const auto error =
+                stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record))
+            return context.fail(*error);
+        return context.print(context.json() ? reachability_json(result) : reachability_text(result),
+                             pending.empty() ? ExitStatus::Done : ExitStatus::No);
+    }
+};
+
+}  // namespace
+
+std::string sent_event_text(const Bytes& name, const api::LtimeReply& reply) {
+    return "sent event " + printable(name) +
+           (reply.ltime ? " (LTime " + std::to_string(*reply.ltime) + ")\n" : "\n");
+}
+
+std::string query_record_text(const api::QueryResponse& record, const QueryCounts& counts,
+                              bool wants_acks) {
+    if (record.type == "ack")
+        return "ack from " + printable(record.from) + "\n";
+    if (record.type == "response")
+        return "response from " + printable(record.from) + ":" +
+               response_payload_text(record.payload);
+    std::string text = (wants_acks ? pluralize(counts.acks, "ack, ", "acks, ") : "") +
+                       pluralize(counts.responses, "response\n", "responses\n");
+    if (record.lost.value_or(0) > 0)
+        text += "(" + pluralize(*record.lost, "reply was", "replies were") +
+                " dropped because this command read too slowly)\n";
+    return text;
+}
+
+std::string query_record_json(const api::QueryResponse& record, const QueryCounts& counts) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.text_field("type", record.type);
+        if (record.type == "done") {
+            json.uint_field("acks", counts.acks);
+            json.uint_field("responses", counts.responses);
+            return api::json_field(json, "lost", record.lost);
+        }
+        json.text_field("from", record.from);
+        if (record.type == "response") {
+            json.key("payload");
+            json.bytes(record.payload);
+        }
+    });
+}
+
+std::string reachability_text(const Reachability& result) {
+    const std::vector<Bytes> missing = names_except(result.live, result.acks);
+    std::string text = std::to_string(result.live.size() - missing.size()) + " of " +
+                       pluralize(result.live.size(), "live member", "live members") +
+                       " responded (" + std::to_string(result.total) + " known)\n";
+    if (!missing.empty())
+        text += "no response from " + name_list(missing) +
+                " (check that packets pass in both directions)\n";
+    if (const auto unexpected = names_except(result.acks, result.live); !unexpected.empty())
+        text += "responded but not listed as alive: " + name_list(unexpected) +
+                " (check that this host can reach them)\n";
+    return text;
+}
+
+std::string reachability_json(const Reachability& result) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.uint_field("total", result.total);
+        json.uint_field("live", result.live.size());
+        json.uint_field("acks", result.acks.size());
+        json.text_list_field("missing", names_except(result.live, result.acks));
+        json.text_list_field("unexpected", names_except(result.acks, result.live));
+    });
+}
+
+void add_messaging_commands(CommandTable& table) {
+    table.add<SendEvent>(
+        {"event", Topic::Messages, "Send a user event to all members", "event deploy v1.4.2"});
+    table.add<SendQuery>({"query", Topic::Messages, "Send a query and print the responses",
+                          "query uptime\nquery load 15m --filter-tag role=web --timeout 2s"});
+    table.add<CheckReachability>({"reachability", Topic::Diagnostics,
+                                  "Check that every live member responds", "reachability",
+                                  "Exits with 4 if a live member does not respond."});
+}
+
+}  // namespace muster::cli

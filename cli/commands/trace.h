@@ -1,0 +1,16 @@
+// The command `trace`.
+#pragma once
+
+#include <string>
+
+#include "agent/api/protocol/trace.h"
+#include "cli/command.h"
+
+namespace muster::cli {
+
+void add_trace_commands(CommandTable& table);
+
+// Returns the propagation tree and a summary line.
+std::string trace_text(const api::TraceReply& trace);
+
+}  // namespace muster::cli
