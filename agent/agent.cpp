@@ -220,7 +220,7 @@ std::optional<Error> Agent::Impl::create_node() {
 
 std::optional<Error> Agent::Impl::start_api() {
     config.api.notice = [this](const Notice& notice) { notices.write(notice); };
-    server.emplace(loop.io(), backend, config.api);
+    server.emplace(loop.io(), api::make_application(backend), config.api);
     if (std::optional<Error> error = server->start())
         return error;
     log.set_listener([this](LogLevel level, std::int64_t wall_ns, std::string_view text) {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "agent/api/backend/backend.h"
-#include "agent/api/server/server.h"
+#include "agent/api/server/config.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/reloaded_config.h"
 #include "agent/history/retention.h"

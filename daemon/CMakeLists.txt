@@ -21,13 +21,13 @@ add_library(muster_daemon STATIC
     lifecycle/signals.cpp
     lifecycle/status_reporter.cpp
     resident_memory.cpp)
-target_link_libraries(muster_daemon PUBLIC muster_api_messages muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
+target_link_libraries(muster_daemon PUBLIC muster_api_protocol muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
     muster_net muster_cli11 muster_json muster_toml)
 
 # `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)
 target_link_libraries(muster_rehearse PUBLIC muster_daemon muster_sim
-    PRIVATE muster_api_messages)
+    PRIVATE muster_api_protocol)
 
 add_executable(musterd main.cpp lifecycle/systemd.cpp)
 target_link_libraries(musterd PRIVATE muster_agent muster_daemon muster_rehearse)

@@ -1,6 +1,54 @@
-add_subdirectory(messages)
-add_subdirectory(server)
+# The messages of the local API. Clients link these, so they do not use Asio.
+add_library(muster_api_protocol STATIC
+    protocol/command.cpp
+    protocol/history.cpp
+    protocol/member_record.cpp
+    protocol/members.cpp
+    protocol/socket_path.cpp
+    protocol/status.cpp
+    protocol/time_spec.cpp
+    protocol/watch.cpp
+    wire/framer.cpp
+    wire/json_parser.cpp
+    wire/msgpack_parser.cpp
+    wire/record_reader.cpp
+    wire/schema.cpp
+    wire/value.cpp)
+target_link_libraries(muster_api_protocol
+    PUBLIC muster_format muster_hooks muster_history muster_cluster
+    PRIVATE muster_msgpack)
 
-# A blocking client, for the cli and for the installed library.
+# A blocking client, for the CLI and for the installed library.
 add_library(muster_api_client STATIC client/client.cpp client/connection.cpp client/lease.cpp)
-target_link_libraries(muster_api_client PUBLIC muster_api_messages)
+target_link_libraries(muster_api_client PUBLIC muster_api_protocol)
+
+# The server, and the handlers that connect it to the interfaces in backend/.
+add_library(muster_api STATIC
+    handlers/all.cpp
+    handlers/broadcast_query.cpp
+    handlers/history.cpp
+    handlers/hooks.cpp
+    handlers/key_text.cpp
+    handlers/leader.cpp
+    handlers/member_filter.cpp
+    handlers/member_list_cache.cpp
+    handlers/member_search.cpp
+    handlers/members.cpp
+    handlers/messaging.cpp
+    handlers/read_limiter.cpp
+    handlers/ring.cpp
+    handlers/status.cpp
+    handlers/trace.cpp
+    handlers/watch.cpp
+    server/access.cpp
+    server/event_filter.cpp
+    server/listeners.cpp
+    server/pending_queries.cpp
+    server/rpc_session.cpp
+    server/server.cpp
+    server/socket_connection.cpp
+    server/stream_records.cpp
+    server/subscriptions.cpp)
+target_link_libraries(muster_api
+    PUBLIC muster_api_protocol muster_node
+    PRIVATE muster_hooks muster_asio)

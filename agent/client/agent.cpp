@@ -1,7 +1,7 @@
 // Implements client::Agent. Each request is retried until it succeeds or the timeout expires.
 #include <utility>
 
-#include "agent/api/messages/reply_reader_leader.h"
+#include "agent/api/protocol/leader.h"
 #include "agent/client/reconnecting_client.h"
 
 namespace muster::client {
@@ -10,13 +10,10 @@ struct Agent::Parts {
     explicit Parts(const Options& options) : timeout(options.patience), connection(options) {}
 
     template <class Reply>
-    Reply call(api::Command command, Result<Reply> (*read)(const api::Value& body)) {
+    Reply call(const api::Command<api::NoBody, Reply>& command) {
         const api::Deadline deadline = deadline_in(timeout);
         while (api::Client* const agent = connection.open(deadline)) {
-            const auto reply = agent->call_within(command, {}, deadline);
-            Result<Reply> result = !reply                 ? Result<Reply>(reply.error())
-                                   : reply->error.empty() ? read(reply->body)
-                                                          : muster::Error{reply->error};
+            Result<Reply> result = agent->call(command, {}, {.deadline = deadline});
             if (result) {
                 connection.record_success();
                 return *std::move(result);
@@ -36,7 +33,7 @@ Agent& Agent::operator=(Agent&&) noexcept = default;
 Agent::~Agent() = default;
 
 std::vector<Member> Agent::members() {
-    const auto reply = parts_->call<api::MembersReply>(api::Command::Members, api::read_members);
+    const api::MembersReply reply = parts_->call(api::commands::members);
     std::vector<Member> members;
     members.reserve(reply.members.size());
     for (const api::MemberInfo& read : reply.members) {
@@ -52,7 +49,7 @@ std::vector<Member> Agent::members() {
 }
 
 Leader Agent::leader() {
-    const auto reply = parts_->call<api::LeaderReply>(api::Command::Leader, api::read_leader);
+    const api::LeaderReply reply = parts_->call(api::commands::leader);
     Leader leader;
     leader.name = reply.leader;
     leader.self = reply.self;

@@ -7,11 +7,10 @@
 #include <utility>
 
 #include "agent/api/client/lease.h"
-#include "agent/api/messages/messages_leader.h"
-#include "agent/api/messages/reply_reader_leader.h"
-#include "agent/client/block_signals.h"
+#include "agent/api/protocol/leader.h"
 #include "agent/client/reconnecting_client.h"
 #include "agent/os/clock.h"
+#include "agent/os/signals.h"
 
 namespace muster::client {
 
@@ -37,13 +36,6 @@ struct Leadership::Parts {
     bool acquire(api::Client& from, api::Deadline response_deadline);
     void run();
     void renew();
-    struct HoldResult {
-        std::string error;
-        api::ElectionReply reply;
-        TimePoint sent_at;
-    };
-    // Sends one LeaderHold request. An error means that the connection is unusable.
-    Result<HoldResult> send_hold(api::Client& from, bool wants, api::Deadline deadline);
 
     const std::string name;
     const Duration timeout;
@@ -59,56 +51,44 @@ struct Leadership::Parts {
     std::thread thread;
 };
 
-// The lease is counted from before the request, because the reply may have waited in the socket.
-Result<Leadership::Parts::HoldResult> Leadership::Parts::send_hold(api::Client& from, bool wants,
-                                                                   api::Deadline deadline) {
-    std::string body;
-    encode_body(api::HoldRequest{.name = name, .wants = wants}, body);
-    const TimePoint sent_at = os::Clock().now();
-    const auto reply = from.call_within(api::Command::LeaderHold, body, deadline);
-    if (!reply)
-        return reply.error();
-    Result<api::ElectionReply> parsed = api::read_led(reply->body);
-    if (!parsed)
-        return parsed.error();
-    return HoldResult{reply->error, *std::move(parsed), sent_at};
-}
-
 bool Leadership::Parts::acquire(api::Client& from, api::Deadline response_deadline) {
-    const Result<HoldResult> held =
-        send_hold(from, /*wants=*/true, earlier(response_deadline, deadline_in(timeout)));
+    // The lease is counted from before the request, because the reply may have waited in the
+    // socket.
+    const TimePoint sent_at = os::Clock().now();
+    const auto held = from.exchange(api::commands::leader_hold, {.name = name, .wants = true},
+                                    {.deadline = earlier(response_deadline, deadline_in(timeout))});
     if (!held) {
         connection.record_failure(held.error());
         return false;
     }
     connection.record_success();
     const api::ElectionReply& reply = held->reply;
-    if (!held->error.empty() && !reply.not_leader && !reply.gives_up && !reply.held)
-        throw client::Error(held->error);
-    if (!held->error.empty())
+    if (held->error && !reply.not_leader && !reply.gives_up && !reply.held)
+        throw client::Error(held->error->text);
+    if (held->error)
         return false;
     agent = &from;
     term = reply.term;
     cluster = reply.cluster;
     const Duration lease = from_ms(reply.full_ms);
     countdown.emplace(api::LeaseTerms{lease, Duration::zero(), api::lease_margin(lease)});
-    countdown->renewed(held->sent_at, os::Clock().now(), from_ms(reply.lease_ms));
+    countdown->renewed(sent_at, os::Clock().now(), from_ms(reply.lease_ms));
     expires_at = countdown->kill_at();
     return true;
 }
 
 void Leadership::Parts::renew() {
-    const TimePoint now = os::Clock().now();
-    const Result<HoldResult> held =
-        send_hold(*agent, /*wants=*/false, deadline_in(countdown->kill_at() - now));
+    const TimePoint sent_at = os::Clock().now();
+    const auto held = agent->exchange(api::commands::leader_hold, {.name = name},
+                                      {.deadline = deadline_in(countdown->kill_at() - sent_at)});
     const TimePoint then = os::Clock().now();
     if (!held) {
         connection.record_failure(held.error());
         agent = nullptr;  // a new connection would be a different holder, so let the lease expire
-    } else if (!held->error.empty() || held->reply.term != term) {
+    } else if (held->error || held->reply.term != term) {
         countdown->terminate_now(then);
     } else {
-        countdown->renewed(held->sent_at, then, from_ms(held->reply.lease_ms));
+        countdown->renewed(sent_at, then, from_ms(held->reply.lease_ms));
     }
     expires_at = countdown->kill_at();
 }
@@ -133,11 +113,9 @@ Leadership::Parts::~Parts() {
     connection.stop();
     if (thread.joinable())
         thread.join();
-    if (agent == nullptr)
-        return;
-    std::string body;
-    encode_body(api::ReleaseRequest{.name = name, .resign = true}, body);
-    (void)agent->call_within(api::Command::LeaderRelease, body, deadline_in(timeout));
+    if (agent != nullptr)
+        (void)agent->call(api::commands::leader_release, {.name = name, .resign = true},
+                          {.deadline = deadline_in(timeout)});
 }
 
 Leadership::Leadership(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
@@ -163,7 +141,7 @@ std::optional<Leadership> Leadership::wait(const std::string& name, Duration pat
             return std::nullopt;
         parts->connection.sleep(earlier(deadline, api::Clock::now() + retry_interval));
     }
-    parts->thread = start_thread_without_signals([held = parts.get()] { held->run(); });
+    parts->thread = os::start_thread_without_signals([held = parts.get()] { held->run(); });
     return Leadership(std::move(parts));
 }
 

@@ -5,10 +5,9 @@
 #include <thread>
 #include <utility>
 
-#include "agent/api/messages/ring_messages.h"
-#include "agent/client/block_signals.h"
 #include "agent/client/reconnecting_client.h"
 #include "agent/client/ring_copy.h"
+#include "agent/os/signals.h"
 
 namespace muster::client {
 
@@ -64,18 +63,14 @@ void LiveRing::Parts::publish(RingCopy now) {
 }
 
 bool LiveRing::Parts::refresh(api::Client& agent) {
-    std::string body;
-    encode_body(api::RingExportRequest{.ring = name, .members_only = true}, body);
-    const auto reply = agent.call_within(api::Command::RingExport, body, deadline_in(timeout));
-    if (!reply) {
-        connection.record_failure(reply.error());
+    const auto exported =
+        agent.exchange(api::commands::ring_export, {.ring = name, .members_only = true},
+                       {.deadline = deadline_in(timeout)});
+    if (!exported) {
+        connection.record_failure(exported.error());
         return false;
     }
-    Result<api::RingExportReply> exported =
-        reply->error.empty() ? api::read_ring_export(reply->body)
-                             : Result<api::RingExportReply>(muster::Error{reply->error});
-    Result<RingCopy> built =
-        exported ? copy_ring(*exported, copy) : Result<RingCopy>(exported.error());
+    Result<RingCopy> built = exported->error ? *exported->error : copy_ring(exported->reply, copy);
     if (!built) {
         rejection = built.error().text;
         connection.record_failure(built.error());
@@ -83,7 +78,7 @@ bool LiveRing::Parts::refresh(api::Client& agent) {
     }
     connection.record_success();
     const bool became_empty =
-        copy && !copy->ring->set().members().empty() && exported->members.empty();
+        copy && !copy->ring->set().members().empty() && exported->reply.members.empty();
     if (api::Clock::now() < trusted_from || (became_empty && api::Clock::now() < joined_by))
         return true;
     if (!copy || copy->fingerprint != (*built)->fingerprint || copy->replicas != (*built)->replicas)
@@ -100,7 +95,7 @@ void LiveRing::Parts::begin() {
         if (!refresh(*agent) && !rejection.empty())
             throw client::Error(rejection);
     }
-    thread = start_thread_without_signals([this] { run(); });
+    thread = os::start_thread_without_signals([this] { run(); });
 }
 
 void LiveRing::Parts::run() {

@@ -43,7 +43,7 @@ Deadline earlier(Deadline a, Deadline b) {
 }
 
 muster::Error timeout_error() {
-    return {"the agent does not answer (is it stopped, or very busy?)"};
+    return {"the agent does not answer (is it stopped, or very busy?)", ErrorCode::AgentSilent};
 }
 
 ReconnectingClient::ReconnectingClient(const Options& options)
@@ -88,7 +88,7 @@ bool ReconnectingClient::connect(Deadline deadline) {
         handshake_deadline_ = response_deadline();
         return true;
     }
-    if (!ever_connected_ && connected.error().text.starts_with(api::no_permission))
+    if (!ever_connected_ && connected.error().code == ErrorCode::SocketForbidden)
         throw client::Error(connected.error().text);
     record_failure(connected.error());
     return true;

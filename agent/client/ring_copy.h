@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/messages/ring_reader.h"
+#include "agent/api/protocol/ring.h"
 #include "agent/client/muster/client.h"
 #include "agent/ring/ring.h"
 #include "swim/base/result.h"

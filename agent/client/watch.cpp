@@ -89,12 +89,12 @@ std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& give_up) {
     if (record && !*record)
         return std::nullopt;
     const Result<api::WatchRecord> read =
-        record ? api::read_watched(**record) : Result<api::WatchRecord>(record.error());
+        record ? api::decode<api::WatchRecord>(**record, "watch record") : record.error();
     if (!read) {
         record_failure(read.error());
         return std::nullopt;
     }
-    if (read->done)
+    if (read->is_done())
         state = State::Idle;
     return position.on_record(*read);
 }

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/messages/watch_messages.h"
+#include "agent/api/protocol/watch.h"
 #include "agent/client/muster/client.h"
 #include "swim/base/result.h"
 

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "agent/api/backend/status.h"
-#include "agent/api/server/server.h"
+#include "agent/api/server/config.h"
 #include "agent/diagnostics/loop_lag.h"
 #include "agent/hooks/spec.h"
 #include "agent/net/advertise_address.h"

@@ -1,11 +1,11 @@
 # HTTP. The first library builds responses without I/O, and the second serves them.
-add_library(muster_http_answers STATIC
+add_library(muster_http_responses STATIC
     response.cpp
     change_buffer.cpp
     metrics.cpp
     metrics_text.cpp
     query_params.cpp)
-target_link_libraries(muster_http_answers PUBLIC muster_api_messages muster_hooks)
+target_link_libraries(muster_http_responses PUBLIC muster_api_protocol muster_hooks)
 
 add_library(muster_http STATIC
     request.cpp
@@ -13,7 +13,7 @@ add_library(muster_http STATIC
     routes.cpp
     sse.cpp
     api_client.cpp)
-target_link_libraries(muster_http PUBLIC muster_http_answers muster_os PRIVATE muster_libevent Threads::Threads)
+target_link_libraries(muster_http PUBLIC muster_http_responses muster_os PRIVATE muster_libevent Threads::Threads)
 
 # The page has no build step. The link lets musterd find it when it runs from the build tree.
 file(GLOB page CONFIGURE_DEPENDS page/*.html page/*.css page/*.js page/*.svg page/*.yaml)

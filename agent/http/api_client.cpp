@@ -8,7 +8,7 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/messages/reply_reader.h"
+#include "agent/api/protocol/session.h"
 
 namespace muster::http {
 
@@ -16,6 +16,10 @@ namespace {
 
 constexpr api::ValueLimits reply_limits{.values = std::size_t{1} << 26, .depth = 16};
 constexpr std::size_t max_reply = std::size_t{1} << 30;
+
+Error connection_closed() {
+    return {"the agent has closed the API connection", ErrorCode::NoAgent};
+}
 
 }  // namespace
 
@@ -32,13 +36,12 @@ ApiClient::ApiClient(event_base* base, os::Clock& clock, int descriptor)
     bufferevent_setcb(
         socket_, [](bufferevent*, void* self) { static_cast<ApiClient*>(self)->read(); }, nullptr,
         [](bufferevent*, std::int16_t, void* self) {
-            static_cast<ApiClient*>(self)->close("the agent ends");
+            static_cast<ApiClient*>(self)->close(connection_closed());
         },
         this);
     bufferevent_enable(socket_, EV_READ | EV_WRITE);
-    std::string body;
-    encode_body(api::HandshakeRequest{.version = 1, .extended = true}, body);
-    call(api::Command::Handshake, body, [](const Result<api::Value>&) {});
+    call(api::commands::handshake, {.version = 1, .extended = true, .error_codes = true},
+         [](const auto&) {});
 }
 
 ApiClient::~ApiClient() {
@@ -46,38 +49,31 @@ ApiClient::~ApiClient() {
     bufferevent_free(socket_);
 }
 
-void ApiClient::call(api::Command command, const std::string& body, Callback done) {
-    send(command, body, 0, Duration::zero(), std::move(done));
+Error ApiClient::unreadable(const std::string& reason) {
+    return {"cannot decode the agent's reply: " + reason, ErrorCode::NoAgent};
 }
 
-void ApiClient::call_at_index(api::Command command, std::uint64_t min_index, Duration max_wait,
-                              Callback done) {
-    send(command, {}, min_index, max_wait, std::move(done));
-}
-
-void ApiClient::watch(const api::WatchRequest& request, Callback on_started, Callback on_record) {
-    std::string body;
-    encode_body(request, body);
-    on_record_ = std::move(on_record);
+void ApiClient::watch(const api::WatchRequest& request, Callback<api::WatchReply> on_started,
+                      Callback<api::WatchRecord> on_record) {
+    on_record_ = decoding<api::WatchRecord>("watch record", std::move(on_record));
     watch_seq_ = last_seq_ + 1;
-    call(api::Command::Watch, body, [this, begun = std::move(on_started)](const auto& reply) {
-        if (!reply)
-            watch_seq_ = 0;
-        begun(reply);
-    });
+    call(api::commands::watch, request,
+         [this, started = std::move(on_started)](const Result<api::WatchReply>& reply) {
+             if (!reply)
+                 watch_seq_ = 0;
+             started(reply);
+         });
 }
 
-void ApiClient::send(api::Command command, const std::string& body, std::uint64_t min_index,
-                     Duration max_wait, Callback done) {
-    std::string request;
-    api::encode_header({.command = Bytes(api::traits(command).name),
-                        .seq = ++last_seq_,
-                        .min_index = min_index,
-                        .max_wait = max_wait},
-                       request);
-    request += body;
+void ApiClient::send(const api::CommandInfo& command, const std::string& body,
+                     std::uint64_t min_index, Duration max_wait, RawCallback done) {
+    const api::RequestHeader header{.command = Bytes(command.name),
+                                    .seq = ++last_seq_,
+                                    .min_index = min_index,
+                                    .max_wait = max_wait};
+    const std::string request = api::encode(header) + body;
     pending_.push_back(
-        {last_seq_, command, clock_.now() + request_timeout + max_wait, std::move(done)});
+        {last_seq_, &command, clock_.now() + request_timeout + max_wait, std::move(done)});
     if (!closed_)
         bufferevent_write(socket_, request.data(), request.size());
     arm();
@@ -101,70 +97,62 @@ void ApiClient::read() {
                 return;
             case api::Framer::Outcome::TooLarge:
             case api::Framer::Outcome::Malformed:
-                return close("the agent's reply cannot be read");
+                return close(unreadable("it is malformed or too large"));
         }
-        const Result<api::Value> value =
+        Result<api::Value> value =
             api::parse_msgpack(bytes.substr(0, framer_.size()), reply_limits);
         evbuffer_drain(input, framer_.size());
         if (!value)
-            return close("the agent's reply cannot be read: " + value.error().text);
-        handle_value(*value);
+            return close(unreadable(value.error().text));
+        handle_value(*std::move(value));
         if (closed_)
             return;
     }
 }
 
-void ApiClient::handle_value(const api::Value& value) {
-    if (std::exchange(has_header_, false))
-        return complete(header_error_, value);
-    const Result<api::ResponseHeader> header = api::read_header(value);
+void ApiClient::handle_value(api::Value value) {
+    if (const auto header = std::exchange(header_, std::nullopt))
+        return complete(*header, std::move(value));
+    const auto header = api::decode<api::ResponseHeader>(value, "header");
     if (!header)
-        return close("the agent's reply cannot be read: " + header.error().text);
-    header_seq_ = header->seq;
-    header_error_ = header->error;
+        return close(unreadable(header.error().text));
     const bool is_reply = !pending_.empty() && pending_.front().seq == header->seq;
-    if (!is_reply || api::has_reply_body(pending_.front().command, /*extended=*/true))
-        has_header_ = true;
+    if (!is_reply || pending_.front().command->has_reply_body(/*extended=*/true))
+        header_ = *header;
     else
-        complete(header_error_, api::Value());
+        complete(*header, api::Value());
 }
 
-void ApiClient::complete(const Bytes& error, const api::Value& body) {
-    const Result<api::Value> result = error.empty() ? Result<api::Value>(body) : Error{error};
-    if (!pending_.empty() && pending_.front().seq == header_seq_) {
+void ApiClient::complete(const api::ResponseHeader& header, api::Value body) {
+    const std::optional<Error> error = header.to_error();
+    const Result<api::Value> result = error ? *error : Result(std::move(body));
+    if (!pending_.empty() && pending_.front().seq == header.seq) {
         const Pending completed = std::move(pending_.front());
         pending_.pop_front();
         arm();
-        rejected_ = !error.empty();
-        if (completed.done)
+        if (completed.done) {
             completed.done(result);
-        else if (completed.command == api::Command::Watch && error.empty())
-            stop_watch(completed.seq);
-        rejected_ = false;
-    } else if (header_seq_ == watch_seq_ && on_record_) {
-        if (!error.empty())
+        } else if (completed.command == &api::commands::watch && !error) {
+            // The watch started after its request timed out, and holds one of the agent's few
+            // slots.
+            call(api::commands::stop, {.stop = completed.seq}, [](const auto&) {});
+        }
+    } else if (header.seq == watch_seq_ && on_record_) {
+        if (error)
             watch_seq_ = 0;
         on_record_(result);
     }
 }
 
-// Cancels a watch that started after its request timed out. Otherwise it would hold one of the
-// agent's few watch slots.
-void ApiClient::stop_watch(std::uint64_t seq) {
-    std::string body;
-    encode_body(api::StopRequest{.stop = seq}, body);
-    call(api::Command::Stop, body, [](const Result<api::Value>&) {});
-}
-
-void ApiClient::close(const std::string& reason) {
+void ApiClient::close(const Error& error) {
     closed_ = true;
     bufferevent_disable(socket_, EV_READ | EV_WRITE);
     for (const Pending& each : std::exchange(pending_, {})) {
         if (each.done)
-            each.done(Error{reason});
+            each.done(error);
     }
     if (std::exchange(watch_seq_, 0) != 0)
-        on_record_(Error{reason});
+        on_record_(error);
 }
 
 void ApiClient::expire() {
@@ -172,9 +160,10 @@ void ApiClient::expire() {
     // Iterate by index, because a callback may send another request.
     for (std::size_t i = 0; i < pending_.size(); ++i) {  // NOLINT(modernize-loop-convert)
         if (pending_[i].done && (closed_ || pending_[i].deadline <= now)) {
-            const Callback done = std::exchange(pending_[i].done, {});
-            done(Error{closed_ ? "the agent ends"
-                               : "the agent does not answer (is it stopped, or very busy?)"});
+            const RawCallback done = std::exchange(pending_[i].done, {});
+            done(closed_
+                     ? connection_closed()
+                     : Error{"timed out waiting for the agent's reply", ErrorCode::AgentSilent});
         }
     }
     if (closed_)

@@ -10,11 +10,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
+#include <type_traits>
+#include <utility>
 
-#include "agent/api/messages/messages.h"
-#include "agent/api/messages/watch_messages.h"
+#include "agent/api/protocol/command.h"
+#include "agent/api/protocol/watch.h"
 #include "agent/api/wire/framer.h"
 #include "agent/os/clock.h"
 #include "swim/base/result.h"
@@ -28,8 +30,10 @@ namespace muster::http {
 
 class ApiClient {
 public:
-    // Receives the body of a reply, or an error from the agent, a timeout or a closed connection.
-    using Callback = std::function<void(const Result<api::Value>&)>;
+    // Receives a reply or an error. An error that did not come from the agent has the code
+    // AgentSilent (a timeout) or NoAgent (a closed connection or an unreadable reply).
+    template <class Reply>
+    using Callback = std::type_identity_t<std::function<void(Result<Reply>)>>;
 
     // Takes ownership of `descriptor`, which must be non-blocking. REQUIRES: `base` and `clock`
     // outlive this object.
@@ -39,19 +43,19 @@ public:
     ApiClient& operator=(const ApiClient&) = delete;
 
     // Sends a request. Calls `done` once, after this call returns, unless this object is destroyed
-    // first.
-    void call(api::Command command, const std::string& body, Callback done);
-    // Like call(), but the agent replies only once the view's index reaches `min_index`. Fails if
-    // that takes `max_wait` or longer.
-    void call_at_index(api::Command command, std::uint64_t min_index, Duration max_wait,
-                       Callback done);
+    // first. With `min_index`, the agent replies only once the view has that index, and fails the
+    // request if that takes `max_wait` or longer. REQUIRES: `command` outlives the request.
+    template <class Request, class Reply>
+    void call(const api::Command<Request, Reply>& command,
+              const std::type_identity_t<Request>& request, Callback<Reply> done,
+              std::uint64_t min_index = 0, Duration max_wait = {}) {
+        send(command, command.encode_request(request), min_index, max_wait,
+             decoding<Reply>(command.name, std::move(done)));
+    }
     // Starts a watch. `on_started` receives the reply. `on_record` receives the records, up to and
     // including the first error. Only one watch may be active at a time.
-    void watch(const api::WatchRequest& request, Callback on_started, Callback on_record);
-
-    // Returns true if the error came from the agent rather than from a timeout or a closed
-    // connection. Valid only inside a Callback that received an error.
-    bool was_rejected() const { return rejected_; }
+    void watch(const api::WatchRequest& request, Callback<api::WatchReply> on_started,
+               Callback<api::WatchRecord> on_record);
 
     // Returns true if the connection has closed. All later requests fail.
     bool is_closed() const { return closed_; }
@@ -59,20 +63,33 @@ public:
     static constexpr Duration request_timeout = std::chrono::seconds(5);
 
 private:
+    using RawCallback = std::function<void(const Result<api::Value>&)>;
+
     struct Pending {
         std::uint64_t seq = 0;
-        api::Command command{};
+        const api::CommandInfo* command = nullptr;
         TimePoint deadline{};
-        Callback done;  // null once the request has timed out
+        RawCallback done;  // null once the request has timed out
     };
 
-    void send(api::Command command, const std::string& body, std::uint64_t min_index,
-              Duration max_wait, Callback done);
+    // Returns a callback that decodes a body and passes it to `done`.
+    template <class Reply>
+    static RawCallback decoding(std::string_view name, Callback<Reply> done) {
+        return [name, callback = std::move(done)](const Result<api::Value>& body) {
+            if (!body)
+                return callback(body.error());
+            Result<Reply> reply = api::decode<Reply>(*body, name);
+            callback(reply ? std::move(reply) : unreadable(reply.error().text));
+        };
+    }
+    static Error unreadable(const std::string& reason);
+
+    void send(const api::CommandInfo& command, const std::string& body, std::uint64_t min_index,
+              Duration max_wait, RawCallback done);
     void read();
-    void handle_value(const api::Value& value);
-    void complete(const Bytes& error, const api::Value& body);
-    void stop_watch(std::uint64_t seq);
-    void close(const std::string& reason);
+    void handle_value(api::Value value);
+    void complete(const api::ResponseHeader& header, api::Value body);
+    void close(const Error& error);
     void expire();
     void arm();
 
@@ -83,12 +100,8 @@ private:
     std::deque<Pending> pending_;  // ordered by seq, as the replies are
     std::uint64_t last_seq_ = 0;
     std::uint64_t watch_seq_ = 0;  // 0 if no watch is active
-    Callback on_record_;
-    // Set while a header has been received and its body has not.
-    bool has_header_ = false;
-    std::uint64_t header_seq_ = 0;
-    Bytes header_error_;
-    bool rejected_ = false;
+    RawCallback on_record_;
+    std::optional<api::ResponseHeader> header_;  // set while its body has not arrived
     bool closed_ = false;
 };
 

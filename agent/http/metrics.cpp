@@ -4,10 +4,10 @@
 #include <charconv>
 #include <chrono>
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <utility>
 
-#include "agent/api/messages/shapes.h"
 #include "agent/format/duration.h"
 #include "agent/http/metrics_text.h"
 #include "swim/probe_counts.h"
@@ -180,41 +180,29 @@ void probes(const MetricsInput& input, MetricsText& out) {
                    {{"outcome", outcome}, {"path", "all"}});
 }
 
-void messages(const MetricsInput& input, MetricsText& out) {
-    struct Family {
-        std::string_view metric;
-        std::string_view help;
-        std::string_view suffix;
-    };
-    static constexpr std::array families{
-        Family{"muster_messages_total", "Messages in UDP packets, by kind.", ""},
-        Family{"muster_message_bytes_total", "Bytes of messages in UDP packets, by kind.",
-               "_bytes"}};
-    for (const Family& family : families) {
-        out.family(family.metric, Type::Counter, family.help);
-        for (const auto& [direction, prefix] :
-             {std::pair("in", "received_"), std::pair("out", "sent_")}) {
-            for (const swim::MessageType type : swim::packet_messages) {
-                const std::string_view kind = to_string(type);
-                const std::string key =
-                    std::string(prefix) + std::string(kind) + std::string(family.suffix);
-                out.sample(number(input, "messages", key),
-                           {{"direction", direction}, {"kind", kind}});
-            }
+// Emits one sample for each direction and kind of message.
+void traffic(const MetricsInput& input, std::string_view section,
+             std::span<const swim::MessageType> types, const char* suffix, MetricsText& out) {
+    for (const auto& [direction, prefix] :
+         {std::pair("in", "received_"), std::pair("out", "sent_")}) {
+        for (const swim::MessageType type : types) {
+            const std::string_view kind = to_string(type);
+            out.sample(number(input, section, prefix + std::string(kind) + suffix),
+                       {{"direction", direction}, {"kind", kind}});
         }
     }
 }
 
-void stream_bytes(const MetricsInput& input, MetricsText& out) {
-    out.family("muster_stream_bytes_total", Type::Counter,
-               "Bytes in TCP streams, by kind of message.");
-    for (const auto& [direction, prefix] :
-         {std::pair("in", "received_"), std::pair("out", "sent_")}) {
-        for (const swim::MessageType type : swim::stream_messages) {
-            const std::string_view kind = to_string(type);
-            out.sample(number(input, "streams", prefix + std::string(kind) + "_bytes"),
-                       {{"direction", direction}, {"kind", kind}});
-        }
+// Emits one sample for each key that starts with `prefix`. The rest of the key is the label's
+// value.
+void per_key(const MetricsInput& input, std::string_view section, std::string_view prefix,
+             std::string_view label, MetricsText& out) {
+    const auto found = input.stats.sections.find(section);
+    if (found == input.stats.sections.end())
+        return;
+    for (const auto& [key, value] : found->second) {
+        if (key.starts_with(prefix))
+            out.sample(value, {{label, std::string_view(key).substr(prefix.size())}});
     }
 }
 
@@ -239,40 +227,18 @@ void agreement(const MetricsInput& input, MetricsText& out) {
                    "How long the periodic gossip beacon is overdue at this agent.");
         out.sample(static_cast<double>(*behind) / 1000);
     }
-    const auto by_ring = [&](std::string_view section, const auto& emit) {
-        const auto found = input.stats.sections.find(section);
-        if (found == input.stats.sections.end())
-            return;
-        for (const auto& [ring, value] : found->second)
-            emit(ring, value);
-    };
     out.family(
         "muster_ring_fingerprint", Type::Gauge,
         "Low 48 bits of the ring's fingerprint. It is equal on agents that use the same ring.");
-    by_ring("ring_fingerprints", [&](std::string_view ring, std::string_view value) {
-        fingerprint(value, {{"ring", ring}}, out);
-    });
-    out.family("muster_ring_members", Type::Gauge, "Members in the ring.");
-    by_ring("ring_members", [&](std::string_view ring, std::string_view value) {
-        out.sample(value, {{"ring", ring}});
-    });
-    out.family("muster_ring_changes_total", Type::Counter, "Changes to the ring.");
-    by_ring("ring_changes", [&](std::string_view ring, std::string_view value) {
-        out.sample(value, {{"ring", ring}});
-    });
-}
-
-void counters_by_reason(const MetricsInput& input, std::string_view section,
-                        std::string_view metric, std::string_view help, std::string_view prefix,
-                        MetricsText& out) {
-    const auto found = input.stats.sections.find(section);
-    out.family(metric, Type::Counter, help);
-    if (found == input.stats.sections.end())
-        return;
-    for (const auto& [key, value] : found->second) {
-        if (key.starts_with(prefix))
-            out.sample(value, {{"reason", std::string_view(key).substr(prefix.size())}});
+    if (const auto rings = input.stats.sections.find("ring_fingerprints");
+        rings != input.stats.sections.end()) {
+        for (const auto& [ring, value] : rings->second)
+            fingerprint(value, {{"ring", ring}}, out);
     }
+    out.family("muster_ring_members", Type::Gauge, "Members in the ring.");
+    per_key(input, "ring_members", "", "ring", out);
+    out.family("muster_ring_changes_total", Type::Counter, "Changes to the ring.");
+    per_key(input, "ring_changes", "", "ring", out);
 }
 
 // The "up_to_N_us" statistics count each bucket separately. Prometheus buckets are cumulative.
@@ -413,13 +379,19 @@ std::string metrics(const MetricsInput& input) {
                 out.sample(number(input, part.section, part.key), {{each.label, part.value}});
         }
     }
-    messages(input, out);
-    stream_bytes(input, out);
-    counters_by_reason(input, "rejected", "muster_rejected_total",
-                       "Rejected packets and streams, by reason.", "", out);
-    counters_by_reason(input, "api", "muster_api_refused_total",
-                       "Refused connections and requests to the local API, by reason.", "refused_",
-                       out);
+    out.family("muster_messages_total", Type::Counter, "Messages in UDP packets, by kind.");
+    traffic(input, "messages", swim::packet_messages, "", out);
+    out.family("muster_message_bytes_total", Type::Counter,
+               "Bytes of messages in UDP packets, by kind.");
+    traffic(input, "messages", swim::packet_messages, "_bytes", out);
+    out.family("muster_stream_bytes_total", Type::Counter,
+               "Bytes in TCP streams, by kind of message.");
+    traffic(input, "streams", swim::stream_messages, "_bytes", out);
+    out.family("muster_rejected_total", Type::Counter, "Rejected packets and streams, by reason.");
+    per_key(input, "rejected", "", "reason", out);
+    out.family("muster_api_refused_total", Type::Counter,
+               "Refused connections and requests to the local API, by reason.");
+    per_key(input, "api", "refused_", "reason", out);
     loop_lag(input, out);
     leadership(input, out);
     writable(input, out);

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/hook_reader.h"
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/reply_reader_leader.h"
+#include "agent/api/protocol/hooks.h"
+#include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/status.h"
 
 namespace muster::http {
 

@@ -28,17 +28,9 @@ void append_label(std::string_view value, std::string& out) {
 void MetricsText::family(std::string_view name, Type type, std::string_view help) {
     name_ = name;
     text_.append("# HELP ").append(name).append(" ").append(help).append("\n# TYPE ").append(name);
-    switch (type) {
-        case Type::Gauge:
-            text_ += " gauge\n";
-            break;
-        case Type::Counter:
-            text_ += " counter\n";
-            break;
-        case Type::Histogram:
-            text_ += " histogram\n";
-            break;
-    }
+    text_ += type == Type::Gauge     ? " gauge\n"
+             : type == Type::Counter ? " counter\n"
+                                     : " histogram\n";
 }
 
 void MetricsText::sample(double value, Labels labels, std::string_view suffix) {

@@ -1,23 +1,93 @@
-// Parses and validates the query parameters of each HTTP path. Performs no I/O.
+// Parses and validates query parameters. Each route lists the ones that it accepts. Performs no
+// I/O.
 //
 // An unknown parameter is an error. Otherwise a misspelled filter would silently match everything.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "agent/api/messages/history_messages.h"
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/ring_messages.h"
+#include "agent/api/protocol/history.h"
+#include "agent/api/protocol/members.h"
+#include "agent/api/protocol/time_spec.h"
 #include "agent/hooks/event_set.h"
 #include "agent/http/response.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::http {
+
+// One parameter of a request.
+struct Argument {
+    const std::string& name;
+    const std::string& value;
+    std::int64_t now_ns;  // Unix time, for values such as "10m"
+};
+
+// A parameter that a route accepts. `set` stores its value in the request, or returns what is wrong
+// with the value.
+template <class Request>
+struct Param {
+    std::string_view name;
+    std::function<std::optional<Error>(const Argument&, Request&)> set;
+    bool required = false;
+};
+template <class Request>
+using Params = std::vector<Param<Request>>;
+
+std::optional<Error> parse_value(const Argument& argument, Bytes& text);
+std::optional<Error> parse_value(const Argument& argument, std::uint64_t& number);
+std::optional<Error> parse_value(const Argument& argument, std::optional<std::uint64_t>& number);
+// Parses a timestamp or an age.
+std::optional<Error> parse_value(const Argument& argument, std::optional<std::int64_t>& time_ns);
+
+// Returns a parameter that sets one field. The field's type selects the overload of parse_value().
+template <class Request, class T>
+Param<Request> param(std::string_view name, T Request::*field, bool required = false) {
+    const auto set = [field](const Argument& argument, Request& request) {
+        return parse_value(argument, request.*field);
+    };
+    return {name, set, required};
+}
+
+// The `set` of the parameter `at`, which takes a change number, a timestamp or an age.
+template <class Request>
+std::optional<Error> set_at(const Argument& argument, Request& request) {
+    const Result<api::TimeSpec> time = api::parse_time_spec(argument.value, argument.now_ns);
+    if (!time)
+        return time.error();
+    api::set_time(*time, request);
+    return std::nullopt;
+}
+
+// Returns the index of `name` in `known`, or an error that lists the valid names.
+Result<std::size_t> find_param(const std::string& name, const std::vector<std::string>& known);
+
+// Builds a request from query parameters. An error names the parameter.
+template <class Request>
+Result<Request> parse_params(const Params<Request>& params, const QueryParams& query,
+                             std::int64_t now_ns) {
+    std::vector<std::string> known;
+    for (const Param<Request>& each : params)
+        known.emplace_back(each.name);
+    Request request{};
+    for (const auto& [name, value] : query) {
+        const Result<std::size_t> index = find_param(name, known);
+        if (!index)
+            return index.error();
+        if (const auto error = params[*index].set({name, value, now_ns}, request))
+            return Error{"parameter '" + name + "': " + error->text};
+    }
+    for (const Param<Request>& each : params) {
+        if (each.required && !query.contains(each.name))
+            return Error{"parameter '" + std::string(each.name) + "' is required"};
+    }
+    return request;
+}
 
 struct MembersQuery {
     std::optional<api::MembersAtRequest> at;   // set to query a past view
@@ -38,16 +108,9 @@ struct WatchQuery {
     hooks::EventSet event_set;
 };
 
-// Each parser's error names the parameter, the problem and the accepted values.
 Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns);
-Result<api::HistoryRequest> parse_history_query(const QueryParams& parameters, std::int64_t now_ns);
-Result<api::ExplainRequest> parse_explain_query(const QueryParams& parameters);
-Result<api::RingRequest> parse_ring_query(const QueryParams& parameters, std::int64_t now_ns);
-Result<Bytes> parse_ring_name(const QueryParams& parameters);  // empty: the first ring
 // `last_event_id` is the Last-Event-ID header of a reconnecting client, or empty.
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters, std::string_view last_event_id);
-// Returns an error if there is any parameter. For paths that accept none.
-std::optional<Error> check_no_params(const QueryParams& parameters);
 
 // Returns the members that match the query's filters.
 api::MembersReply filter_members(const api::MembersReply& all, const MembersQuery& query);

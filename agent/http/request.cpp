@@ -81,7 +81,7 @@ const char* reason_phrase(int status) {
 }  // namespace
 
 Result<Target> read_target(evhttp_request* request) {
-    const Error malformed{"the address cannot be read"};
+    const Error malformed{"malformed request URI"};
     const evhttp_uri* const uri = evhttp_request_get_evhttp_uri(request);
     const char* const path = uri != nullptr ? evhttp_uri_get_path(uri) : nullptr;
     if (path == nullptr)
@@ -111,7 +111,7 @@ Result<Target> read_target(evhttp_request* request) {
     }
     evhttp_clear_headers(&pairs);
     if (!repeated.empty())
-        return Error{"parameter '" + repeated + "' is given more than once (give one of them)"};
+        return Error{"parameter '" + repeated + "' is given more than once"};
     return target;
 }
 
@@ -131,8 +131,8 @@ void send(evhttp_request* request, const Response& response) {
     if (const std::size_t cost = cost_of(*response.body);
         cost > 0 && unsent_bytes + cost > max_unsent_bytes)
         return send(request, error_response(unavailable,
-                                            "too many clients have not read what they asked for: "
-                                            "ask again in a moment, or for less"));
+                                            "too many responses are waiting for slow clients: "
+                                            "retry later or request less data"));
     set_headers(request, response.content_type);
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
     // The buffer references the body instead of copying it, and releases it once it is sent.

@@ -6,17 +6,19 @@
 // Thread safety: call all methods on the HTTP thread.
 #pragma once
 
+#include <any>
 #include <cstdint>
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <type_traits>
 
-#include "agent/api/messages/ring_reader.h"
+#include "agent/api/protocol/ring.h"
 #include "agent/http/api_client.h"
 #include "agent/http/change_buffer.h"
-#include "agent/http/metrics.h"
 #include "agent/http/query_params.h"
 #include "agent/http/reply_cache.h"
 #include "agent/http/response.h"
@@ -40,6 +42,8 @@ public:
     // `on_changes` is called when the change buffer grows or is reset, and when the watch starts.
     // REQUIRES: `clock` and the connections outlive this object.
     Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes);
+    Routes(const Routes&) = delete;
+    Routes& operator=(const Routes&) = delete;
 
     // Handles a request for `path`, which excludes the query string. May call `done` before
     // returning. Returns false if no route matches.
@@ -56,14 +60,26 @@ public:
     // Returns the journal's oldest sequence number at the time the watch started.
     std::uint64_t journal_oldest() const { return journal_oldest_; }
     // Reads at most one page of changes from the journal, starting at `seq`.
-    void changes_from(std::uint64_t seq,
-                      std::function<void(const Result<api::HistoryReply>&)> done);
+    void changes_from(std::uint64_t seq, ApiClient::Callback<api::HistoryReply> done);
 
 private:
-    struct MemberList {
-        api::MembersReply members;
-        std::shared_ptr<const std::string> json;  // shared between responses
+    using Handler = std::function<void(const QueryParams&, const Done&)>;
+    template <class Request>
+    using ParamsOf = std::type_identity_t<Params<Request>>;
+
+    // A reply of any command.
+    struct CachedReply {
+        std::any reply;
+        mutable std::shared_ptr<const std::string> json = {};  // rendered on first use
+
+        template <class Reply>
+        const Reply& as() const {
+            return std::any_cast<const Reply&>(reply);
+        }
+        template <class Reply>
+        Response response() const;
     };
+    using Cache = ReplyCache<CachedReply>;
     struct LongPoll {
         std::uint64_t index = 0;
         TimePoint deadline{};
@@ -71,64 +87,52 @@ private:
         Done done;
     };
 
-    template <class T>
-    static typename ReplyCache<T>::Fetch make_fetch(ApiClient& client, api::Command command,
-                                                    Result<T> (*read)(const api::Value&));
-    static Response api_error_response(const ApiClient& client, const Error& error);
-    template <class T, class Request>
-    void query_past(api::Command command, const Request& request,
-                    Result<T> (*read)(const api::Value& body),
-                    std::function<std::string(const T&)> render, const Done& done);
+    void add_routes();
 
-    // One cache per ring name. ring_cache() returns the one for `request.ring`, creating it if
-    // needed.
-    template <class T>
-    using ByRing = std::map<Bytes, ReplyCache<T>>;
-    template <class T, class Request>
-    static ReplyCache<T>& ring_cache(ByRing<T>& rings, ApiClient& client, api::Command command,
-                                     const Request& request,
-                                     Result<T> (*read)(const api::Value& body),
-                                     Duration ttl = ReplyCache<T>::default_ttl);
+    // These build the table's handlers. current() and past() respond with the JSON of a command's
+    // reply, and current() caches it. custom() passes the parsed request to a function.
+    template <class Request, class Reply>
+    Handler current(const api::Command<Request, Reply>& command, ParamsOf<Request> params = {});
+    template <class Request, class Reply>
+    Handler past(const api::Command<Request, Reply>& command, ParamsOf<Request> params);
+    template <class Request>
+    Handler custom(Params<Request> params, std::function<void(const Request&, const Done&)> serve);
 
-    void members(const QueryParams& parameters, const Done& done);
-    void members_at(const MembersQuery& query, const Done& done);
-    void coordinates(const QueryParams& parameters, const Done& done);
-    void traces(const QueryParams& parameters, const Done& done);
-    void leader(const QueryParams& parameters, const Done& done);
-    void ring(const QueryParams& parameters, const Done& done);
-    void ring_status(const QueryParams& parameters, const Done& done);
-    void history(const QueryParams& parameters, const Done& done);
-    void explain(const QueryParams& parameters, const Done& done);
-    void info(const QueryParams& parameters, const Done& done);
-    void metrics_text(const QueryParams& parameters, const Done& done);
-    void live(const QueryParams& parameters, const Done& done);
-    void ready(const QueryParams& parameters, const Done& done);
-    void startup(const QueryParams& parameters, const Done& done);
+    // Returns the cache for a request, creating it if needed.
+    template <class Request, class Reply>
+    Cache& cache(ApiClient& client, const api::Command<Request, Reply>& command,
+                 const Request& request = {}, Duration ttl = Cache::default_ttl);
+    template <class Request, class Reply>
+    void serve_cached(ApiClient& client, const api::Command<Request, Reply>& command,
+                      const Request& request, const Done& done, Duration ttl = Cache::default_ttl);
+    template <class Request, class Reply>
+    void serve_past(const api::Command<Request, Reply>& command, const Request& request,
+                    const Done& done);
+    // Passes the cached reply of `command` to `use`, or responds with an error.
+    template <class Reply, class Use>
+    void with_current(const api::Command<api::NoBody, Reply>& command, const Done& done, Use use);
+
+    void serve_members(const QueryParams& parameters, const Done& done);
+    void serve_ring(const api::RingRequest& request, const Done& done);
+    void serve_ring_status(api::RingStatusRequest request, const Done& done);
+    void serve_metrics(const Done& done);
+    enum class Health : std::uint8_t { Live, Ready, Startup };
+    void serve_health(Health check, const Done& done);
+
+    static Response members_response(const CachedReply& all, const MembersQuery& query);
     void poll_view();
-    void on_view(const ReplyCache<MemberList>::Shared& all);
+    void on_view(api::MembersReply members);
+    std::list<LongPoll> take_long_polls(const std::function<bool(const LongPoll&)>& is_due);
     void start_watch();
-
-    static Result<MemberList> read_member_list(const api::Value& body);
-    static Response members_response(const MemberList& all, const MembersQuery& query);
 
     std::int64_t wall_now() { return clock_.wall(clock_.now()); }
 
     os::Clock& clock_;
-    ApiClient& current_client_;
-    ApiClient& past_client_;
-    ApiClient& long_poll_client_;
-    ApiClient& ring_client_;
-    ApiClient& broadcast_client_;
-    ApiClient& watch_client_;
+    Connections connections_;
     std::function<void()> on_changes_;
-    ReplyCache<MemberList> members_;
-    ReplyCache<api::CoordinatesReply> coordinates_;
-    ReplyCache<api::LeaderReply> leader_;
-    ReplyCache<std::string> traces_;
-    ReplyCache<api::StatsReply> stats_;
-    ReplyCache<std::vector<api::HookInfo>> hooks_;
-    ByRing<api::RingReply> rings_;
-    ByRing<api::RingStatusReply> ring_statuses_;
+    std::map<std::string_view, Handler> handlers_;  // by path
+    // By command name and encoded request.
+    std::map<std::string_view, std::map<std::string, Cache>> caches_;
     std::list<LongPoll> long_polls_;
     bool polling_ = false;  // a long poll request to the agent is in flight
     TimePoint next_poll_at_{};

@@ -27,6 +27,7 @@
 #include "agent/http/request.h"
 #include "agent/http/routes.h"
 #include "agent/http/sse.h"
+#include "agent/os/descriptor.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::http {
@@ -65,7 +66,7 @@ std::string_view content_type_of(std::string_view name) {
     return {};
 }
 
-Result<int> open_listener(const Endpoint& endpoint) {
+Result<os::Descriptor> open_listener(const Endpoint& endpoint) {
     sockaddr_storage address{};
     socklen_t size = 0;
     if (endpoint.ip().size() == sizeof(in_addr)) {
@@ -81,15 +82,13 @@ Result<int> open_listener(const Endpoint& endpoint) {
         std::memcpy(&v6.sin6_addr, endpoint.ip().data(), endpoint.ip().size());
         size = sizeof v6;
     }
-    const int fd = ::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    os::Descriptor fd(::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int one = 1;
-    if (fd < 0 || ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
-        ::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
-        ::listen(fd, SOMAXCONN) != 0) {
+    if (!fd || ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
+        ::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
+        ::listen(fd.get(), SOMAXCONN) != 0) {
         const std::string reason = errno_text(errno);
-        if (fd >= 0)
-            ::close(fd);
-        return Error{"cannot serve HTTP at " + endpoint.to_string() + ": " + reason +
+        return Error{"cannot listen for HTTP on " + endpoint.to_string() + ": " + reason +
                      " (see --http-addr)"};
     }
     return fd;
@@ -120,6 +119,8 @@ Endpoint address_of(int fd, const Endpoint& requested) {
 }  // namespace
 
 struct Server::Impl {
+    using OwnedDescriptors = std::array<os::Descriptor, std::tuple_size_v<Descriptors>>;
+
     Config config;
     std::unique_ptr<event_base, LibeventDeleter> base;
     os::Clock clock;  // for the HTTP thread only
@@ -131,15 +132,15 @@ struct Server::Impl {
     std::unique_ptr<event, LibeventDeleter> tick_timer;
     evconnlistener* listener = nullptr;  // owned by `http`
     bool accepting = true;
-    int idle_events = 0;     // number of events when there is no client
-    int stop_write_fd = -1;  // closed to stop the thread
-    int stop_read_fd = -1;   // the other end of that pipe
+    int idle_events = 0;           // number of events when there is no client
+    os::Descriptor stop_write_fd;  // closed to stop the thread
+    os::Descriptor stop_read_fd;   // the other end of that pipe
 
     std::mutex mutex;
     std::condition_variable exited;
     bool has_exited = false;
 
-    bool open(int fd, const Descriptors& descriptors);
+    bool open(os::Descriptor socket, OwnedDescriptors descriptors);
     void run();
     void serve(evhttp_request* request) const;
     void serve_file(evhttp_request* request, const std::string& path) const;
@@ -155,12 +156,12 @@ struct Server::Impl {
 
 thread_local Server::Impl* Server::Impl::this_thread_impl = nullptr;
 
-bool Server::Impl::open(int fd, const Descriptors& descriptors) {
+bool Server::Impl::open(os::Descriptor socket, OwnedDescriptors descriptors) {
     base.reset(event_base_new());
     if (!base)
         return false;
     for (std::size_t i = 0; i < api_clients.size(); ++i)
-        api_clients[i] = std::make_unique<ApiClient>(base.get(), clock, descriptors[i]);
+        api_clients[i] = std::make_unique<ApiClient>(base.get(), clock, descriptors[i].release());
     const auto& [current, past, long_poll, rings, broadcast, changes] = api_clients;
     routes = std::make_unique<Routes>(
         clock, Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes},
@@ -170,9 +171,16 @@ bool Server::Impl::open(int fd, const Descriptors& descriptors) {
         });
     streams = std::make_unique<SseStreams>(clock, *routes);
     http.reset(evhttp_new(base.get()));
-    listener = evconnlistener_new(base.get(), nullptr, nullptr, LEV_OPT_CLOSE_ON_FREE, 0, fd);
-    if (!http || listener == nullptr || evhttp_bind_listener(http.get(), listener) == nullptr)
+    if (http)
+        listener = evconnlistener_new(base.get(), nullptr, nullptr, LEV_OPT_CLOSE_ON_FREE, 0,
+                                      socket.get());
+    if (listener == nullptr)
         return false;
+    socket.release();
+    if (evhttp_bind_listener(http.get(), listener) == nullptr) {
+        evconnlistener_free(listener);
+        return false;
+    }
     // The callback's argument belongs to evhttp, so find this object through the thread-local.
     evconnlistener_set_error_cb(listener, [](evconnlistener*, void*) {
         this_thread_impl->on_accept_error(errno_text(errno));
@@ -203,10 +211,10 @@ bool Server::Impl::open(int fd, const Descriptors& descriptors) {
     std::array<int, 2> ends{};
     if (!tick_timer || ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0)
         return false;
-    stop_read_fd = ends[0];
-    stop_write_fd = ends[1];
+    stop_read_fd = os::Descriptor(ends[0]);
+    stop_write_fd = os::Descriptor(ends[1]);
     return event_base_once(
-               base.get(), stop_read_fd, EV_READ,
+               base.get(), stop_read_fd.get(), EV_READ,
                [](evutil_socket_t, std::int16_t, void* arg) {
                    event_base_loopbreak(static_cast<event_base*>(arg));
                },
@@ -233,8 +241,8 @@ void Server::Impl::on_accept_error(const std::string& reason) {
     start_ticking();
     const std::lock_guard lock(mutex);
     if (config.warn)
-        config.warn("cannot accept a client of HTTP: " + reason +
-                    " (are descriptors running out?)");
+        config.warn("cannot accept an HTTP connection: " + reason +
+                    " (check the limit on open files)");
 }
 
 void Server::Impl::on_accept() {
@@ -266,15 +274,13 @@ void Server::Impl::tick() {
 void Server::Impl::serve(evhttp_request* request) const {
     const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     if (!is_head && evhttp_request_get_command(request) != EVHTTP_REQ_GET)
-        return send(request,
-                    error_response(method_not_allowed, "only GET and HEAD are possible here"));
+        return send(request, error_response(method_not_allowed, "only GET and HEAD are allowed"));
     // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");
     if (!host.empty() && !is_allowed_host(host, config.names))
-        return send(request,
-                    error_response(forbidden,
-                                   "this agent does not go by that name: ask for it by its "
-                                   "address, or add the name to http_names"));
+        return send(request, error_response(forbidden,
+                                            "the name in the Host header is not allowed: use the "
+                                            "agent's IP address, or add the name to http_names"));
     const Result<Target> target = read_target(request);
     if (!target)
         return send(request, error_response(bad_request, target.error().text));
@@ -284,12 +290,13 @@ void Server::Impl::serve(evhttp_request* request) const {
         if (!query)
             return send(request, error_response(bad_request, query.error().text));
         if (is_head)
-            return send(request, error_response(method_not_allowed, "only GET is possible here"));
-        if (streams->size() >= max_streams)
             return send(request,
-                        error_response(unavailable, std::to_string(streams->size()) +
-                                                        " clients follow the history already, "
-                                                        "which is the limit: try later"));
+                        error_response(method_not_allowed, "only GET is allowed for /v1/watch"));
+        if (streams->size() >= max_streams)
+            return send(
+                request,
+                error_response(unavailable, "too many watch streams (the limit is " +
+                                                std::to_string(max_streams) + "): retry later"));
         return streams->add(request, *std::move(query));
     }
     const bool known =
@@ -309,22 +316,20 @@ void Server::Impl::serve_file(evhttp_request* request, const std::string& path) 
             return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
         });
     const std::string_view type = plain ? content_type_of(name) : std::string_view();
-    const std::string message = "there is nothing at '" + path + "'" +
-                                (config.files.empty() ? ": this agent has no page (see http_files)"
-                                                      : " (see /v1/openapi.yaml)");
+    const std::string message =
+        "path '" + path + "' not found" +
+        (config.files.empty() ? ": the web page is disabled (see http_files)"
+                              : " (see /v1/openapi.yaml)");
     if (type.empty() || config.files.empty())
         return send(request, error_response(not_found, message));
-    const int fd = ::open((config.files + "/" + name).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    os::Descriptor file(
+        ::open((config.files + "/" + name).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     struct stat status {};
-    if (fd < 0 || ::fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
-        if (fd >= 0)
-            ::close(fd);
+    if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode))
         return send(request, error_response(not_found, message));
-    }
     set_headers(request, type);
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
-    // The buffer takes ownership of `fd`.
-    evbuffer_add_file(body.get(), fd, 0, status.st_size);
+    evbuffer_add_file(body.get(), file.release(), 0, status.st_size);
     send(request, 200, body.get());
 }
 
@@ -345,7 +350,7 @@ void Server::Impl::run() {
         each.reset();
     tick_timer.reset();
     base.reset();
-    ::close(stop_read_fd);
+    stop_read_fd.close();
     const std::lock_guard lock(mutex);
     has_exited = true;
     exited.notify_all();
@@ -358,18 +363,18 @@ Server::~Server() {
 }
 
 std::optional<Error> Server::start(const Config& config, const Descriptors& descriptors) {
-    const Result<int> fd = open_listener(config.listen);
-    if (!fd) {
-        for (const int descriptor : descriptors)
-            ::close(descriptor);
-        return fd.error();
-    }
-    bound_ = address_of(*fd, config.listen);
+    Impl::OwnedDescriptors owned;
+    for (std::size_t i = 0; i < owned.size(); ++i)
+        owned[i] = os::Descriptor(descriptors[i]);
+    Result<os::Descriptor> socket = open_listener(config.listen);
+    if (!socket)
+        return socket.error();
+    bound_ = address_of(socket->get(), config.listen);
     auto impl = std::make_shared<Impl>();
     impl->config = config;
-    if (!impl->open(*fd, descriptors))
-        return Error{"cannot serve HTTP at " + config.listen.to_string() +
-                     ": out of memory or descriptors"};
+    if (!impl->open(*std::move(socket), std::move(owned)))
+        return Error{"cannot start the HTTP server on " + config.listen.to_string() +
+                     ": out of memory or file descriptors"};
     impl_ = impl;
     std::thread([impl] { impl->run(); }).detach();
     return std::nullopt;
@@ -378,7 +383,7 @@ std::optional<Error> Server::start(const Config& config, const Descriptors& desc
 void Server::stop() {
     if (!impl_)
         return;
-    ::close(impl_->stop_write_fd);
+    impl_->stop_write_fd.close();
     std::unique_lock lock(impl_->mutex);
     impl_->exited.wait_for(lock, thread_exit_timeout, [this] { return impl_->has_exited; });
     impl_->config.warn = nullptr;  // the logger may be destroyed after this

@@ -37,7 +37,7 @@ public:
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    // Connections to the local API. The server closes them.
+    // Connections to the local API. The server closes them, even if start() fails.
     using Descriptors = std::array<int, 6>;
     // Starts listening and starts the HTTP thread. Call at most once.
     std::optional<Error> start(const Config& config, const Descriptors& descriptors);

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/messages/shapes.h"
+#include "agent/api/protocol/history.h"
 #include "agent/http/request.h"
 
 namespace muster::http {

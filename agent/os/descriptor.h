@@ -27,9 +27,11 @@ public:
 
     explicit operator bool() const { return fd_ >= 0; }
     int get() const { return fd_; }
+    // Gives up ownership. The caller must close the returned descriptor.
+    int release() { return std::exchange(fd_, -1); }
     void close() {
         if (fd_ >= 0)
-            ::close(std::exchange(fd_, -1));
+            ::close(release());
     }
 
 private:

@@ -88,7 +88,7 @@ Result<Client::Message> Client::round_trip(const CommandInfo& command, const std
         options.deadline = deadline_after(is_slow ? change_timeout : read_timeout);
     if (auto error = send(command, body, options))
         return *error;
-    return await_reply(command, options.deadline);
+    return await_reply(command, *options.deadline);
 }
 
 std::optional<Error> Client::send(const CommandInfo& command, const std::string& body,
@@ -97,7 +97,7 @@ std::optional<Error> Client::send(const CommandInfo& command, const std::string&
                                .seq = ++seq_,
                                .min_index = options.min_index,
                                .for_good = options.for_good};
-    return connection_.send(encode(header) + body, options.deadline);
+    return connection_.send(encode(header) + body, options.deadline.value_or(std::nullopt));
 }
 
 Result<Client::Message> Client::await_reply(const CommandInfo& command, Deadline deadline) {

@@ -35,9 +35,9 @@ struct Target {
 struct CallOptions {
     std::uint64_t min_index = 0;  // see RequestHeader
     bool for_good = false;
-    // Replaces the default timeout. Discard the client if it passes, because the reply may still
-    // arrive.
-    Deadline deadline = {};
+    // Replaces the default timeout; an empty Deadline waits forever. Discard the client if it
+    // passes, because the reply may still arrive.
+    std::optional<Deadline> deadline = {};
 };
 
 // A reply together with the agent's error, for commands that return both.

@@ -26,9 +26,9 @@ std::string validate_lease_terms(const LeaseTerms& terms) {
     const Duration needed = terms.grace + terms.margin + 2 * terms.lease / renewals_per_lease;
     if (needed < terms.lease)
         return "";
-    return "a lease of " + format::duration_to_string(terms.lease) + " has no room for --grace " +
-           format::duration_to_string(terms.grace) +
-           ": make that shorter, or raise [election] timing";
+    return "--grace " + format::duration_to_string(terms.grace) + " is too long for a lease of " +
+           format::duration_to_string(terms.lease) +
+           ": shorten it, or choose an election.timing with a longer lease";
 }
 
 void LeaseCountdown::renewed(TimePoint requested_at, TimePoint now, Duration remaining) {

@@ -23,8 +23,8 @@ Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matchin
     if (request.tags.size() > format::max_tag_regexes)
         return Error{"expressions for " + std::to_string(request.tags.size()) +
                      " tags, the limit is " + std::to_string(format::max_tag_regexes)};
-    const auto how = matching == Matching::Whole ? format::Utf8Regex::Matching::FullMatch
-                                                 : format::Utf8Regex::Matching::Anchored;
+    const auto how = matching == Matching::Full ? format::Utf8Regex::Matching::FullMatch
+                                                : format::Utf8Regex::Matching::Anchored;
     auto expressions = std::make_unique<Expressions>();
     std::optional<Error> error;
     const auto compiled = [&](const std::string& what,

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/messages/messages.h"
+#include "agent/api/protocol/members.h"
 #include "agent/cluster/tags.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
@@ -20,7 +20,7 @@ namespace muster::api {
 
 class MemberFilter {
 public:
-    enum class Matching : std::uint8_t { Serf, Whole };
+    enum class Matching : std::uint8_t { Serf, Full };
 
     // The error names the expression and what is wrong with it.
     static Result<MemberFilter> compile(const FilterRequest& request, Matching matching);

@@ -1,28 +1,38 @@
-// All members of the backend, as the body of a reply: encoded once for each index and encoding, and
-// then shared by all who ask. Loop thread only.
+// MemberListCache holds the body of the reply to `members`. It is encoded once for each index and
+// encoding, and shared by all clients.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <span>
+#include <vector>
 
 #include "agent/api/backend/backend.h"
+#include "agent/api/protocol/member_record.h"
 #include "agent/api/server/reply_sink.h"
-#include "agent/format/encoder.h"
 
 namespace muster::api {
 
+// Returns the current members. The records refer to the node's memory, so they are valid only until
+// its next input.
+std::vector<MemberRecord> member_records(const Backend& backend);
+SharedBytes encode_members(std::span<const MemberRecord> members, std::uint64_t index,
+                           format::Encoding encoding);
+
 class MemberListCache {
 public:
-    // REQUIRES: the backend outlives this.
+    // REQUIRES: `backend` outlives the cache.
     explicit MemberListCache(const Backend& backend) : backend_(&backend) {}
 
-    // The body of the reply to `members`, as of now.
     SharedBytes all(format::Encoding encoding);
+    const Backend& backend() const { return *backend_; }
 
 private:
     const Backend* backend_;
-    std::uint64_t index_ = 0;    // that bodies_ are of
-    std::int64_t epoch_ns_ = 0;  // of the calendar that their dates are by
+    std::uint64_t index_ = 0;    // the index of bodies_
+    std::int64_t epoch_ns_ = 0;  // changes when the wall clock is stepped, which moves their times
     std::array<SharedBytes, format::encoding_count> bodies_;
 };
 

@@ -1,33 +1,29 @@
 #include "agent/api/handlers/read_limiter.h"
 
-#include <utility>
-
 namespace muster::api {
 
-void ReadLimiter::ask(const history::Query& question, Done done) {
-    waiting_.push_back({question, std::move(done)});
-    serve();
+void ReadLimiter::read(const history::Query& query, Done done) {
+    waiting_.emplace_back(query, std::move(done));
+    start_reads();
 }
 
-void ReadLimiter::serve() {
-    if (serving_)
-        return;  // an answer within the call that asked for it: the loop below goes on
-    serving_ = true;
-    while (reading_ < at_once && !waiting_.empty()) {
-        Wanted next = std::move(waiting_.front());
+void ReadLimiter::start_reads() {
+    if (std::exchange(starting_, true))
+        return;  // a read completed within its call, and the loop below continues
+    while (running_ < max_reads && !waiting_.empty()) {
+        std::pair<history::Query, Done> next = std::move(waiting_.front());
         waiting_.pop_front();
-        ++reading_;
-        backend_->history.changes(next.question, [alive = std::weak_ptr(self_),
-                                                  done = std::move(next.done)](const auto& page) {
-            const std::shared_ptr<ReadLimiter*> self = alive.lock();
-            if (!self)
-                return;
-            --(*self)->reading_;
-            done(page);
-            (*self)->serve();
-        });
+        ++running_;
+        backend_->changes(
+            next.first, [weak = weak_from_this(), done = std::move(next.second)](const auto& page) {
+                if (const std::shared_ptr<ReadLimiter> self = weak.lock()) {
+                    --self->running_;
+                    done(page);
+                    self->start_reads();
+                }
+            });
     }
-    serving_ = false;
+    starting_ = false;
 }
 
 }  // namespace muster::api

@@ -1,42 +1,38 @@
-// Pages of the history for those who watch it: a few are read at once, who else wants one waits for
-// a turn. A write wakes all who watch, and the journal takes few questions at a time.
+// ReadLimiter lets only a few watches read the journal at once, and queues the others. Every write
+// wakes all watches, and the journal accepts only a few queries at a time.
 //
-// Loop thread only. What still waits when this is gone is never answered.
+// Thread safety: call all methods on the event loop's thread. Reads that are outstanding when the
+// limiter is destroyed never complete.
 #pragma once
 
 #include <cstddef>
 #include <deque>
 #include <functional>
 #include <memory>
+#include <utility>
 
-#include "agent/api/backend/backend.h"
+#include "agent/api/backend/history.h"
 
 namespace muster::api {
 
-class ReadLimiter {
+class ReadLimiter : public std::enable_shared_from_this<ReadLimiter> {
 public:
-    static constexpr std::size_t at_once = 4;
+    static constexpr std::size_t max_reads = 4;
     using Done = std::function<void(const Result<history::Page>&)>;
 
-    // REQUIRES: the backend outlives this.
-    explicit ReadLimiter(Backend& backend) : backend_(&backend) {}
+    // REQUIRES: a shared_ptr owns the limiter, and `backend` outlives it.
+    explicit ReadLimiter(HistoryBackend& backend) : backend_(&backend) {}
 
-    // `done` is called once, later or during the call.
-    void ask(const history::Query& question, Done done);
+    // Calls `done` once, during this call or later.
+    void read(const history::Query& query, Done done);
 
 private:
-    struct Wanted {
-        history::Query question;
-        Done done;
-    };
-    void serve();
+    void start_reads();
 
-    Backend* backend_;
-    std::deque<Wanted> waiting_;
-    std::size_t reading_ = 0;
-    bool serving_ = false;  // serve() is on the stack
-    // Answers hold a weak one: what comes after this is gone finds nothing.
-    std::shared_ptr<ReadLimiter*> self_ = std::make_shared<ReadLimiter*>(this);
+    HistoryBackend* backend_;
+    std::deque<std::pair<history::Query, Done>> waiting_;
+    std::size_t running_ = 0;
+    bool starting_ = false;  // start_reads() is on the stack
 };
 
 }  // namespace muster::api

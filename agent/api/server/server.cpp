@@ -13,13 +13,9 @@
 #include <set>
 #include <utility>
 
-#include "agent/api/handlers/member_list_cache.h"
-#include "agent/api/handlers/read_limiter.h"
-#include "agent/api/server/conversation.h"
-#include "agent/api/server/kept_traces.h"
 #include "agent/api/server/listeners.h"
+#include "agent/api/server/rpc_session.h"
 #include "agent/api/server/socket_connection.h"
-#include "agent/api/server/subscriptions.h"
 
 namespace muster::api {
 
@@ -28,7 +24,7 @@ namespace {
 using UnixProtocol = asio::local::stream_protocol;
 using Tcp = asio::ip::tcp;
 
-// How long no connection is accepted after the system could not give one (no descriptors left).
+// How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
 std::int64_t wall_now() {
@@ -39,141 +35,125 @@ std::int64_t wall_now() {
 
 }  // namespace
 
-struct Server::Parts final : SessionOwner, events::Subscriber {
-    Parts(asio::io_context& io, Backend& its_backend, ServerConfig its_config)
-        : loop(io),
-          backend(its_backend),
-          config(std::move(its_config)),
-          members(backend),
-          pages(backend),
-          unix_acceptor(io),
-          tcp_acceptor(io),
-          unix_pause(io),
-          tcp_pause(io) {}
+struct Server::Impl final : ConnectionOwner, events::Subscriber {
+    Impl(asio::io_context& io, Application served, ServerConfig settings)
+        : loop(io), application(std::move(served)), config(std::move(settings)) {}
 
-    Premises premises() { return {backend, members, stats, config, pages, traces}; }
+    ServerContext context() { return {application, config, stats}; }
 
     template <class Acceptor>
     void accept(Acceptor& acceptor, asio::steady_timer& pause);
     void pause_accepting(asio::steady_timer& pause, std::function<void()> then) const;
-    void begin(Session::Socket socket, bool is_local);
-    void begin(Session::Socket socket, Access access, Session::Client client);
-    void notice(Notice::Level level, std::string text) const;
+    void begin(SocketConnection::Socket socket, bool is_local);
+    void begin(SocketConnection::Socket socket, Access access, SocketConnection::Client client);
+    void log(const Notice& notice) const;
 
-    // SessionOwner
+    // ConnectionOwner
     std::span<char> read_buffer() override { return {buffer.get(), buffer_size}; }
-    void left_unread() override;
-    void ended(const std::shared_ptr<Session>& session, const char* reason) override;
+    void enforce_output_limit() override;
+    void ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) override;
 
-    // Subscriber. Nothing that a session does in these calls ends one: they only queue.
-    void on_member_event(const MemberEvent& event) override;
-    void on_user_event(const cluster::IncomingEvent& event) override;
-    void on_query(const cluster::IncomingQuery& query) override;
-    void on_leadership(const election::Event& event) override;
-    void on_reachability(const events::Reachability& turnout) override;
+    // Subscriber. Sessions only queue output in these calls, so no connection ends during them.
+    void on_event(const events::Event& event) override;
     void on_view(std::uint64_t index) override;
     void on_written(std::uint64_t newest) override;
-    void on_ring_change(const events::RingChange& change) override;
     bool wants_ring_changes() const override;
     void on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) override;
 
     asio::io_context& loop;
-    Backend& backend;
+    Application application;
     ServerConfig config;
-    MemberListCache members;
-    ReadLimiter pages;
-    KeptTraces traces;
     ServerStats stats;
-    // Not filled with zeros: what nobody sends costs no memory.
+    // Left uninitialised, so that its unused pages are never touched.
     static constexpr std::size_t buffer_size = 64 * 1024;
     std::unique_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(buffer_size);
-    UnixProtocol::acceptor unix_acceptor;
-    Tcp::acceptor tcp_acceptor;
-    asio::steady_timer unix_pause;
-    asio::steady_timer tcp_pause;
+    UnixProtocol::acceptor unix_acceptor{loop};
+    Tcp::acceptor tcp_acceptor{loop};
+    asio::steady_timer unix_pause{loop};
+    asio::steady_timer tcp_pause{loop};
     UnixListener unix_listener;
-    // Oldest first. Of two clients with equally much unread, left_unread() then drops the older
-    // one, not the one that has only just been sent its reply.
-    std::list<std::shared_ptr<Session>> sessions;
+    // Oldest first. Of two clients with equally much unread, enforce_output_limit() then drops the
+    // older one, not the one that has only just been sent its reply.
+    std::list<std::shared_ptr<SocketConnection>> connections;
     bool subscribed = false;
-    // Handlers hold a weak one: what comes after stop() finds nothing.
-    std::shared_ptr<Parts*> self = std::make_shared<Parts*>(this);
+    // Completion handlers hold a weak pointer to this, which expires in stop().
+    std::shared_ptr<Impl*> self = std::make_shared<Impl*>(this);
 };
 
-Server::Server(asio::io_context& loop, Backend& backend, ServerConfig config)
-    : parts_(std::make_unique<Parts>(loop, backend, std::move(config))) {}
+Server::Server(asio::io_context& loop, Application application, ServerConfig config)
+    : impl_(std::make_unique<Impl>(loop, std::move(application), std::move(config))) {}
 
 Server::~Server() {
     stop();
 }
 
 std::optional<Error> Server::start() {
-    Parts& parts = *parts_;
-    if (!parts.config.path.empty()) {
-        Result<UnixListener> listener = listen_unix(parts.config.path, parts.config.mode);
+    Impl& impl = *impl_;
+    if (!impl.config.path.empty()) {
+        Result<UnixListener> listener = listen_unix(impl.config.path, impl.config.mode);
         if (!listener)
             return listener.error();
-        parts.unix_listener = *listener;
-        parts.unix_acceptor.assign(UnixProtocol(), listener->descriptor);
+        impl.unix_listener = *listener;
+        impl.unix_acceptor.assign(UnixProtocol(), listener->descriptor);
     }
-    if (parts.config.rpc) {
-        const Result<int> listener = listen_tcp(*parts.config.rpc, !parts.config.auth_key.empty());
+    if (impl.config.rpc) {
+        const Result<int> listener = listen_tcp(*impl.config.rpc, !impl.config.auth_key.empty());
         if (!listener) {
             stop();
             return listener.error();
         }
         const bool v4 = local_endpoint(*listener).ip().size() == 4;
-        parts.tcp_acceptor.assign(v4 ? Tcp::v4() : Tcp::v6(), *listener);
+        impl.tcp_acceptor.assign(v4 ? Tcp::v4() : Tcp::v6(), *listener);
     }
-    if (parts.unix_acceptor.is_open())
-        parts.accept(parts.unix_acceptor, parts.unix_pause);
-    if (parts.tcp_acceptor.is_open())
-        parts.accept(parts.tcp_acceptor, parts.tcp_pause);
-    parts.backend.events.subscribe(parts);
-    parts.subscribed = true;
+    if (impl.unix_acceptor.is_open())
+        impl.accept(impl.unix_acceptor, impl.unix_pause);
+    if (impl.tcp_acceptor.is_open())
+        impl.accept(impl.tcp_acceptor, impl.tcp_pause);
+    impl.application.events->subscribe(impl);
+    impl.subscribed = true;
     return std::nullopt;
 }
 
 void Server::stop() {
-    Parts& parts = *parts_;
-    parts.self.reset();
-    if (std::exchange(parts.subscribed, false))
-        parts.backend.events.unsubscribe(parts);
-    if (parts.unix_acceptor.is_open())
-        remove_socket_file(parts.config.path, parts.unix_listener);
+    Impl& impl = *impl_;
+    impl.self.reset();
+    if (std::exchange(impl.subscribed, false))
+        impl.application.events->unsubscribe(impl);
+    if (impl.unix_acceptor.is_open())
+        remove_socket_file(impl.config.path, impl.unix_listener);
     asio::error_code ignored;
-    parts.unix_acceptor.close(ignored);
-    parts.tcp_acceptor.close(ignored);
-    parts.unix_pause.cancel();
-    parts.tcp_pause.cancel();
-    for (const auto& session : std::exchange(parts.sessions, {}))
-        session->close();
-    parts.stats.connections = 0;
+    impl.unix_acceptor.close(ignored);
+    impl.tcp_acceptor.close(ignored);
+    impl.unix_pause.cancel();
+    impl.tcp_pause.cancel();
+    for (const auto& connection : std::exchange(impl.connections, {}))
+        connection->close();
+    impl.stats.connections = 0;
 }
 
 void Server::adopt(int descriptor, Access access) {
-    parts_->begin(UnixProtocol::socket(parts_->loop, UnixProtocol(), descriptor), std::move(access),
-                  Session::Client::Ourselves);
+    impl_->begin(UnixProtocol::socket(impl_->loop, UnixProtocol(), descriptor), std::move(access),
+                 SocketConnection::Client::InProcess);
 }
 
 ServerStats Server::stats() const {
-    return parts_->stats;
+    return impl_->stats;
 }
 
 Endpoint Server::rpc_endpoint() const {
-    asio::ip::tcp::acceptor& acceptor = parts_->tcp_acceptor;
+    asio::ip::tcp::acceptor& acceptor = impl_->tcp_acceptor;
     return acceptor.is_open() ? local_endpoint(acceptor.native_handle()) : Endpoint();
 }
 
 template <class Acceptor>
-void Server::Parts::accept(Acceptor& acceptor, asio::steady_timer& pause) {
+void Server::Impl::accept(Acceptor& acceptor, asio::steady_timer& pause) {
     acceptor.async_accept([this, alive = std::weak_ptr(self), &acceptor, &pause](
                               asio::error_code error, auto socket) {
         if (alive.expired())
             return;
         if (error && error != asio::error::connection_aborted) {
-            notice(Notice::Level::Warning, "cannot accept a client of the API: " + error.message() +
-                                               " (are descriptors running out?)");
+            log({Notice::Level::Warning, "cannot accept an API client: " + error.message() +
+                                             " (check the file descriptor limit)"});
             return pause_accepting(pause, [this, &acceptor, &pause] { accept(acceptor, pause); });
         }
         if (!error) {
@@ -189,7 +169,7 @@ void Server::Parts::accept(Acceptor& acceptor, asio::steady_timer& pause) {
     });
 }
 
-void Server::Parts::pause_accepting(asio::steady_timer& pause, std::function<void()> then) const {
+void Server::Impl::pause_accepting(asio::steady_timer& pause, std::function<void()> then) const {
     pause.expires_after(accept_pause);
     pause.async_wait([alive = std::weak_ptr(self), then = std::move(then)](asio::error_code error) {
         if (!error && !alive.expired())
@@ -197,15 +177,15 @@ void Server::Parts::pause_accepting(asio::steady_timer& pause, std::function<voi
     });
 }
 
-void Server::Parts::begin(Session::Socket socket, bool is_local) {
+void Server::Impl::begin(SocketConnection::Socket socket, bool is_local) {
     ++stats.accepted;
     const std::optional<uid_t> peer = is_local ? peer_uid(socket.native_handle()) : std::nullopt;
     const std::size_t kept = peer == uid_t{0} ? 0 : config.limits.kept_for_root;
-    if (sessions.size() + kept >= config.limits.connections) {
+    if (connections.size() + kept >= config.limits.connections) {
         ++stats.refused["too-many-connections"];
-        return notice(Notice::Level::Warning,
-                      "refused a client of the API: " + std::to_string(sessions.size()) +
-                          " are connected, which is the limit");
+        return log({Notice::Level::Warning,
+                    "rejected an API client: " + std::to_string(connections.size()) +
+                        " clients are connected, which is the limit"});
     }
     Access access;
     if (is_local) {
@@ -216,116 +196,85 @@ void Server::Parts::begin(Session::Socket socket, bool is_local) {
         access.may_change = true;
         access.needs_auth = !config.auth_key.empty();
     }
-    begin(std::move(socket), std::move(access), Session::Client::Any);
+    begin(std::move(socket), std::move(access), SocketConnection::Client::Any);
 }
 
-void Server::Parts::begin(Session::Socket socket, Access access, Session::Client client) {
-    const auto session =
-        std::make_shared<Session>(std::move(socket), *this, premises(), std::move(access), client);
-    sessions.push_back(session);
-    stats.connections = sessions.size();
-    session->start();
+void Server::Impl::begin(SocketConnection::Socket socket, Access access,
+                         SocketConnection::Client client) {
+    const auto connection = std::make_shared<SocketConnection>(std::move(socket), *this, context(),
+                                                               std::move(access), client);
+    connections.push_back(connection);
+    stats.connections = connections.size();
+    connection->start();
 }
 
-void Server::Parts::left_unread() {
-    // With what many are given alike it is more: as a rule that is little enough, and soon counted.
+void Server::Impl::enforce_output_limit() {
+    // The quick sum counts a shared body once per client, so it is an upper bound.
     std::size_t all = 0;
-    for (const auto& session : sessions)
-        all += session->queued();
+    for (const auto& connection : connections)
+        all += connection->queued();
     if (all <= config.limits.held_bytes)
         return;
     all = 0;
-    std::size_t most = 0;
-    std::shared_ptr<Session> slowest;
+    std::size_t largest = 0;
+    std::shared_ptr<SocketConnection> slowest;
     std::set<const Bytes*> counted;
-    for (const auto& session : sessions) {
-        const std::size_t held = session->held(counted);
+    for (const auto& connection : connections) {
+        const std::size_t held = connection->held(counted);
         all += held;
-        if (held > most) {
-            most = held;
-            slowest = session;
+        if (held > largest) {
+            largest = held;
+            slowest = connection;
         }
     }
-    if (all > config.limits.held_bytes && most < all)
+    if (all > config.limits.held_bytes && largest < all)
         slowest->end("unread");
 }
 
-void Server::Parts::ended(const std::shared_ptr<Session>& session, const char* reason) {
-    sessions.remove(session);
-    stats.connections = sessions.size();
+void Server::Impl::ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) {
+    connections.remove(connection);
+    stats.connections = connections.size();
     if (reason == nullptr)
         return;
     ++stats.refused[reason];
-    notice(Notice::Level::Warning,
-           std::string("dropped a client of the API: ") +
-               (std::string_view(reason) == "half-request" ? "it did not finish its request"
-                                                           : "it does not read what it asked for"));
+    const bool is_input = std::string_view(reason) == "half-request";
+    log({Notice::Level::Warning,
+         std::string("dropped an API client: it did not ") +
+             (is_input ? "finish its request" : "read its replies") + " in time",
+         reason});
 }
 
-void Server::Parts::notice(Notice::Level level, std::string text) const {
+void Server::Impl::log(const Notice& notice) const {
     if (config.notice)
-        config.notice({.level = level, .text = std::move(text)});
+        config.notice(notice);
 }
 
-void Server::Parts::on_member_event(const MemberEvent& event) {
-    EventRecord record(event, wall_now(), event.name == backend.members.self());
-    for (const auto& session : sessions)
-        session->conversation().on_event(record);
+void Server::Impl::on_event(const events::Event& event) {
+    EventRecord record(event, {wall_now(), application.now(), application.self()});
+    for (const auto& connection : connections)
+        connection->session().deliver(record);
 }
 
-void Server::Parts::on_user_event(const cluster::IncomingEvent& event) {
-    UserEventRecord record(event, wall_now());
-    for (const auto& session : sessions)
-        session->conversation().on_user_event(record);
+void Server::Impl::on_view(std::uint64_t index) {
+    for (const auto& connection : connections)
+        connection->session().on_view(index);
 }
 
-void Server::Parts::on_query(const cluster::IncomingQuery& query) {
-    const std::int64_t now = wall_now();
-    const QueryNews news{.query = query,
-                         .deadline_ns = now + (query.deadline - backend.status.now()).count(),
-                         .wall_ns = now};
-    for (const auto& session : sessions)
-        session->conversation().on_query(news);
+void Server::Impl::on_written(std::uint64_t newest) {
+    for (const auto& connection : connections)
+        connection->session().on_written(newest);
 }
 
-void Server::Parts::on_leadership(const election::Event& event) {
-    LeadershipRecord record(event, wall_now());
-    for (const auto& session : sessions)
-        session->conversation().on_leadership(record);
-}
-
-void Server::Parts::on_reachability(const events::Reachability& turnout) {
-    TurnoutRecord record(turnout, wall_now());
-    for (const auto& session : sessions)
-        session->conversation().on_reachability(record);
-}
-
-void Server::Parts::on_view(std::uint64_t index) {
-    for (const auto& session : sessions)
-        session->conversation().on_view(index);
-}
-
-void Server::Parts::on_written(std::uint64_t newest) {
-    for (const auto& session : sessions)
-        session->conversation().on_written(newest);
-}
-
-void Server::Parts::on_ring_change(const events::RingChange& change) {
-    RingChangeRecord record(change, wall_now());
-    for (const auto& session : sessions)
-        session->conversation().on_ring_change(record);
-}
-
-bool Server::Parts::wants_ring_changes() const {
-    return std::any_of(sessions.begin(), sessions.end(), [](const auto& session) {
-        return session->conversation().wants_ring_changes();
+bool Server::Impl::wants_ring_changes() const {
+    return std::any_of(connections.begin(), connections.end(), [](const auto& connection) {
+        return connection->session().wants_ring_changes();
     });
 }
 
-void Server::Parts::on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) {
+void Server::Impl::on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) {
     MonitorRecord record({.level = level, .wall_ns = wall_ns, .text = text});
-    for (const auto& session : sessions)
-        session->conversation().on_log(record);
+    for (const auto& connection : connections)
+        connection->session().deliver(record);
 }
 
 }  // namespace muster::api

@@ -12,39 +12,40 @@ namespace muster::api {
 
 namespace {
 
-constexpr std::size_t slice_bytes = 64 * 1024;  // written in one turn of the loop
-constexpr std::size_t small_bytes = 4 * 1024;   // copied together rather than kept apart
+constexpr std::size_t slice_bytes = 64 * 1024;  // written per iteration of the event loop
+constexpr std::size_t small_bytes = 4 * 1024;   // smaller pieces are copied together
 
-// Not cancel(): a call that is due already would find that its time has passed.
+// cancel() would not stop a handler that is already due. This way, it finds that it is too early.
 void disarm(asio::steady_timer& timer) {
     timer.expires_at(asio::steady_timer::time_point::max());
 }
 
 }  // namespace
 
-Session::Session(Socket socket, SessionOwner& owner, Premises premises, Access access,
-                 Client client)
+SocketConnection::SocketConnection(Socket socket, ConnectionOwner& owner, ServerContext context,
+                                   Access access, Client client)
     : socket_(std::move(socket)),
       owner_(&owner),
-      limits_(&premises.config.limits),
+      limits_(&context.config.limits),
       client_(client),
-      conversation_(std::make_shared<Conversation>(premises, *this, std::move(access))),
+      session_(std::make_shared<RpcSession>(context, *this, std::move(access))),
       input_deadline_(socket_.get_executor()),
       write_deadline_(socket_.get_executor()),
       wake_(socket_.get_executor()) {}
 
-void Session::start() {
+void SocketConnection::start() {
     asio::error_code ignored;
     socket_.non_blocking(true, ignored);
     watch_input();
     wait_readable();
 }
 
-void Session::close() {
+void SocketConnection::close() {
     if (closed_)
         return;
     write_slice();
     closed_ = true;
+    session_->detach();
     input_deadline_.cancel();
     write_deadline_.cancel();
     wake_.cancel();
@@ -52,18 +53,18 @@ void Session::close() {
     socket_.close(ignored);
 }
 
-void Session::end(const char* reason) {
+void SocketConnection::end(const char* reason) {
     if (closed_)
         return;
-    const std::shared_ptr<Session> self = shared_from_this();
+    const std::shared_ptr<SocketConnection> self = shared_from_this();
     close();
     owner_->ended(self, reason);
 }
 
 // ---- reading ----
 
-void Session::wait_readable() {
-    if (closed_ || reading_ || input_ended_ || (!shut_down_ && !conversation_->wants_input()))
+void SocketConnection::wait_readable() {
+    if (closed_ || reading_ || input_ended_ || (!shut_down_ && !session_->wants_input()))
         return;
     reading_ = true;
     socket_.async_wait(Socket::wait_read, [self = shared_from_this()](asio::error_code error) {
@@ -73,7 +74,7 @@ void Session::wait_readable() {
     });
 }
 
-void Session::read() {
+void SocketConnection::read() {
     if (closed_)
         return;
     const std::span<char> buffer = owner_->read_buffer();
@@ -85,18 +86,18 @@ void Session::read() {
         return error == asio::error::eof && !shut_down_ ? input_ended() : end(nullptr);
     if (!shut_down_) {
         in_read_ = true;
-        conversation_->receive({buffer.data(), size});
+        session_->receive({buffer.data(), size});
         in_read_ = false;
     }
-    go_on();
+    advance();
 }
 
-// `echo REQUEST | socat` closes its sending side at once, and still wants the answer. Only on a
-// Unix socket can that be told from a client that is gone, by the hang-up that follows.
-void Session::input_ended() {
+// `echo REQUEST | socat` closes its sending side at once and still expects the reply. Only a Unix
+// socket can distinguish that from a client that has gone, by the hang-up that follows.
+void SocketConnection::input_ended() {
     input_ended_ = true;
     disarm(input_deadline_);
-    conversation_->input_ended();
+    session_->input_ended();
     socket_.async_wait(Socket::wait_error, [self = shared_from_this()](asio::error_code error) {
         if (!error)
             self->end(nullptr);
@@ -104,45 +105,44 @@ void Session::input_ended() {
     end_if_done();
 }
 
-void Session::end_if_done() {
-    if (!input_ended_ || !queue_.empty() || conversation_->works())
+void SocketConnection::end_if_done() {
+    if (!input_ended_ || !queue_.empty() || session_->is_busy())
         return;
     asio::error_code error;
     const bool is_local = socket_.local_endpoint(error).protocol().family() == AF_UNIX;
-    if (!is_local || !conversation_->subscribed())
+    if (!is_local || !session_->is_subscribed())
         end(nullptr);
 }
 
-// A request that was begun must be finished in time; each has its own time.
-void Session::watch_input() {
+// Each request that has begun must be complete within its own time limit.
+void SocketConnection::watch_input() {
     if (closed_ || shut_down_ || input_ended_)
         return;
-    if (!conversation_->owes_input()) {
+    if (!session_->owes_input()) {
         if (std::exchange(watched_request_, UINT64_MAX) != UINT64_MAX)
             disarm(input_deadline_);
-    } else if (std::exchange(watched_request_, conversation_->requests()) !=
-               conversation_->requests()) {
+    } else if (std::exchange(watched_request_, session_->requests()) != session_->requests()) {
         drop_after(input_deadline_, limits_->half_request, "half-request");
     }
 }
 
 // ---- writing ----
 
-void Session::append(BytesView bytes) {
+void SocketConnection::append(BytesView bytes) {
     if (queue_.empty() || queue_.back().shared || queue_.back().own.size() > small_bytes)
         queue_.emplace_back();
     queue_.back().own += bytes;
     queued_ += bytes.size();
 }
 
-void Session::send(BytesView bytes) {
+void SocketConnection::send(BytesView bytes) {
     if (closed_ || shut_down_)
         return;
     append(bytes);
     flush_later();
 }
 
-void Session::send(BytesView header, const SharedBytes& body) {
+void SocketConnection::send(BytesView header, const SharedBytes& body) {
     if (closed_ || shut_down_)
         return;
     append(header);
@@ -155,8 +155,8 @@ void Session::send(BytesView header, const SharedBytes& body) {
     flush_later();
 }
 
-std::size_t Session::held(std::set<const Bytes*>& counted) const {
-    if (client_ == Client::Ourselves)
+std::size_t SocketConnection::held(std::set<const Bytes*>& counted) const {
+    if (client_ == Client::InProcess)
         return 0;
     std::size_t bytes = 0;
     for (const Chunk& chunk : queue_) {
@@ -166,32 +166,32 @@ std::size_t Session::held(std::set<const Bytes*>& counted) const {
     return bytes;
 }
 
-bool Session::congested() const {
+bool SocketConnection::congested() const {
     return queued_ > limits_->queued_bytes;
 }
 
-// What one turn of the loop sends, in whatever number of pieces, goes out together.
-void Session::flush_later() {
+// Everything that one iteration of the event loop sends is written together.
+void SocketConnection::flush_later() {
     if (in_read_ || std::exchange(flush_posted_, true))
         return;
     asio::post(socket_.get_executor(), [self = shared_from_this()] {
         self->flush_posted_ = false;
-        self->go_on();
+        self->advance();
     });
 }
 
-// At most slice_bytes, with as few calls as there can be: each of them may wake the client. False
-// if the connection is broken.
-bool Session::write_slice() {
+// Writes at most slice_bytes, in as few system calls as possible, because each may wake the client.
+// Returns false if the connection is broken.
+bool SocketConnection::write_slice() {
     std::size_t budget = slice_bytes;
     while (!queue_.empty() && budget > 0) {
         std::array<asio::const_buffer, 8> pieces;
-        std::size_t asked = 0;
+        std::size_t offered = 0;
         std::size_t skipped = written_;
         for (std::size_t i = 0; i < std::min(pieces.size(), queue_.size()); ++i) {
             const BytesView rest = queue_[i].view().substr(std::exchange(skipped, 0));
-            pieces[i] = asio::buffer(rest.data(), std::min(rest.size(), budget - asked));
-            asked += pieces[i].size();
+            pieces[i] = asio::buffer(rest.data(), std::min(rest.size(), budget - offered));
+            offered += pieces[i].size();
         }
         asio::error_code error;
         const std::size_t size = socket_.write_some(pieces, error);
@@ -208,18 +208,18 @@ bool Session::write_slice() {
     return true;
 }
 
-// Whatever was waited for: it may have made room, or ended what kept us from reading.
-void Session::go_on() {
+// Called after any wait, which may have made room for output or for input.
+void SocketConnection::advance() {
     flush();
     watch_input();
     wait_readable();
 }
 
-void Session::flush() {
+void SocketConnection::flush() {
     if (closed_)
         return;
     if (writing_)
-        return owner_->left_unread();
+        return owner_->enforce_output_limit();
     const std::size_t before = queued_;
     const bool was_congested = congested();
     if (!write_slice())
@@ -228,46 +228,46 @@ void Session::flush() {
         call_again();
     if (queue_.empty())
         return drained();
-    owner_->left_unread();
+    owner_->enforce_output_limit();
     if (closed_)
         return;
     if (!std::exchange(stalled_, true) || queued_ < before)
-        drop_unread();
+        watch_output();
     wait_writable();
 }
 
-void Session::wait_writable() {
+void SocketConnection::wait_writable() {
     writing_ = true;
     socket_.async_wait(Socket::wait_write, [self = shared_from_this()](asio::error_code error) {
         self->writing_ = false;
         if (!error)
-            self->go_on();
+            self->advance();
     });
 }
 
-void Session::call_again() {
+void SocketConnection::call_again() {
     asio::post(socket_.get_executor(), [self = shared_from_this()] {
         if (self->closed_)
             return;
-        self->conversation_->resume();
-        self->go_on();
+        self->session_->resume();
+        self->advance();
     });
 }
 
-void Session::finish() {
+void SocketConnection::finish() {
     finishing_ = true;
     flush_later();
 }
 
-void Session::drained() {
+void SocketConnection::drained() {
     if (std::exchange(stalled_, false))
         disarm(write_deadline_);
     if (shut_down_)
         return;
     if (!finishing_)
         return end_if_done();
-    // The client reads the end of the stream, closes, and so do we: closing first, with requests of
-    // it still unread, could take the last reply away from it.
+    // Wait for the client to close first. Closing with unread requests in the socket could discard
+    // the last reply.
     shut_down_ = true;
     asio::error_code ignored;
     socket_.shutdown(Socket::shutdown_send, ignored);
@@ -278,7 +278,7 @@ void Session::drained() {
 // ---- time ----
 
 template <class Call>
-void Session::after(asio::steady_timer& timer, Duration delay, Call call) {
+void SocketConnection::after(asio::steady_timer& timer, Duration delay, Call call) {
     timer.expires_after(std::chrono::duration_cast<asio::steady_timer::duration>(delay));
     timer.async_wait([self = shared_from_this(), &timer, call](asio::error_code error) {
         if (!error && !self->closed_ && timer.expiry() <= asio::steady_timer::clock_type::now())
@@ -286,32 +286,33 @@ void Session::after(asio::steady_timer& timer, Duration delay, Call call) {
     });
 }
 
-void Session::drop_after(asio::steady_timer& timer, Duration delay, const char* reason) {
-    if (client_ != Client::Ourselves)
+void SocketConnection::drop_after(asio::steady_timer& timer, Duration delay, const char* reason) {
+    if (client_ != Client::InProcess)
         after(timer, delay, [this, reason] { end(reason); });
 }
 
-// There is room in a socket only when most of what it holds was read: who reads slowly does read.
-void Session::drop_unread() {
-    if (client_ == Client::Ourselves)
+// A socket becomes writable only when most of its buffer has been read. Check the buffer itself, so
+// that a client that reads slowly is not dropped.
+void SocketConnection::watch_output() {
+    if (client_ == Client::InProcess)
         return;
     unread_ = unread();
     after(write_deadline_, limits_->stalled_write,
-          [this] { unread() < unread_ ? drop_unread() : end("stalled-write"); });
+          [this] { unread() < unread_ ? watch_output() : end("stalled-write"); });
 }
 
-// Bytes that the socket holds, as the kernel counts them.
-int Session::unread() {
+// Returns the number of bytes in the kernel's send buffer.
+int SocketConnection::unread() {
     int bytes = 0;
     return ::ioctl(socket_.native_handle(), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
 }
 
-void Session::cancel_wake() {
+void SocketConnection::cancel_wake() {
     disarm(wake_);
 }
 
-void Session::wake_after(Duration delay) {
-    after(wake_, delay, [this] { conversation_->woken(); });
+void SocketConnection::wake_after(Duration delay) {
+    after(wake_, delay, [this] { session_->on_timer(); });
 }
 
 }  // namespace muster::api

@@ -1,9 +1,11 @@
-// One client's socket: reads for its conversation, writes what that sends, and drops a client that
-// keeps others waiting; not this process itself, which is slow only when it was paused.
+// SocketConnection is one client's socket. It reads for its RpcSession, writes the session's
+// output, and drops a client that is too slow. An in-process client is never dropped, because it is
+// slow only when the whole process was paused.
 //
-// Not part of the public interface (it includes Asio). Memory: what was queued, and nothing for an
-// idle client. A reply of any size is written in slices between turns of the loop. Loop thread
-// only; kept alive by its pending operations.
+// An idle client costs no buffer. A reply of any size is written in slices, with iterations of the
+// event loop in between. Pending operations keep the object alive.
+//
+// Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <asio/generic/stream_protocol.hpp>
@@ -15,42 +17,43 @@
 #include <span>
 #include <string>
 
-#include "agent/api/server/conversation.h"
 #include "agent/api/server/reply_sink.h"
+#include "agent/api/server/rpc_session.h"
 
 namespace muster::api {
 
-class Session;
+class SocketConnection;
 
-// Who owns the sessions.
-class SessionOwner {
+class ConnectionOwner {
 public:
-    virtual ~SessionOwner() = default;
-    // Memory to read into, shared by all sessions: used up before the call returns.
+    virtual ~ConnectionOwner() = default;
+    // Returns the read buffer that all connections share. Its contents must be consumed at once.
     virtual std::span<char> read_buffer() = 0;
-    // A client has not read all that was said to it: Session::held().
-    virtual void left_unread() = 0;
-    // It has closed. `reason` is null when the client went by itself. Called once.
-    virtual void ended(const std::shared_ptr<Session>& session, const char* reason) = 0;
+    // Called when a client has unread output. See SocketConnection::held().
+    virtual void enforce_output_limit() = 0;
+    // Called once, after the connection has closed. `reason` is null if the client closed it.
+    virtual void ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) = 0;
 };
 
-class Session final : public Link, public std::enable_shared_from_this<Session> {
+class SocketConnection final : public ReplySink,
+                               public std::enable_shared_from_this<SocketConnection> {
 public:
     using Socket = asio::generic::stream_protocol::socket;
 
-    enum class Client : std::uint8_t { Any, Ourselves };
-    // REQUIRES: owner and premises outlive the session until it has closed.
-    Session(Socket socket, SessionOwner& owner, Premises premises, Access access, Client client);
+    enum class Client : std::uint8_t { Any, InProcess };
+    // REQUIRES: `owner` and `context` outlive the connection until it has closed.
+    SocketConnection(Socket socket, ConnectionOwner& owner, ServerContext context, Access access,
+                     Client client);
 
     void start();
-    // At once; what was queued is tried once more. The owner is not told.
+    // Closes at once, after one more attempt to write the queue. Does not notify the owner.
     void close();
-    // The same, and the owner is told why; null: it went by itself.
+    // Like close(), but passes `reason` to the owner.
     void end(const char* reason);
-    Conversation& conversation() { return *conversation_; }
+    RpcSession& session() { return *session_; }
     std::size_t queued() const { return queued_; }  // bytes that the client has not read yet
-    // The memory that what this client has not read yet takes, but for bodies in `counted`, where
-    // its own are added: many clients may be given one.
+    // Returns the memory of this client's unread output. Skips the shared bodies in `counted`, and
+    // adds its own to that set.
     std::size_t held(std::set<const Bytes*>& counted) const;
 
     void send(BytesView bytes) override;
@@ -62,7 +65,6 @@ public:
     void cancel_wake() override;
 
 private:
-    // Bytes to be written: our own, or shared ones.
     struct Chunk {
         std::string own;
         SharedBytes shared;
@@ -71,7 +73,7 @@ private:
 
     void wait_readable();
     void read();
-    void go_on();
+    void advance();
     void flush();
     void flush_later();
     void wait_writable();
@@ -79,38 +81,38 @@ private:
     void input_ended();
     void end_if_done();
     void watch_input();
-    // `call`, unless the timer was set anew or this is closed by then.
+    // Runs `call` after `delay`, unless the timer is reset or the connection closes first.
     template <class Call>
     void after(asio::steady_timer& timer, Duration delay, Call call);
     void drop_after(asio::steady_timer& timer, Duration delay, const char* reason);
-    void drop_unread();
+    void watch_output();
     int unread();
     bool write_slice();
     void append(BytesView bytes);
 
     Socket socket_;
-    SessionOwner* owner_;
+    ConnectionOwner* owner_;
     const Limits* limits_;
     const Client client_;
-    std::shared_ptr<Conversation> conversation_;
+    std::shared_ptr<RpcSession> session_;
     asio::steady_timer input_deadline_;
     asio::steady_timer write_deadline_;
     asio::steady_timer wake_;
 
     std::deque<Chunk> queue_;
     std::size_t queued_ = 0;                      // bytes in queue_
-    std::size_t written_ = 0;                     // of its front
-    std::uint64_t watched_request_ = UINT64_MAX;  // for which input_deadline_ runs
+    std::size_t written_ = 0;                     // of queue_.front()
+    std::uint64_t watched_request_ = UINT64_MAX;  // the request that input_deadline_ applies to
 
     bool reading_ = false;  // a wait for input is pending
     bool writing_ = false;  // a wait for room is pending
     bool flush_posted_ = false;
-    bool in_read_ = false;      // read() flushes when it is done
-    bool stalled_ = false;      // write_deadline_ runs
-    int unread_ = 0;            // what unread() was when it began to
+    bool in_read_ = false;      // read() will flush when it is done
+    bool stalled_ = false;      // write_deadline_ is running
+    int unread_ = 0;            // the value of unread() when it started
     bool input_ended_ = false;  // the client will send no more, but may still read
     bool finishing_ = false;
-    bool shut_down_ = false;  // all is written; waiting for the client to close
+    bool shut_down_ = false;  // everything is written; waiting for the client to close
     bool closed_ = false;
 };
 

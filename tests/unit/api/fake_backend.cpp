@@ -29,7 +29,7 @@ void FakeBackend::tell(MemberEvent::Kind kind, const FakeMember& member) {
                       .incarnation = member.incarnation,
                       .cause = {.kind = swim::CauseKind::Accused, .by = "node-z", .others = {}}};
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_member_event(event);
+        subscriber->on_event(event);
     raise(view_index);
 }
 
@@ -46,22 +46,22 @@ void FakeBackend::log(LogLevel level, std::int64_t wall_ns, const std::string& t
 
 void FakeBackend::hear(const cluster::IncomingEvent& event) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_user_event(event);
+        subscriber->on_event(event);
 }
 
 void FakeBackend::hear(const cluster::IncomingQuery& query) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_query(query);
+        subscriber->on_event(query);
 }
 
 void FakeBackend::hear(const election::Event& event) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_leadership(event);
+        subscriber->on_event(event);
 }
 
 void FakeBackend::hear(const events::Reachability& turnout) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_reachability(turnout);
+        subscriber->on_event(turnout);
 }
 
 void FakeBackend::answer(std::size_t query, cluster::QueryReply::Kind kind, Bytes from,
@@ -278,7 +278,7 @@ void FakeBackend::write_down(std::uint64_t newest) const {
 
 void FakeBackend::change_ring(const events::RingChange& change) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_ring_change(change);
+        subscriber->on_event(change);
 }
 
 void FakeBackend::subscribe(events::Subscriber& subscriber) {

@@ -21,7 +21,7 @@ public:
     Result<std::vector<history::DeadLetter>> letters = std::vector<history::DeadLetter>{};
     Result<hooks::HookTest> tested = hooks::HookTest{};
     std::string trouble;
-    Result<ReloadReply> reloaded = Reloaded{};
+    Result<ReloadReply> reloaded = ReloadReply{};
     std::vector<ConfigEntry> entries;
 
     // ---- what a test looks at ----

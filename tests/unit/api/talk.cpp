@@ -1,38 +1,40 @@
 #include "tests/unit/api/talk.h"
 
+#include "agent/api/handlers/all.h"
+
 namespace muster::api {
 
-RecordingLink::RecordingLink() = default;
+RecordingSink::RecordingSink() = default;
 
-RecordingLink::~RecordingLink() = default;
+RecordingSink::~RecordingSink() = default;
 
-void RecordingLink::send(BytesView bytes) {
+void RecordingSink::send(BytesView bytes) {
     if (!finished)
         sent += bytes;
 }
 
-void RecordingLink::send(BytesView header, const SharedBytes& body) {
+void RecordingSink::send(BytesView header, const SharedBytes& body) {
     send(header);
     send(*body);
 }
 
-bool RecordingLink::congested() const {
+bool RecordingSink::congested() const {
     return full;
 }
 
-void RecordingLink::finish() {
+void RecordingSink::finish() {
     finished = true;
 }
 
-void RecordingLink::call_again() {
+void RecordingSink::call_again() {
     ++calls;
 }
 
-void RecordingLink::wake_after(Duration delay) {
+void RecordingSink::wake_after(Duration delay) {
     wake = delay;
 }
 
-void RecordingLink::cancel_wake() {
+void RecordingSink::cancel_wake() {
     wake.reset();
 }
 
@@ -40,11 +42,15 @@ Talk::~Talk() = default;
 
 Talk::Talk(FakeBackend& backend, Access access, ServerConfig its_config)
     : config(std::move(its_config)),
-      members(backend.interfaces),
-      pages(backend.interfaces),
-      conversation(std::make_shared<Conversation>(
-          Premises{backend.interfaces, members, stats, config, pages, traces}, link,
-          std::move(access))) {}
+      application(std::make_shared<Application>(make_application(backend.interfaces))),
+      session(std::make_shared<RpcSession>(ServerContext{*application, config, stats}, link,
+                                           std::move(access))) {}
+
+Talk::Talk(const Talk& first, Access access)
+    : config(first.config),
+      application(first.application),
+      session(std::make_shared<RpcSession>(ServerContext{*application, config, stats}, link,
+                                           std::move(access))) {}
 
 Access Talk::full_access() {
     Access access;
@@ -55,7 +61,7 @@ Access Talk::full_access() {
 
 std::string Talk::say(BytesView bytes) {
     const std::size_t before = link.sent.size();
-    conversation->receive(bytes);
+    session->receive(bytes);
     return link.sent.substr(before);
 }
 
@@ -85,9 +91,7 @@ MemberEvent event_of(MemberEvent::Kind kind) {
 }
 
 std::string request(std::string_view command, std::uint64_t seq) {
-    std::string bytes;
-    encode_header({.command = Bytes(command), .seq = seq}, bytes);
-    return bytes;
+    return encode(RequestHeader{.command = Bytes(command), .seq = seq});
 }
 
 std::string handshake(bool extended) {

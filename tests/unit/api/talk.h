@@ -1,4 +1,4 @@
-// One conversation over a link that only remembers: what a client would have received.
+// Talk runs one RpcSession over a sink that records what a client would have received.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -6,18 +6,16 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/handlers/read_limiter.h"
-#include "agent/api/server/conversation.h"
-#include "agent/api/server/kept_traces.h"
+#include "agent/api/server/rpc_session.h"
 #include "agent/api/wire/framer.h"
 #include "tests/unit/api/fake_backend.h"
 
 namespace muster::api {
 
-class RecordingLink final : public Link {
+class RecordingSink final : public ReplySink {
 public:
-    RecordingLink();
-    ~RecordingLink() override;
+    RecordingSink();
+    ~RecordingSink() override;
 
     void send(BytesView bytes) override;
     void send(BytesView header, const SharedBytes& body) override;
@@ -40,38 +38,35 @@ struct Talk {
     Talk& operator=(const Talk&) = delete;
     explicit Talk(FakeBackend& backend, Access access = full_access(),
                   ServerConfig its_config = {});
+    // Makes a second client of the same server.
+    Talk(const Talk& first, Access access);
 
     static Access full_access();
 
-    // What the server says to these bytes.
+    // Sends these bytes and returns the server's response to them.
     std::string say(BytesView bytes);
-    // What it has said since the last call of this.
+    // Returns everything that the server has sent since the last call.
     std::string heard();
 
     ServerConfig config;
-    MemberListCache members;
-    ReadLimiter pages;
-    KeptTraces traces;
+    std::shared_ptr<Application> application;
     ServerStats stats;
-    RecordingLink link;
-    std::shared_ptr<Conversation> conversation;
+    RecordingSink link;
+    std::shared_ptr<RpcSession> session;
 };
 
-// The msgpack objects in `bytes`.
+// Splits `bytes` into msgpack objects.
 std::vector<Value> objects_in(BytesView bytes);
 
-// A change of the member "x".
+// Returns an event about the member "x".
 MemberEvent event_of(MemberEvent::Kind kind);
 
-// A request in msgpack.
+// These encode a request in msgpack.
+std::string request(std::string_view command, std::uint64_t seq);
 template <class Body>
 std::string request(std::string_view command, std::uint64_t seq, const Body& body) {
-    std::string bytes;
-    encode_header({.command = Bytes(command), .seq = seq}, bytes);
-    encode_body(body, bytes);
-    return bytes;
+    return request(command, seq) + encode(body);
 }
-std::string request(std::string_view command, std::uint64_t seq);
 std::string handshake(bool extended = false);
 
 }  // namespace muster::api

@@ -1,5 +1,7 @@
 #include "tests/unit/api/world.h"
 
+#include "agent/api/handlers/all.h"
+
 namespace muster::api {
 
 TemporaryDirectory::TemporaryDirectory() {
@@ -84,13 +86,13 @@ World::World(Limits limits) {
 }
 
 void World::start() {
-    server = std::make_unique<Server>(loop, backend.interfaces, config);
+    server = std::make_unique<Server>(loop, api::make_application(backend.interfaces), config);
     const auto error = server->start();
     REQUIRE_FALSE(error);
 }
 
 std::string World::start_error() {
-    server = std::make_unique<Server>(loop, backend.interfaces, config);
+    server = std::make_unique<Server>(loop, api::make_application(backend.interfaces), config);
     const auto error = server->start();
     REQUIRE(error);
     return error->text;

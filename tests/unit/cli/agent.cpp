@@ -3,6 +3,8 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "agent/api/handlers/all.h"
+
 namespace muster::cli {
 
 RecordingTerminal::RecordingTerminal() = default;
@@ -53,7 +55,8 @@ Agent::~Agent() {
 }
 
 void Agent::start() {
-    server_ = std::make_unique<api::Server>(loop, backend.interfaces, config);
+    server_ =
+        std::make_unique<api::Server>(loop, api::make_application(backend.interfaces), config);
     const auto error = server_->start();
     REQUIRE_FALSE(error);
     thread_ = std::thread([this] { loop.run(); });
@@ -69,7 +72,8 @@ void Agent::stop() {
 
 void Agent::restart() {
     server_->stop();
-    server_ = std::make_unique<api::Server>(loop, backend.interfaces, config);
+    server_ =
+        std::make_unique<api::Server>(loop, api::make_application(backend.interfaces), config);
     if (server_->start())
         std::abort();
 }

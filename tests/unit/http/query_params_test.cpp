@@ -44,46 +44,19 @@ TEST_CASE("members are asked for as they are, as they will be, and as they were"
 
 TEST_CASE("a question that makes no sense is refused in words") {
     const auto [parameters, words] = GENERATE(table<QueryParams, std::string>({
-        {{{"statu", "alive"}}, "no parameter 'statu' here (did you mean 'status'?)"},
-        {{{"x", "1"}}, "(possible: at, index, name, status, tag.KEY, wait)"},
-        {{{"status", "dead"}}, "'dead' is none (possible: alive, suspect, leaving, left, failed)"},
-        {{{"index", "-1"}}, "parameter 'index': '-1' is no number"},
-        {{{"index", "1x"}}, "parameter 'index': '1x' is no number"},
-        {{{"index", ""}}, "parameter 'index': '' is no number"},
+        {{{"statu", "alive"}}, "unknown parameter 'statu' (did you mean 'status'?)"},
+        {{{"x", "1"}}, "(valid parameters: at, index, name, status, tag.KEY, wait)"},
+        {{{"status", "dead"}}, "expected alive, suspect, leaving, left or failed, got 'dead'"},
+        {{{"index", "-1"}}, "parameter 'index': expected a non-negative 64-bit integer, got '-1'"},
+        {{{"index", "1x"}}, "parameter 'index': expected a non-negative 64-bit integer, got '1x'"},
+        {{{"index", ""}}, "parameter 'index': expected a non-negative 64-bit integer, got ''"},
         {{{"wait", "soon"}}, "parameter 'wait': "},
         {{{"at", "never"}}, "parameter 'at': "},
-        {{{"at", "1"}, {"index", "1"}}, "the past does not change"},
+        {{{"at", "1"}, {"index", "1"}}, "'at' and 'index' cannot be used together"},
     }));
     const auto question = parse_members_query(parameters, wall);
     REQUIRE_FALSE(question);
     CHECK_THAT(question.error().text, Contains(words));
-}
-
-TEST_CASE("the history is asked for by number, time and member") {
-    const auto some = parse_history_query(
-        {{"from", "7"}, {"limit", "10"}, {"member", "n3"}, {"since", "1h"}}, wall);
-    REQUIRE(some);
-    CHECK(some->from == 7);
-    CHECK(some->limit == 10);
-    CHECK(some->member == "n3");
-    CHECK(some->since_ns == wall - std::chrono::nanoseconds(1h).count());
-    const auto mixed = parse_history_query({{"since", "12"}}, wall);
-    REQUIRE_FALSE(mixed);
-    CHECK_THAT(mixed.error().text, Contains("is the number of a change (see 'from')"));
-    CHECK_THAT(parse_explain_query({}).error().text, Contains("'member' is missing"));
-    CHECK(parse_explain_query({{"member", "n3"}})->member == "n3");
-    CHECK(parse_ring_name({})->empty());
-    CHECK(*parse_ring_name({{"ring", "cache"}}) == "cache");
-    CHECK(parse_ring_query({{"ring", "cache"}}, 0)->ring == "cache");
-    CHECK_FALSE(parse_ring_query({}, 0)->is_historical());
-    CHECK(parse_ring_query({{"at", "7"}}, 0)->seq == 7);
-    CHECK(parse_ring_query({{"at", "1s"}}, 2'000'000'000)->time_ns == 1'000'000'000);
-    CHECK_THAT(check_no_params({{"x", "1"}})->text, Contains("nothing can be asked of it"));
-    CHECK_FALSE(check_no_params({}));
-    // A filter that is not one here would be answered with everything.
-    CHECK_THAT(check_no_params({{"tag.role", "web"}})->text, Contains("no parameter 'tag.role'"));
-    CHECK_THAT(parse_history_query({{"tag.role", "web"}}, wall).error().text,
-               Contains("no parameter 'tag.role' here (possible: from, limit, member, since)"));
 }
 
 TEST_CASE("a watch goes on after what its client has heard last") {

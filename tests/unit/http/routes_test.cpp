@@ -1,4 +1,4 @@
-// What HTTP answers for an agent that does not.
+// Tests the routes against a scripted agent on socket pairs.
 #include "agent/http/routes.h"
 
 #include <event2/event.h>
@@ -8,58 +8,189 @@
 #include <array>
 #include <catch2/catch.hpp>
 #include <memory>
+#include <optional>
+
+#include "agent/api/protocol/session.h"
+#include "agent/os/descriptor.h"
 
 using namespace muster;
 using namespace muster::http;
+using Catch::Matchers::Contains;
+using namespace std::chrono_literals;
 
 namespace {
 
-// It takes every question, and has closed its side.
-class SilentAgent {
-public:
-    SilentAgent(event_base* base, os::Clock& clock) {
-        std::array<int, 2> ends{};
-        REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) ==
-                0);
-        other_end_ = ends[1];
-        REQUIRE(::shutdown(other_end_, SHUT_WR) == 0);
-        asked = std::make_unique<ApiClient>(base, clock, ends[0]);
-    }
-    ~SilentAgent() {
-        asked.reset();
-        ::close(other_end_);
-    }
-    SilentAgent(const SilentAgent&) = delete;
-    SilentAgent& operator=(const SilentAgent&) = delete;
+// In the order of Routes::Connections.
+enum Link : std::size_t { Current, Past, LongPolls, Rings, Broadcast, Changes };
 
-    std::unique_ptr<ApiClient> asked;
+class RoutesFixture {
+public:
+    RoutesFixture() {
+        for (std::size_t i = 0; i < clients_.size(); ++i) {
+            std::array<int, 2> ends{};
+            REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
+                                 ends.data()) == 0);
+            clients_[i] = std::make_unique<ApiClient>(base_.get(), clock_, ends[0]);
+            agent_[i] = os::Descriptor(ends[1]);
+            CHECK(receive<api::HandshakeRequest>(Link{i}, "handshake").error_codes);
+            reply(Link{i}, {}, "");
+        }
+        const auto& [current, past, long_poll, rings, broadcast, changes] = clients_;
+        routes_.emplace(
+            clock_, Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes},
+            [] {});
+    }
+
+    std::int64_t wall_now() { return clock_.wall(clock_.now()); }
+
+    void get(const std::string& path, const QueryParams& parameters = {}) {
+        response_.reset();
+        REQUIRE(
+            routes_->handle(path, parameters, [this](const Response& each) { response_ = each; }));
+    }
+    // Waits for the response to the last get().
+    const Response& response() {
+        while (!response_)
+            REQUIRE(event_base_loop(base_.get(), EVLOOP_ONCE) == 0);
+        return *response_;
+    }
+
+    // Reads the next request of a connection, which must be `command`.
+    template <class Request>
+    Request receive(Link link, std::string_view command) {
+        const auto header = api::decode<api::RequestHeader>(next_value(link), "header");
+        REQUIRE(header);
+        REQUIRE(header->command == command);
+        seq_ = header->seq;
+        if (std::is_same_v<Request, api::NoBody>)
+            return {};
+        const auto request = api::decode<Request>(next_value(link), command);
+        REQUIRE(request);
+        return *request;
+    }
+    // Replies to the last request that was received.
+    void reply(Link link, api::ResponseHeader header, const std::string& body) {
+        header.seq = seq_;
+        REQUIRE(os::write_all(agent_[link].get(), api::encode(header) + body));
+    }
+    void close_agent() {
+        for (const os::Descriptor& each : agent_)
+            REQUIRE(::shutdown(each.get(), SHUT_WR) == 0);
+    }
 
 private:
-    int other_end_ = -1;
+    api::Value next_value(Link link) {
+        constexpr api::ValueLimits limits{.values = 1000, .depth = 16};
+        REQUIRE(event_base_loop(base_.get(), EVLOOP_NONBLOCK) == 0);
+        api::Framer framer(api::Framing::Msgpack, 4096, limits);
+        std::string bytes;
+        do {
+            REQUIRE(::read(agent_[link].get(), &bytes.append(1, '\0').back(), 1) == 1);
+        } while (framer.scan(bytes) == api::Framer::Outcome::Incomplete);
+        return *api::parse_msgpack(bytes, limits);
+    }
+
+    std::unique_ptr<event_base, void (*)(event_base*)> base_{event_base_new(), &event_base_free};
+    os::Clock clock_;
+    std::array<os::Descriptor, 6> agent_;
+    std::array<std::unique_ptr<ApiClient>, 6> clients_;
+    std::optional<Routes> routes_;
+    std::optional<Response> response_;
+    std::uint64_t seq_ = 0;
 };
 
 }  // namespace
 
-TEST_CASE("what a silent agent is asked for is unavailable, and not absent") {
-    const std::string path =
-        GENERATE("/v1/members", "/v1/leader", "/v1/ring", "/v1/ring/status", "/v1/history");
+TEST_CASE_METHOD(RoutesFixture, "Routes: a closed API connection gives 503, not 404") {
+    const std::string path = GENERATE("/v1/members", "/v1/leader", "/v1/ring", "/v1/ring/status",
+                                      "/v1/history", "/metrics", "/healthz/live");
     INFO(path);
-    const std::unique_ptr<event_base, void (*)(event_base*)> base(event_base_new(),
-                                                                  &event_base_free);
-    os::Clock clock;
-    const SilentAgent questions(base.get(), clock);
-    const SilentAgent past(base.get(), clock);
-    const SilentAgent waits(base.get(), clock);
-    const SilentAgent rings(base.get(), clock);
-    const SilentAgent inquiries(base.get(), clock);
-    const SilentAgent changes(base.get(), clock);
-    Routes site(clock,
-                {*questions.asked, *past.asked, *waits.asked, *rings.asked, *inquiries.asked,
-                 *changes.asked},
-                [] {});
-    int status = 0;
-    REQUIRE(site.handle(path, {}, [&](const Response& answer) { status = answer.status; }));
-    while (status == 0)
-        REQUIRE(event_base_loop(base.get(), EVLOOP_ONCE) == 0);
-    CHECK(status == unavailable);
+    close_agent();
+    get(path);
+    CHECK(response().status == unavailable);
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: the status depends on the error's code, not its text") {
+    get("/v1/history");
+    receive<api::HistoryRequest>(Past, "history");
+    const std::string body = api::encode(api::HistoryReply{});
+    SECTION("a rejected request") {
+        reply(Past, {.error = "the history cannot be read: "}, body);
+        CHECK(response().status == not_found);
+    }
+    SECTION("an unreadable history") {
+        reply(Past, {.error = "any text", .code = "history-unreadable"}, body);
+        CHECK(response().status == unavailable);
+        CHECK(*response().body == "{\"error\":\"any text\"}\n");
+    }
+    SECTION("a reply that cannot be decoded") {
+        reply(Past, {}, "\x01");
+        CHECK(response().status == unavailable);
+    }
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: a rejected command without arguments gives 503") {
+    get("/v1/coordinates");
+    receive<api::NoBody>(Current, "coordinates");
+    reply(Current, {.error = "disabled"}, api::encode(api::CoordinatesReply{}));
+    CHECK(response().status == unavailable);
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: history and explain pass on their parameters") {
+    const std::int64_t before = wall_now();
+    get("/v1/history", {{"from", "7"}, {"limit", "10"}, {"member", "n3"}, {"since", "1h"}});
+    const std::int64_t after = wall_now();
+    const auto request = receive<api::HistoryRequest>(Past, "history");
+    CHECK(request.from == 7);
+    CHECK(request.limit == 10);
+    CHECK(request.member == "n3");
+    CHECK(request.since_ns >= before - Duration(1h + 1s).count());
+    CHECK(request.since_ns <= after - Duration(1h - 1s).count());
+    reply(Past, {}, api::encode(api::HistoryReply{.oldest = 1, .newest = 3, .next = 7}));
+    CHECK(*response().body ==
+          "{\"oldest\":1,\"newest\":3,\"next\":4,\"more\":false,\"changes\":[]}\n");
+
+    get("/v1/explain", {{"member", "n3"}});
+    CHECK(receive<api::ExplainRequest>(Past, "explain").member == "n3");
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: each kind of ring request uses its own connection") {
+    get("/v1/ring", {{"ring", "cache"}});
+    const auto current = receive<api::RingRequest>(Rings, "ring");
+    CHECK(current.ring == "cache");
+    CHECK_FALSE(current.is_historical());
+    get("/v1/ring", {{"at", "7"}});
+    CHECK(receive<api::RingRequest>(Past, "ring").seq == 7);
+    get("/v1/ring", {{"at", "1970-01-01T00:00:01Z"}});
+    CHECK(receive<api::RingRequest>(Past, "ring").time_ns == 1'000'000'000);
+    get("/v1/ring/status");
+    CHECK(receive<api::RingStatusRequest>(Broadcast, "ring-status").ring.empty());
+    get("/v1/ring/status", {{"ring", "cache"}});
+    CHECK(receive<api::RingStatusRequest>(Broadcast, "ring-status").ring == "cache");
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: responses from the cache share one body") {
+    get("/v1/ring/status");
+    receive<api::RingStatusRequest>(Broadcast, "ring-status");
+    reply(Broadcast, {}, api::encode(api::RingStatusReply{.ring = "default"}));
+    const Response first = response();
+    CHECK_THAT(*first.body, Contains(R"({"ring":"default",)"));
+    get("/v1/ring/status");
+    CHECK(response().body == first.body);
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: invalid parameters give 400") {
+    const auto [path, parameters, text] = GENERATE(table<std::string, QueryParams, std::string>({
+        {"/v1/history", {{"since", "12"}}, "got '12' (use 'from' for a change number)"},
+        {"/v1/explain", {}, "parameter 'member' is required"},
+        {"/v1/leader", {{"x", "1"}}, "this path takes no parameters"},
+        // Ignoring a filter that the path does not have would return everything.
+        {"/metrics", {{"tag.role", "web"}}, "unknown parameter 'tag.role'"},
+        {"/v1/history",
+         {{"tag.role", "web"}},
+         "unknown parameter 'tag.role' (valid parameters: from, limit, member, since)"},
+    }));
+    get(path, parameters);
+    CHECK(response().status == bad_request);
+    CHECK_THAT(*response().body, Contains(text));
 }

@@ -2,6 +2,7 @@
 #include "agent/http/server.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -94,4 +95,20 @@ TEST_CASE("a server that is stopped closes what is open") {
     CHECK(::read(idle, &byte, 1) <= 0);
     ::close(idle);
     CHECK(served.asked("GET / HTTP/1.0\r\n\r\n") == -1);
+}
+
+TEST_CASE("Server: a failed start closes the API connections") {
+    const Served first;
+    Server::Descriptors descriptors{};
+    for (int& descriptor : descriptors) {
+        descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        REQUIRE(descriptor >= 0);
+    }
+    Server second;
+    const auto error =
+        second.start({.listen = first.server.bound(), .names = {}, .files = {}}, descriptors);
+    REQUIRE(error);
+    CHECK_THAT(error->text, Catch::Matchers::Contains("cannot listen for HTTP on 127.0.0.1:"));
+    for (const int descriptor : descriptors)
+        CHECK(::fcntl(descriptor, F_GETFD) == -1);
 }

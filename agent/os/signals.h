@@ -1,4 +1,4 @@
-// Starts library threads with all signals blocked, so that signals go to the application's threads.
+// Helpers for a thread's signal mask.
 #pragma once
 
 #include <pthread.h>
@@ -8,8 +8,9 @@
 #include <thread>
 #include <utility>
 
-namespace muster::client {
+namespace muster::os {
 
+// Blocks all signals in the calling thread for the object's lifetime.
 class SignalsBlocked {
 public:
     SignalsBlocked() {
@@ -25,9 +26,10 @@ private:
     sigset_t before_{};
 };
 
+// Starts a thread that has all signals blocked, so that they go to the program's other threads.
 inline std::thread start_thread_without_signals(std::function<void()> work) {
     const SignalsBlocked blocked;  // the new thread inherits the mask
     return std::thread(std::move(work));
 }
 
-}  // namespace muster::client
+}  // namespace muster::os

@@ -1,0 +1,57 @@
+// The API server's settings and counters.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "swim/base/endpoint.h"
+#include "swim/base/notice.h"
+#include "swim/base/time.h"
+
+namespace muster::api {
+
+struct Limits {
+    std::size_t connections = 256;
+    std::size_t kept_for_root = 8;  // of those, so that root can see what uses up the rest
+    std::size_t request_bytes = std::size_t{1} << 20;
+    // While a client has more unread output than this, its stream records are dropped and counted,
+    // and its further requests wait.
+    std::size_t queued_bytes = std::size_t{1} << 20;
+    // The unread output of all clients, with shared bodies counted once. Above it, the client with
+    // the most is dropped, unless it is the only one.
+    std::size_t held_bytes = std::size_t{64} << 20;
+    Duration half_request = std::chrono::seconds(10);   // from a request's first byte to its last
+    Duration stalled_write = std::chrono::seconds(30);  // without the client reading a byte
+    Duration index_wait = std::chrono::seconds(60);     // the longest wait for a MinIndex
+};
+
+struct ServerConfig {
+    // The Unix socket, or empty for none. At most 107 bytes. Its directory must exist.
+    std::string path;
+    unsigned mode = 0660;
+    // Users who may write through the Unix socket, besides root and the daemon's own user.
+    std::vector<uid_t> writers;
+    // Serf's RPC over TCP. An address other than loopback requires an auth_key.
+    std::optional<Endpoint> rpc;
+    std::string auth_key;  // the token of TCP clients; empty if none is required
+    Limits limits;
+    std::function<void(const Notice&)> notice;  // receives warnings for the log; may be empty
+};
+
+struct ServerStats {
+    std::size_t connections = 0;  // open now
+    std::uint64_t accepted = 0;
+    std::uint64_t requests = 0;
+    std::uint64_t records_dropped = 0;  // because their client did not read in time
+    // Rejected requests and dropped clients, by reason: "undecodable", "permission", ...
+    std::map<std::string, std::uint64_t> refused;
+};
+
+}  // namespace muster::api
