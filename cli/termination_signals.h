@@ -1,5 +1,7 @@
-// SIGTERM, SIGINT and SIGHUP as something to be read, for whoever has something to put right before
-// it ends: a child process, a terminal. For one thread; others that are started meanwhile get none.
+// TerminationSignals turns SIGTERM, SIGINT and SIGHUP into a readable descriptor, for commands that
+// must stop a child process or restore the terminal before they exit.
+//
+// Thread safety: construct it before starting other threads, so that they inherit the signal mask.
 #pragma once
 
 #include <sys/signalfd.h>
@@ -10,11 +12,11 @@
 
 namespace muster::cli {
 
-// The signals are as they were again at the end. One that is ignored, as under nohup or behind `&`,
-// asks for nothing: blocked, it would be read all the same.
+// The destructor restores the signal mask. A signal that is ignored, as under nohup or after `&`,
+// is not blocked, because a blocked signal would be read even though it is ignored.
 class TerminationSignals {
 public:
-    // `others`: signals that are to be read as well.
+    // `others` lists further signals to read.
     TerminationSignals(std::initializer_list<int> others = {}) {
         sigset_t set;
         sigemptyset(&set);
@@ -26,18 +28,18 @@ public:
         }
         for (const int signal : others)
             sigaddset(&set, signal);
-        sigprocmask(SIG_BLOCK, &set, &before_);  // NOLINT(concurrency-mt-unsafe): one thread
+        sigprocmask(SIG_BLOCK, &set, &old_mask_);  // NOLINT(concurrency-mt-unsafe): one thread
         descriptor_ = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
     }
     ~TerminationSignals() {
         close(descriptor_);
-        sigprocmask(SIG_SETMASK, &before_, nullptr);  // NOLINT(concurrency-mt-unsafe)
+        sigprocmask(SIG_SETMASK, &old_mask_, nullptr);  // NOLINT(concurrency-mt-unsafe)
     }
     TerminationSignals(const TerminationSignals&) = delete;
     TerminationSignals& operator=(const TerminationSignals&) = delete;
 
     int descriptor() const { return descriptor_; }
-    // The signal; 0: none.
+    // Consumes a pending signal and returns its number, or returns 0 if there is none.
     int take() const {
         signalfd_siginfo signal{};
         return read(descriptor_, &signal, sizeof signal) == sizeof signal
@@ -46,7 +48,7 @@ public:
     }
 
 private:
-    sigset_t before_{};
+    sigset_t old_mask_{};
     int descriptor_ = -1;
 };
 

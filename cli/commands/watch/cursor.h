@@ -1,10 +1,9 @@
-// How far a watch has come, in a file: which journal, and the last of its changes that is done
-// with.
+// The file that stores a watch's position: the journal's id and the last change that was handled.
 //
 //     {"journal":"5f0c...","seq":17}
 //
-// It is replaced as a whole and is on the disk when write() returns: whatever ends this process or
-// the host, it says what it said before or what it says now.
+// write_cursor() replaces the file atomically and syncs it, so after a crash of the process or the
+// host it holds either the old position or the new one.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +16,14 @@ namespace muster::cli {
 
 struct Cursor {
     std::string journal;
-    std::uint64_t seq = 0;  // 0: none is done with
+    std::uint64_t seq = 0;  // 0 if no change has been handled
 
     bool operator==(const Cursor&) const = default;
 };
 
-// None: there is no such file yet. The error names it: it cannot be read, or is no cursor.
+// Returns nullopt if the file does not exist. Fails if it is unreadable or is not a cursor file.
 Result<std::optional<Cursor>> read_cursor(const std::string& path);
-// None: it is written. Of a link it is the target that is replaced.
+// If `path` is a symbolic link, replaces its target.
 std::optional<Error> write_cursor(const std::string& path, const Cursor& cursor);
 
 }  // namespace muster::cli

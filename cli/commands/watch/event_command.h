@@ -1,8 +1,10 @@
-// One run after the other of the command of `muster watch`, in a process group of its own, to its
-// end: by itself, by its time limit, or because we are asked to end.
+// EventCommand runs the command of `muster watch`, one run at a time, each in its own process
+// group.
 //
-// While this lives SIGTERM, SIGINT and SIGHUP do not end this process: is_asked_to_end() says that
-// one has come. Blocking, for one thread.
+// While it exists, SIGTERM, SIGINT and SIGHUP do not terminate this process. stop_requested()
+// reports them instead.
+//
+// Thread safety: use it from one thread. Its methods block.
 #pragma once
 
 #include <optional>
@@ -17,27 +19,26 @@ namespace muster::cli {
 
 class EventCommand {
 public:
-    struct End {
-        bool ok = false;
-        bool started = true;  // false: it could not even be tried
-        std::string why;      // for a person; empty if ok
+    struct Outcome {
+        bool started = true;  // false if no process could be created
+        std::string failure;  // human-readable; empty on success
     };
-    // Between the signals that end it.
-    static constexpr auto grace = std::chrono::seconds(2);
+    static constexpr auto grace = std::chrono::seconds(2);  // from SIGTERM to SIGKILL
 
-    // Of a child that is left when we are asked to end: SIGTERM to its group, SIGKILL after the
-    // grace or a second signal.
-    End run(const process::Command& command, Duration timeout);
-    // Until `descriptor` (-1: none) is readable, the deadline, or we are asked to end.
+    // Runs the command until it exits. After the timeout or a termination signal, sends SIGTERM to
+    // its group, and then SIGKILL after the grace period or another signal.
+    Outcome run(const process::Command& command, Duration timeout);
+    // Waits until `descriptor` is readable, the deadline passes or a termination signal arrives.
+    // `descriptor` may be -1.
     void wait(int descriptor, Deadline deadline);
-    bool is_asked_to_end() const { return asked_; }
+    bool stop_requested() const { return stop_requested_; }
 
 private:
     TerminationSignals signals_;
-    bool asked_ = false;
+    bool stop_requested_ = false;
 };
 
-// What `environ` has, but for names that are hooks' own: those are for us to set.
-std::vector<std::string> own_environment();
+// Returns this process's environment without the variables that are reserved for hooks.
+std::vector<std::string> inherited_environment();
 
 }  // namespace muster::cli

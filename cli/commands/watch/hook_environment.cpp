@@ -1,6 +1,7 @@
 #include "cli/commands/watch/hook_environment.h"
 
-#include "agent/api/messages/reply_reader_leader.h"
+#include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/status.h"
 #include "agent/cluster/tags.h"
 
 namespace muster::cli {
@@ -9,8 +10,8 @@ namespace {
 
 using history::MemberState;
 
-// A leave that is only announced is none yet, as in the history.
-MemberState standing_of(const api::MemberInfo& member) {
+// As in the history, a member that is still leaving counts as alive.
+MemberState snapshot_state(const api::MemberInfo& member) {
     const BytesView status = member.shown_status();
     if (status == "suspect")
         return MemberState::Suspect;
@@ -21,18 +22,15 @@ MemberState standing_of(const api::MemberInfo& member) {
 
 }  // namespace
 
-Result<hooks::Caller> ask_caller(Client& client) {
-    const Result<api::StatsReply> stats = client.stats();
+Result<hooks::Caller> fetch_caller(Client& client) {
+    const Result<api::StatsReply> stats = client.call(commands::stats);
     if (!stats)
         return stats.error();
-    const auto leader = client.call_and_parse(api::Command::Leader, api::read_leader);
+    const auto leader = client.call(commands::leader);
     if (!leader)
         return leader.error();
     hooks::Caller caller;
-    if (const auto agent = stats->sections.find("agent"); agent != stats->sections.end()) {
-        if (const auto name = agent->second.find("name"); name != agent->second.end())
-            caller.name = name->second;
-    }
+    caller.name = api::stat(*stats, "agent", "name");
     if (const auto tags = stats->sections.find("tags"); tags != stats->sections.end())
         caller.tags = tags->second;
     caller.term = leader->term;
@@ -43,21 +41,21 @@ Result<hooks::Caller> ask_caller(Client& client) {
     return caller;
 }
 
-Result<history::MemberSnapshot> ask_members(Client& client) {
-    const Result<api::MembersReply> members = client.members({});
+Result<history::MemberSnapshot> fetch_member_snapshot(Client& client) {
+    const Result<api::MembersReply> members = client.members();
     if (!members)
         return members.error();
-    history::MemberSnapshot view;
+    history::MemberSnapshot snapshot;
     for (const api::MemberInfo& member : members->members) {
         const Result<Bytes> tags = cluster::encode_tags(member.tags);
-        view[member.name] = {.state = standing_of(member),
-                             .endpoint = member.endpoint,
-                             .tags = tags ? *tags : Bytes(),
-                             .versions = member.versions,
-                             .incarnation = member.incarnation.value_or(0),
-                             .since_ns = member.since_ns.value_or(0)};
+        snapshot[member.name] = {.state = snapshot_state(member),
+                                 .endpoint = member.endpoint,
+                                 .tags = tags ? *tags : Bytes(),
+                                 .versions = member.versions,
+                                 .incarnation = member.incarnation.value_or(0),
+                                 .since_ns = member.since_ns.value_or(0)};
     }
-    return view;
+    return snapshot;
 }
 
 }  // namespace muster::cli

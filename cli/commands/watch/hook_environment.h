@@ -1,5 +1,5 @@
-// What a command of `muster watch` is told of the agent, asked of the agent: as agent/hooks/ tells
-// its hooks.
+// Fetches the agent's state that the command of `muster watch` needs in order to get the same
+// variables and input as a hook.
 #pragma once
 
 #include "agent/history/member_snapshot.h"
@@ -8,8 +8,7 @@
 
 namespace muster::cli {
 
-Result<hooks::Caller> ask_caller(Client& client);
-// All members as they are now.
-Result<history::MemberSnapshot> ask_members(Client& client);
+Result<hooks::Caller> fetch_caller(Client& client);
+Result<history::MemberSnapshot> fetch_member_snapshot(Client& client);
 
 }  // namespace muster::cli

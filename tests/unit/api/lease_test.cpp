@@ -11,27 +11,27 @@ LeaseTerms terms(Duration lease = 800ms) {
     return {lease, default_grace(lease), lease_margin(lease)};
 }
 
-TEST_CASE("the margin and the grace follow from the lease") {
+TEST_CASE("lease: the margin and the default grace depend on the lease's length") {
     CHECK(lease_margin(800ms) == 40ms);
     CHECK(lease_margin(5s) == 250ms);
     CHECK(lease_margin(150ms) == 20ms);
     CHECK(default_grace(800ms) == 120ms);
 }
 
-TEST_CASE("a grace that does not fit into the lease is refused") {
+TEST_CASE("lease: a grace period that does not fit into the lease is rejected") {
     CHECK(validate_lease_terms(terms()).empty());
     CHECK(validate_lease_terms(terms(150ms)).empty());
     CHECK(validate_lease_terms({1s, 10s, 50ms}) ==
-          "a lease of 1s has no room for --grace 10s: make that shorter, or raise [election] "
-          "timing");
+          "--grace 10s is too long for a lease of 1s: shorten it, or choose an election.timing "
+          "with a longer lease");
     CHECK(validate_lease_terms({800ms, 559ms, 40ms}).empty());
     CHECK_FALSE(validate_lease_terms({800ms, 560ms, 40ms}).empty());
 }
 
-TEST_CASE("the end counts from before the question, and never moves back (F21)") {
+TEST_CASE("LeaseCountdown: counts from before the request, and never moves back (F21)") {
     LeaseCountdown until(terms());
     const TimePoint start(100s);
-    until.renewed(start, start + 500ms, 780ms);  // the answer lay in the socket for half a second
+    until.renewed(start, start + 500ms, 780ms);  // the reply was delayed by half a second
     CHECK(until.kill_at() == start + 740ms);
     CHECK(until.terminate_at() == start + 620ms);
     until.renewed(start + 100ms, start + 550ms, 500ms);
@@ -40,7 +40,7 @@ TEST_CASE("the end counts from before the question, and never moves back (F21)")
     CHECK(until.kill_at() == start + 1300ms);
 }
 
-TEST_CASE("once it was to end, nothing calls it off") {
+TEST_CASE("LeaseCountdown: a renewal does not cancel a termination that is due") {
     LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start, 800ms);
@@ -49,7 +49,7 @@ TEST_CASE("once it was to end, nothing calls it off") {
     CHECK(until.is_terminating(start + 640ms));
 }
 
-TEST_CASE("an end that is asked for keeps its grace, and stays before the lease's end") {
+TEST_CASE("LeaseCountdown: terminate_now keeps the grace period within the lease") {
     LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start, 800ms);
@@ -61,7 +61,7 @@ TEST_CASE("an end that is asked for keeps its grace, and stays before the lease'
     CHECK(late.kill_at() == start + 759ms);
 }
 
-TEST_CASE("it is asked again often, and more often as the end comes near") {
+TEST_CASE("LeaseCountdown: polls more often as the expiry approaches") {
     LeaseCountdown until(terms());
     const TimePoint start(100s);
     until.renewed(start, start, 800ms);

@@ -1,4 +1,4 @@
-// The file that says how far a watch has come.
+// The file that stores a watch's position.
 #include "cli/commands/watch/cursor.h"
 
 #include <sys/stat.h>
@@ -42,7 +42,7 @@ void fill(const std::string& path, const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("what was written is read again, and nothing else is left") {
+TEST_CASE("Cursor: is read back as written, and leaves no other file") {
     const Folder folder;
     const std::string path = folder / "cursor";
     const auto none = read_cursor(path);
@@ -59,7 +59,7 @@ TEST_CASE("what was written is read again, and nothing else is left") {
     CHECK(folder.files() == 1);
 }
 
-TEST_CASE("what a crash has left beside it is in nobody's way") {
+TEST_CASE("Cursor: a temporary file left by a crash is harmless") {
     const Folder folder;
     fill(folder / "cursor", R"({"journal":"a","seq":1})");
     fill(folder / "cursor.new", "{\"jour");
@@ -69,7 +69,7 @@ TEST_CASE("what a crash has left beside it is in nobody's way") {
     CHECK(folder.files() == 1);
 }
 
-TEST_CASE("a link stays one") {
+TEST_CASE("Cursor: writing through a symbolic link keeps the link") {
     const Folder folder;
     fill(folder / "real", R"({"journal":"a","seq":1})");
     REQUIRE(::symlink("real", (folder / "link").c_str()) == 0);
@@ -78,7 +78,7 @@ TEST_CASE("a link stays one") {
     CHECK((*read_cursor(folder / "real"))->seq == 2);
 }
 
-TEST_CASE("what is no cursor is an error that names it, and is not written over unasked") {
+TEST_CASE("Cursor: a malformed file is an error that names it") {
     const Folder folder;
     const auto text = GENERATE(values<std::string>({
         "",
@@ -98,10 +98,10 @@ TEST_CASE("what is no cursor is an error that names it, and is not written over 
     REQUIRE_FALSE(read);
     CHECK(read.error().text ==
           folder / "cursor" +
-              " is no cursor of `muster watch` (name another file, or remove it to begin anew)");
+              " is not a cursor file (choose another path, or remove it to start over)");
 }
 
-TEST_CASE("what the machine refuses is said with the file's name") {
+TEST_CASE("Cursor: system errors name the file") {
     const Folder folder;
     const std::string nowhere = folder / "no/cursor";
     const auto written = write_cursor(nowhere, {.journal = "a", .seq = 2});

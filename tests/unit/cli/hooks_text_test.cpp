@@ -1,4 +1,4 @@
-#include "cli/render_hooks.h"
+#include "cli/commands/hooks.h"
 
 #include <catch2/catch.hpp>
 
@@ -22,7 +22,7 @@ api::HookInfo page() {
     return hook;
 }
 
-api::HookInfo in_trouble() {
+api::HookInfo failing() {
     api::HookInfo hook = page();
     hook.waiting = 3;
     hook.oldest_ms = 61'000;
@@ -53,7 +53,7 @@ api::DeadLetterInfo letter(Bytes output) {
 }
 
 std::string output_column(Bytes output) {
-    const std::string text = letters_text({letter(std::move(output))});
+    const std::string text = dead_letters_text({letter(std::move(output))});
     const std::string row = text.substr(text.find('\n') + 1);
     const std::size_t why = row.find("exit status 3  ");
     REQUIRE(why != std::string::npos);
@@ -62,7 +62,7 @@ std::string output_column(Bytes output) {
 
 }  // namespace
 
-TEST_CASE("a list of hooks says what each is for, with words as a shell would need them") {
+TEST_CASE("hooks_text: quotes arguments and escapes shell commands") {
     CHECK(hooks_text({page()}) ==
           "NAME  ON                      TIMEOUT  RETRIES  RUN\n"
           "page  member-failed,conflict  1m30s    5        /bin/page --team 'the ops' ''\n");
@@ -72,21 +72,21 @@ TEST_CASE("a list of hooks says what each is for, with words as a shell would ne
     CHECK_THAT(hooks_text({shell}), EndsWith("  logger \"$MUSTER_MEMBER\"\\x1b\n"));
 }
 
-TEST_CASE("the status of hooks says which is in trouble, and why") {
-    CHECK(hooks_status_text({in_trouble(), page()}) ==
-          "NAME  STATE            WAITING  OLDEST  RUNNING  DONE  FAILED  DEAD  SKIPPED  LOST  "
+TEST_CASE("hooks_status_text: shows the breaker's state and the last failure") {
+    CHECK(hooks_status_text({failing(), page()}) ==
+          "NAME  STATE           WAITING  OLDEST  RUNNING  DONE  FAILED  DEAD  SKIPPED  LOST  "
           "LAST FAILURE\n"
-          "page  paused, for 12s  3        1m1s    1        10    4       2     5        6     "
+          "page  paused for 12s  3        1m1s    1        10    4       2     5        6     "
           "exit status 3\n"
-          "page  ready            0        -       0        0     0       0     0        0     "
+          "page  ready           0        -       0        0     0       0     0        0     "
           "none\n");
-    api::HookInfo tries = in_trouble();
+    api::HookInfo tries = failing();
     tries.breaker = "half-open";
-    CHECK_THAT(hooks_status_text({tries}), Contains("page  trying again  3 "));
+    CHECK_THAT(hooks_status_text({tries}), Contains("page  retrying  3 "));
 }
 
-TEST_CASE("a hook is a line of JSON, with nulls for what is not") {
-    CHECK(hooks_json({in_trouble(), page()}) ==
+TEST_CASE("hooks_json: one line per hook, with null for absent values") {
+    CHECK(hooks_json({failing(), page()}) ==
           "{\"name\":\"page\",\"on\":\"member-failed,conflict\","
           "\"run\":[\"/bin/page\",\"--team\",\"the ops\",\"\"],\"shell\":false,\"serf\":false,"
           "\"timeout_ms\":90000,\"retries\":5,\"concurrency\":1,\"queue\":10000,\"waiting\":3,"
@@ -101,12 +101,13 @@ TEST_CASE("a hook is a line of JSON, with nulls for what is not") {
           "\"last_why\":null}\n");
 }
 
-TEST_CASE("what was given up is a row, harmless for a terminal, with the last line of its output") {
-    CHECK(letters_text({letter("trying\nno route\x07\n\n")}) ==
-          "HOOK  SEQ  EVENT          SUBJECT    GIVEN UP                  TRIES  WHY            "
-          "OUTPUT\n"
-          "page  7    member-failed  n\\x1b[31m  1970-01-01T00:00:01.000Z  6      exit status 3  "
-          "no route\\x07\n");
+TEST_CASE("dead_letters_text: shows the last line of the output, escaped and truncated") {
+    CHECK(
+        dead_letters_text({letter("trying\nno route\x07\n\n")}) ==
+        "HOOK  SEQ  EVENT          SUBJECT    FAILED AT                 ATTEMPTS  REASON         "
+        "OUTPUT\n"
+        "page  7    member-failed  n\\x1b[31m  1970-01-01T00:00:01.000Z  6         exit status 3  "
+        "no route\\x07\n");
     CHECK(output_column("") == "-");
     CHECK(output_column(" \n\n") == "-");
     CHECK(output_column("one") == "one");
@@ -117,23 +118,16 @@ TEST_CASE("what was given up is a row, harmless for a terminal, with the last li
     CHECK(output_column(Bytes(98, 'x') + "\xC3\xA4y") == Bytes(98, 'x') + "\xC3\xA4...");
 }
 
-TEST_CASE("what was given up is a line of JSON, with all of its output") {
-    CHECK(letters_json({letter("a\n\xff")}) ==
+TEST_CASE("dead letter JSON: has the full output") {
+    CHECK(api::to_json(letter("a\n\xff")) ==
           "{\"hook\":\"page\",\"seq\":7,\"event\":\"member-failed\",\"subject\":\"n\\u001b[31m\","
           "\"time\":\"1970-01-01T00:00:00.120Z\",\"attempts\":6,\"status\":3,"
           "\"why\":\"exit status 3\",\"output\":\"a\\n\xEF\xBF\xBD\",\"output_base64\":\"YQr/\","
           "\"at\":\"1970-01-01T00:00:01.000Z\"}\n");
 }
 
-TEST_CASE("a hook's output is shown line by line, harmless for a terminal") {
+TEST_CASE("hook_test_text: escapes each line") {
     CHECK(hook_test_text({.status = 0, .why = "", .output = "a\x1b[31m\n\nb"}) ==
           "a\\x1b[31m\n\nb\n");
     CHECK(hook_test_text({.status = 0, .why = "", .output = ""}).empty());
-}
-
-TEST_CASE("a configuration that is as it was has changed nothing") {
-    CHECK(reloaded_text({}) == "nothing has changed that is in use\n");
-    CHECK(reloaded_text({.changed = {}, .needs_restart = {"bind"}}) ==
-          "nothing has changed that is in use\nneeds a restart: bind\n");
-    CHECK(reloaded_json({}) == "{\"changed\":[],\"needs_restart\":[]}\n");
 }

@@ -1,5 +1,4 @@
-// `muster hooks` and `muster reload`, against a server of ours: their options, and what they do.
-#include "cli/options.h"
+// `muster hooks`, against a fake agent.
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -8,14 +7,6 @@ using Catch::Matchers::Contains;
 using Catch::Matchers::StartsWith;
 
 namespace {
-
-template <class Command>
-Command command(const std::vector<std::string>& arguments) {
-    const auto outcome = parse_options(arguments);
-    if (const auto* usage = std::get_if<Usage>(&outcome))
-        FAIL(usage->text);
-    return std::get<Command>(std::get<Options>(outcome).command);
-}
 
 void add_hook(Agent& agent, const char* name) {
     hooks::Spec spec;
@@ -40,32 +31,8 @@ history::DeadLetter letter(std::uint64_t seq) {
 
 }  // namespace
 
-TEST_CASE("the commands about hooks take their arguments") {
-    using Show = HooksOptions::Show;
-    CHECK(command<HooksOptions>({"hooks", "list"}).show == Show::List);
-    CHECK(command<HooksOptions>({"hooks", "list"}).hook.empty());
-    const auto dead = command<HooksOptions>({"hooks", "list", "--dead", "page"});
-    CHECK(dead.show == Show::Dead);
-    CHECK(dead.hook == "page");
-    CHECK(command<HooksOptions>({"hooks", "list", "--dead", "--format=json"}).hook.empty());
-    const auto status = command<HooksOptions>({"hooks", "status", "page"});
-    CHECK(status.show == Show::Status);
-    CHECK(status.hook == "page");
-    const auto replay = command<HookLettersOptions>({"hooks", "replay", "page", "7", "9"});
-    CHECK_FALSE(replay.drop);
-    CHECK(replay.hook == "page");
-    CHECK(replay.seqs == std::vector<std::uint64_t>{7, 9});
-    CHECK_FALSE(replay.all);
-    const auto drop = command<HookLettersOptions>({"hooks", "drop", "page", "--all"});
-    CHECK(drop.drop);
-    CHECK(drop.all);
-    CHECK(drop.seqs.empty());
-    CHECK(command<HookTestOptions>({"hooks", "test", "page"}).hook == "page");
-    command<ReloadOptions>({"reload"});
-    command<ConfigOptions>({"config"});
-}
-
-TEST_CASE("what makes no sense about hooks on the command line is usage") {
+TEST_CASE("hooks: invalid arguments are usage errors") {
+    const Agent agent;
     const auto arguments = GENERATE(values<std::vector<std::string>>({
         {"hooks"},
         {"hooks", "mend"},
@@ -79,13 +46,12 @@ TEST_CASE("what makes no sense about hooks on the command line is usage") {
         {"hooks", "drop", "page", "-7"},
         {"hooks", "test"},
         {"hooks", "test", "a", "b"},
-        {"reload", "now"},
     }));
     CAPTURE(arguments);
-    CHECK(std::holds_alternative<Usage>(parse_options(arguments)));
+    CHECK(muster_at(agent, arguments).status == ExitStatus::Usage);
 }
 
-TEST_CASE("the hooks are listed, all or one") {
+TEST_CASE("hooks list, status: show all hooks or one") {
     Agent agent;
     add_hook(agent, "page");
     add_hook(agent, "log");
@@ -103,17 +69,17 @@ TEST_CASE("the hooks are listed, all or one") {
     CHECK_THAT(json.output, StartsWith("{\"name\":\"log\",\"on\":\"member-failed\","));
 }
 
-TEST_CASE("an agent without hooks says so") {
+TEST_CASE("hooks list: reports that there are no hooks or dead letters") {
     Agent agent;
     agent.start();
     const Outcome none = muster_at(agent, {"hooks", "list"});
     CHECK(none.status == ExitStatus::Done);
     CHECK(none.output == "no hooks are configured\n");
     CHECK(muster_at(agent, {"hooks", "list", "--format=json"}).output.empty());
-    CHECK(muster_at(agent, {"hooks", "list", "--dead"}).output == "nothing was given up\n");
+    CHECK(muster_at(agent, {"hooks", "list", "--dead"}).output == "no dead letters\n");
 }
 
-TEST_CASE("a hook that nobody knows is an error that names it") {
+TEST_CASE("hooks: an unknown hook is an error that names it") {
     Agent agent;
     add_hook(agent, "page");
     agent.start();
@@ -131,7 +97,7 @@ TEST_CASE("a hook that nobody knows is an error that names it") {
     }
 }
 
-TEST_CASE("what was given up is listed to its end, page by page") {
+TEST_CASE("hooks list: --dead reads all pages") {
     Agent agent;
     add_hook(agent, "page");
     std::vector<history::DeadLetter> many;
@@ -149,24 +115,24 @@ TEST_CASE("what was given up is listed to its end, page by page") {
     CHECK_THAT(json.output, Contains("\"output\":\"trying\\nno route\\n\""));
 }
 
-TEST_CASE("what was given up is run again; a number that was not is a no") {
+TEST_CASE("hooks replay: exits 4 if a number is not a dead letter") {
     Agent agent;
     add_hook(agent, "page");
     agent.backend.fake_hooks.letters = std::vector{letter(7), letter(9)};
     agent.start();
     const Outcome all = muster_at(agent, {"hooks", "replay", "page", "--all"});
     CHECK(all.status == ExitStatus::Done);
-    CHECK(all.output == "2 of page to be run again\n");
+    CHECK(all.output == "hook page: 2 dead letters queued for replay\n");
     const Outcome some = muster_at(agent, {"hooks", "replay", "page", "7", "8"});
     CHECK(some.status == ExitStatus::No);
     CHECK(some.output ==
-          "1 of page to be run again\n"
-          "not given up: 8 (see `muster hooks list --dead page`)\n");
+          "hook page: 1 dead letter queued for replay\n"
+          "not dead letters: 8 (see `muster hooks list --dead page`)\n");
     CHECK(muster_at(agent, {"hooks", "replay", "page", "7", "8", "--format=json"}).output ==
           "{\"hook\":\"page\",\"replayed\":1,\"not_dead\":[8]}\n");
 }
 
-TEST_CASE("what was given up, or waits, is dropped") {
+TEST_CASE("hooks drop: accepts numbers that are not dead letters") {
     Agent agent;
     add_hook(agent, "page");
     agent.backend.fake_hooks.letters = std::vector{letter(7), letter(9)};
@@ -174,12 +140,13 @@ TEST_CASE("what was given up, or waits, is dropped") {
     const Outcome some = muster_at(agent, {"hooks", "drop", "page", "7", "8"});
     CHECK(some.status == ExitStatus::Done);
     CHECK(some.output ==
-          "1 of page dropped\nnot given up: 8 (if it waited to be run, it does not any more)\n");
+          "hook page: 1 dead letter dropped\nnot dead letters: 8 (dropped from the queue if they "
+          "were waiting)\n");
     CHECK(muster_at(agent, {"hooks", "drop", "page", "--all", "--format=json"}).output ==
           "{\"hook\":\"page\",\"dropped\":2,\"not_dead\":[]}\n");
 }
 
-TEST_CASE("a test of a hook prints its output, and its failure is a no that says why") {
+TEST_CASE("hooks test: prints the output, and exits 4 with the reason on failure") {
     Agent agent;
     add_hook(agent, "page");
     api::FakeHooks& hooks = agent.backend.fake_hooks;
@@ -206,47 +173,4 @@ TEST_CASE("a test of a hook prints its output, and its failure is a no that says
         CHECK_THAT(json.output, Contains("\"ok\":false,\"status\":3,\"why\":\"exit status 3\""));
         CHECK(json.errors.empty());
     }
-}
-
-TEST_CASE("reload says what is in use now, and what needs a restart") {
-    Agent agent;
-    api::FakeHooks& hooks = agent.backend.fake_hooks;
-    SECTION("it can be read") {
-        hooks.reloaded = api::ReloadReply{{"hook page is new"}, {"bind"}};
-        agent.start();
-        const Outcome text = muster_at(agent, {"reload"});
-        CHECK(text.status == ExitStatus::Done);
-        CHECK(text.output == "in use: hook page is new\nneeds a restart: bind\n");
-        CHECK(muster_at(agent, {"reload", "--format=json"}).output ==
-              "{\"changed\":[\"hook page is new\"],\"needs_restart\":[\"bind\"]}\n");
-    }
-    SECTION("it cannot") {
-        hooks.reloaded = Error{"m.toml:3: retries: expected 0 to 100"};
-        agent.start();
-        const Outcome wrong = muster_at(agent, {"reload"});
-        CHECK(wrong.status == ExitStatus::Error);
-        CHECK(wrong.output.empty());
-        CHECK(wrong.errors == "muster: m.toml:3: retries: expected 0 to 100\n");
-    }
-}
-
-TEST_CASE("config shows what is in effect, and where it came from") {
-    Agent agent;
-    agent.backend.fake_hooks.entries = {{"node", "host", "default", ""},
-                                        {"label", "", "default", ""},
-                                        {"swim.probe_interval", "5s", "profile", "wan"},
-                                        {"bind", "0.0.0.0:7946", "file", "/e/m.toml:3"}};
-    agent.start();
-    const Outcome text = muster_at(agent, {"config"});
-    CHECK(text.status == ExitStatus::Done);
-    CHECK(text.output ==
-          "KEY                  VALUE         FROM\n"
-          "node                 host          default\n"
-          "label                -             default\n"
-          "swim.probe_interval  5s            profile wan\n"
-          "bind                 0.0.0.0:7946  /e/m.toml:3\n");
-    const Outcome json = muster_at(agent, {"config", "--format=json"});
-    CHECK_THAT(json.output,
-               Contains("{\"key\":\"bind\",\"value\":\"0.0.0.0:7946\",\"source\":\"file\","
-                        "\"where\":\"/e/m.toml:3\"}\n"));
 }

@@ -1,4 +1,4 @@
-// `muster ring` and `muster drain`, against a server of ours.
+// `muster ring` and `muster drain`, against a fake agent.
 #include "agent/api/wire/value.h"
 #include "agent/format/escape.h"
 #include "agent/ring/status.h"
@@ -30,7 +30,7 @@ std::size_t lines(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("the owners of keys, from the command line and from the input, in any number") {
+TEST_CASE("ring owners: reads any number of keys from the arguments or standard input") {
     Agent agent;
     fill(agent, {"n1", "n2", "n3"});
     agent.start();
@@ -47,13 +47,13 @@ TEST_CASE("the owners of keys, from the command line and from the input, in any 
     CHECK_THAT(many.output,
                StartsWith("{\"ring\":\"default\",\"fingerprint\":\"" + fingerprint(agent) +
                           "\",\"key\":\"key 0\",\"owners\":[\"n"));
-    // A last line without an end, and an empty key.
+    // An empty key, and a last line without a newline.
     const Outcome odd = muster_at(agent, {"ring", "owners", "-"}, "\nb");
     CHECK(lines(odd.output) == 2);
     CHECK_THAT(odd.output, StartsWith(": n"));
 }
 
-TEST_CASE("nobody owns a key of an empty ring, and the exit status says so") {
+TEST_CASE("ring: a key without an owner exits 4, and an unknown ring is an error") {
     Agent agent;
     agent.start();
     const Outcome nobody = muster_at(agent, {"ring", "owners", "k"});
@@ -64,20 +64,20 @@ TEST_CASE("nobody owns a key of an empty ring, and the exit status says so") {
     CHECK_THAT(unknown.errors, Contains("there is no ring 'x'"));
 }
 
-TEST_CASE("a ring is shown to people and to programs, and no name drives the terminal") {
+TEST_CASE("ring show: prints text and JSON, and escapes names") {
     Agent agent;
     fill(agent, {"n1", "n\x1b[2J"});
     agent.start();
     const Outcome text = muster_at(agent, {"ring", "show"});
     CHECK_THAT(text.output, StartsWith("ring default, vnodes, fingerprint " + fingerprint(agent)));
-    CHECK_THAT(text.output, Contains("n\\x1b[2J") && Contains(" %"));
+    CHECK_THAT(text.output, Contains("n\\x1b[2J") && Contains("%\n"));
     CHECK(text.output.find('\x1b') == std::string::npos);
     const Outcome json = muster_at(agent, {"--format=json", "ring", "show"});
     CHECK_THAT(json.output, Contains("\"members\":[{\"name\":\"n\\u001b[2J\",\"weight\":1,") &&
                                 Contains("\"pending\":null,\"pending_ms\":null,\"held_out\":[]"));
 }
 
-TEST_CASE("what a change would move") {
+TEST_CASE("ring diff: shows what a change would move") {
     Agent agent;
     fill(agent, {"n1", "n2"});
     agent.start();
@@ -91,7 +91,7 @@ TEST_CASE("what a change would move") {
     CHECK(none.errors == "muster: the ring has no member n7 (see `muster ring show`)\n");
 }
 
-TEST_CASE("what has moved since a moment") {
+TEST_CASE("ring diff, ring show: --at selects a past ring") {
     Agent agent;
     fill(agent, {"n1", "n2"});
     history::PastSnapshot past;
@@ -112,22 +112,22 @@ TEST_CASE("what has moved since a moment") {
     CHECK_FALSE(asked[1].seq);
     CHECK(asked[1].wall_ns == 5'000'000'000);
     const Outcome then = muster_at(agent, {"ring", "show", "--at", "7"});
-    CHECK_THAT(then.output, Contains("\nn1    1       100.00 %\n") && !Contains("since"));
+    CHECK_THAT(then.output, Contains("\nn1    1       100.00%\n") && !Contains("since"));
     CHECK(asked.back().seq == 7U);
     const Outcome odd = muster_at(agent, {"ring", "diff", "--at", "yesterday"});
     CHECK(odd.status == ExitStatus::Usage);
     CHECK_THAT(odd.errors, StartsWith("muster: --at: 'yesterday' is no moment"));
 }
 
-TEST_CASE("whether all agree decides the exit status") {
+TEST_CASE("ring status: the exit code says whether all agents agree") {
     Agent agent;
     fill(agent, {"n1"});
     agent.backend.table.clear();
     agent.backend.add("n1", "10.0.0.1:7946", {{"muster", "1"}});
     const auto [answers, status, words] = GENERATE(table<int, ExitStatus, const char*>({
-        {1, ExitStatus::Done, "the same: n1\n"},
-        {2, ExitStatus::No, "another: n1: uses 0000000000000007\n"},
-        {0, ExitStatus::No, "no answer: n1\n"},
+        {1, ExitStatus::Done, "agree: n1\n"},
+        {2, ExitStatus::No, "differs: n1 uses 0000000000000007\n"},
+        {0, ExitStatus::No, "no response: n1\n"},
     }));
     agent.backend.when_asked = [&agent, answers = answers](std::size_t query) {
         agent.later([&agent, answers, query] {
@@ -153,7 +153,7 @@ TEST_CASE("whether all agree decides the exit status") {
     CHECK_THAT(outcome.output, Contains(words));
 }
 
-TEST_CASE("an export is one object, however many parts it came in") {
+TEST_CASE("ring export: joins all pages into one object") {
     Agent agent;
     std::vector<Bytes> names;
     names.reserve(200);
@@ -172,7 +172,7 @@ TEST_CASE("an export is one object, however many parts it came in") {
     CHECK(*value->find("fingerprint")->text() == fingerprint(agent));
 }
 
-TEST_CASE("a drain is begun, asked after, and ended") {
+TEST_CASE("drain: on, status and off") {
     Agent agent;
     agent.start();
     const Outcome before = muster_at(agent, {"drain", "status"});
@@ -189,7 +189,7 @@ TEST_CASE("a drain is begun, asked after, and ended") {
     CHECK(off.output == "this host is not drained\n");
 }
 
-TEST_CASE("what makes no sense on the command line is usage") {
+TEST_CASE("ring, drain: invalid arguments are usage errors") {
     const Agent agent;
     const auto arguments = GENERATE(values<std::vector<std::string>>({
         {"ring"},
@@ -206,6 +206,7 @@ TEST_CASE("what makes no sense on the command line is usage") {
         {"ring", "diff", "--at", "7", "--with", "n2:1"},
         {"ring", "status", "--timeout", "soon"},
         {"drain"},
+        {"drain", "on", "--for", ""},
         {"drain", "on", "--for", "0s"},
         {"drain", "on", "--for", "100000h"},
         {"drain", "on", "--for", "-1s"},

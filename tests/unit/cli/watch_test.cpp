@@ -1,9 +1,11 @@
-// `muster watch`, against a server of ours, with commands of the shell.
+// `muster watch`, against a fake agent, with shell commands.
 #include <atomic>
 #include <cstdlib>
 #include <fstream>
 #include <mutex>
 
+#include "agent/api/protocol/history.h"
+#include "cli/commands/history.h"
 #include "cli/commands/watch/cursor.h"
 #include "tests/unit/cli/agent.h"
 
@@ -55,8 +57,11 @@ struct Journal {
 };
 
 std::string line(std::uint64_t seq) {
-    const std::string number = std::to_string(seq);
-    return number + " 1970-01-01T00:00:00.000Z user e" + number + " (0 bytes)\n";
+    history::Change change;
+    change.seq = seq;
+    change.kind = history::Kind::UserEvent;
+    change.subject = "e" + std::to_string(seq);
+    return change_text(api::record_of(change));
 }
 
 std::string lines(std::uint64_t from, std::uint64_t to) {
@@ -66,7 +71,7 @@ std::string lines(std::uint64_t from, std::uint64_t to) {
     return text;
 }
 
-// With a terminal that is closed at its nth write: a watch has no other end.
+// Runs until the terminal fails at the given write, because a watch does not exit by itself.
 Outcome until_write(const Agent& agent, int writes, const Lines& arguments) {
     RecordingTerminal terminal;
     terminal.fails_at = writes;
@@ -95,7 +100,8 @@ Lines lines_of(const std::string& path) {
     return all;
 }
 
-// A command that notes `what` (for the shell), and fails for the change with this number.
+// Returns a command that appends the shell expansion of `what` to `record`, and fails for the
+// change numbered `fails_at`.
 Lines noting(const std::string& record, const std::string& what, const std::string& fails_at) {
     return {"--", "/bin/sh", "-c",
             "printf '%s\\n' \"" + what + "\" >> " + record + "; test $MUSTER_SEQ != " + fails_at};
@@ -108,7 +114,7 @@ Lines operator+(Lines a, const Lines& b) {
 
 }  // namespace
 
-TEST_CASE("a watch prints what there is from a number on, page after page, and what comes") {
+TEST_CASE("watch: prints all pages from --from, and then new events") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 200;
@@ -125,7 +131,7 @@ TEST_CASE("a watch prints what there is from a number on, page after page, and w
     CHECK(watched.errors.empty());
 }
 
-TEST_CASE("a gap is a line of its own") {
+TEST_CASE("watch: prints a gap as its own line") {
     Agent agent;
     Journal journal(agent);
     journal.oldest = 13;
@@ -134,11 +140,10 @@ TEST_CASE("a gap is a line of its own") {
     CHECK_THAT(until_write(agent, 2, {"watch", "--from", "7", "--format", "json"}).output,
                StartsWith("{\"gap\":{\"from\":7,\"to\":12}}\n{\"seq\":13,"));
     CHECK(until_write(agent, 2, {"watch", "--from", "7"}).output ==
-          "(changes 7 to 12 are not kept any more)\n" + line(13));
+          "(changes 7 to 12 are no longer in the journal)\n" + line(13));
 }
 
-TEST_CASE(
-    "when its agent is restarted a watch goes on, and says so: nothing is missed or repeated") {
+TEST_CASE("watch: resumes after an agent restart without missing or repeating events") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 3;
@@ -155,31 +160,31 @@ TEST_CASE(
     const Outcome watched = until_write(agent, 6, {"watch", "--from", "1"});
     CHECK(restarted);
     CHECK(watched.output == lines(1, 6));
-    CHECK_THAT(watched.errors, Contains("has closed the connection; trying again\n") &&
-                                   Contains("muster: going on with change "));
+    CHECK_THAT(watched.errors, Contains("has closed the connection; retrying\n") &&
+                                   Contains("muster: resuming at change "));
 }
 
-TEST_CASE("without an agent at the beginning a watch ends: somebody has to know") {
+TEST_CASE("watch: fails if no agent is running at the start") {
     const Agent agent;
     const Outcome watched = until_write(agent, 1, {"watch"});
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("no agent answers at") && !Contains("trying again"));
+    CHECK_THAT(watched.errors, Contains("no agent answers at") && !Contains("retrying"));
 }
 
-TEST_CASE("the cursor is where a watch goes on, and --from is for its first time") {
+TEST_CASE("watch: an existing cursor overrides --from") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 9;
     agent.start();
     const Folder folder;
     const Lines asked{"watch", "--cursor", folder / "c", "--from", "4"};
-    // What could not be printed is not done with.
+    // An event that could not be printed does not advance the cursor.
     CHECK(until_write(agent, 3, asked).output == lines(4, 6));
     CHECK(**read_cursor(folder / "c") == Cursor{.journal = "j1", .seq = 5});
     CHECK(until_write(agent, 4, asked).output == lines(6, 9));
 }
 
-TEST_CASE("a watch from now on has its cursor at once: what comes before its first event counts") {
+TEST_CASE("watch: saves the cursor before the first event") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 9;
@@ -192,7 +197,7 @@ TEST_CASE("a watch from now on has its cursor at once: what comes before its fir
     CHECK(**read_cursor(folder / "c") == Cursor{.journal = "j1", .seq = 9});
 }
 
-TEST_CASE("the cursor of another journal begins at the oldest of this one, with a gap") {
+TEST_CASE("watch: a cursor from another journal gives a gap, then the oldest change") {
     Agent agent;
     Journal journal(agent);
     journal.id = "j2";
@@ -205,11 +210,11 @@ TEST_CASE("the cursor of another journal begins at the oldest of this one, with 
         until_write(agent, 3, {"watch", "--format=json", "--cursor", folder / "c"});
     CHECK_THAT(watched.output, StartsWith("{\"gap\":{\"from\":3,\"to\":null}}\n{\"seq\":2,") &&
                                    Contains("\"seq\":3"));
-    CHECK_THAT(watched.errors, Contains("the agent's journal is another one than before"));
+    CHECK_THAT(watched.errors, Contains("the agent has a new journal"));
     CHECK(**read_cursor(folder / "c") == Cursor{.journal = "j2", .seq = 2});
 }
 
-TEST_CASE("a cursor beyond the end of its journal goes on at the end, with a word") {
+TEST_CASE("watch: a cursor beyond the journal's end gives a warning and starts at the end") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 5;
@@ -221,11 +226,11 @@ TEST_CASE("a cursor beyond the end of its journal goes on at the end, with a wor
     };
     const Outcome watched = until_write(agent, 1, {"watch", "--cursor", folder / "c"});
     CHECK(watched.output == line(6));
-    CHECK_THAT(watched.errors, StartsWith("muster: the journal ends with change 5, before what was "
-                                          "seen of it"));
+    CHECK_THAT(watched.errors,
+               StartsWith("muster: the journal ends at change 5, before this watch's position"));
 }
 
-TEST_CASE("a cursor that is none, or cannot be written, ends a watch before it has begun") {
+TEST_CASE("watch: an invalid or unwritable cursor fails before the command runs") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 1;
@@ -234,7 +239,7 @@ TEST_CASE("a cursor that is none, or cannot be written, ends a watch before it h
     std::ofstream(folder / "c") << "hello\n";
     const Outcome odd = muster_at(agent, {"watch", "--cursor", folder / "c"});
     CHECK(odd.status == ExitStatus::Error);
-    CHECK_THAT(odd.errors, Contains("is no cursor of `muster watch`"));
+    CHECK_THAT(odd.errors, Contains("is not a cursor file"));
     const Outcome unwritable =
         muster_at(agent, Lines{"watch", "--from=1", "--cursor", folder / "no/c"} +
                              noting(folder / "record", "$MUSTER_SEQ", "0"));
@@ -243,7 +248,7 @@ TEST_CASE("a cursor that is none, or cannot be written, ends a watch before it h
     CHECK(lines_of(folder / "record").empty());
 }
 
-TEST_CASE("a command is run for each event, with what a hook is given, until it fails") {
+TEST_CASE("watch: runs the command with a hook's variables for each event, until it fails") {
     ::setenv("MUSTER_SECRET", "s", 1);  // NOLINT(concurrency-mt-unsafe): before any thread
     ::setenv("OUR_OWN", "kept", 1);     // NOLINT(concurrency-mt-unsafe)
     Agent agent;
@@ -260,8 +265,8 @@ TEST_CASE("a command is run for each event, with what a hook is given, until it 
     CHECK(watched.status == ExitStatus::Error);
     CHECK(watched.output.empty());
     CHECK(watched.errors ==
-          "muster: /bin/sh has failed for change 45 (exit code 1), after 1 try: ending before it, "
-          "so that nothing is left out (the next start tries it again; see --on-failure)\n");
+          "muster: /bin/sh failed for change 45 (exit code 1) after 1 attempt; exiting (restart "
+          "the watch to retry this change, or see --on-failure)\n");
     const Lines record = lines_of(folder / "record");
     REQUIRE(record.size() == 45);
     for (std::size_t i = 0; i < record.size(); ++i) {
@@ -272,13 +277,13 @@ TEST_CASE("a command is run for each event, with what a hook is given, until it 
         CHECK(record[i] == expected);
     }
     CHECK(**read_cursor(folder / "deploy") == Cursor{.journal = "j1", .seq = 44});
-    // Once more: that event, with the same key.
+    // The next start retries that event with the same key.
     CHECK(muster_at(agent, asked).status == ExitStatus::Error);
     CHECK(lines_of(folder / "record").size() == 46);
     CHECK_THAT(lines_of(folder / "record").back(), StartsWith("j1:deploy:45 user e45 1 "));
 }
 
-TEST_CASE("a command that fails is tried again as often as is asked, with the same key") {
+TEST_CASE("watch: retries a failed command with the same key") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 3;
@@ -289,20 +294,20 @@ TEST_CASE("a command that fails is tried again as often as is asked, with the sa
         Lines{"watch", "--cursor", folder / "c", "--name", "page", "--from=2", "--retries=1"} +
             noting(folder / "record", "$MUSTER_KEY $MUSTER_ATTEMPT", "2"));
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("(exit code 1): trying again in ") &&
-                                   Contains(" s, 1 of 1\n") &&
-                                   Contains("(exit code 1), after 2 tries: ending before it"));
+    CHECK_THAT(watched.errors, Contains("(exit code 1); retrying in ") &&
+                                   Contains("s (retry 1 of 1)\n") &&
+                                   Contains("(exit code 1) after 2 attempts; exiting"));
     CHECK(lines_of(folder / "record") == Lines{"j1:page:2 1", "j1:page:2 2"});
     CHECK((*read_cursor(folder / "c"))->seq == 1);
 }
 
-TEST_CASE("an event for which the command keeps failing is left out if that is asked for") {
+TEST_CASE("watch: --on-failure skip continues after the last retry") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 3;
     agent.start();
     const Folder folder;
-    // It takes the cursor away when it has had the last one, so that there is an end.
+    // The command removes the cursor's folder at the last event, which makes the watch exit.
     const std::string away = "echo $MUSTER_SEQ >> " + folder / "record" +
                              "; test $MUSTER_SEQ != 3 || rm -r " + folder / "state" +
                              "; test $MUSTER_SEQ != 2";
@@ -311,12 +316,12 @@ TEST_CASE("an event for which the command keeps failing is left out if that is a
         muster_at(agent, {"watch", "--cursor", folder / "state/c", "--from=1", "--retries=0",
                           "--on-failure=skip", "--", "/bin/sh", "-c", away});
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("for change 2 (exit code 1), after 1 try: left out, as "
-                                        "--on-failure is skip\nmuster: cannot write the cursor "));
+    CHECK_THAT(watched.errors, Contains("for change 2 (exit code 1) after 1 attempt; skipping "
+                                        "it\nmuster: cannot write the cursor "));
     CHECK(lines_of(folder / "record") == Lines{"1", "2", "3"});
 }
 
-TEST_CASE("a command is told of a gap with the list of members, and gaps have keys of their own") {
+TEST_CASE("watch: the command gets the member list and a distinct key for a gap") {
     Agent agent;
     Journal journal(agent);
     journal.oldest = 13;
@@ -330,14 +335,15 @@ TEST_CASE("a command is told of a gap with the list of members, and gaps have ke
                    "$MUSTER_KEY $MUSTER_EVENT ${MUSTER_LOST-} $(cut -f1,3 | tr '\\t\\n' '  ')",
                    "13"));
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors,
-               StartsWith("muster: changes 7 to 12 are not kept any more\n") &&
-                   Contains("the next start tries it again with --from 13, or see --on-failure"));
+    CHECK_THAT(
+        watched.errors,
+        StartsWith("muster: changes 7 to 12 are no longer in the journal\n") &&
+            Contains("restart the watch with --from 13 to retry this change, or see --on-failure"));
     CHECK(lines_of(folder / "record") ==
           Lines{"j1:watch:12 resync 6 n1 web n2 db ", "j1:watch:13 user  "});
 }
 
-TEST_CASE("at a start the command has the list of members, as a hook has") {
+TEST_CASE("watch: the command gets the member list for a start event") {
     Agent agent;
     Journal journal(agent);
     journal.newest = journal.start = 4;
@@ -349,7 +355,7 @@ TEST_CASE("at a start the command has the list of members, as a hook has") {
     CHECK(lines_of(folder / "record") == Lines{"start n1 n2 "});
 }
 
-TEST_CASE("a command that takes too long is ended with its group, and has failed") {
+TEST_CASE("watch: a command that times out is terminated with its group, and fails") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 1;
@@ -357,10 +363,10 @@ TEST_CASE("a command that takes too long is ended with its group, and has failed
     const Outcome watched = muster_at(agent, {"watch", "--from=1", "--retries=0", "--timeout=200ms",
                                               "--", "/bin/sh", "-c", "sleep 60 & wait"});
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("for change 1 (did not end within 1 s, and was ended)"));
+    CHECK_THAT(watched.errors, Contains("for change 1 (timed out after 200ms)"));
 }
 
-TEST_CASE("a command that is not there has failed too") {
+TEST_CASE("watch: a missing program counts as a failure") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 1;
@@ -368,11 +374,10 @@ TEST_CASE("a command that is not there has failed too") {
     const Outcome watched =
         muster_at(agent, {"watch", "--from=1", "--retries=0", "--", "/no/such/program"});
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors,
-               Contains("/no/such/program has failed for change 1 (exit code 127)"));
+    CHECK_THAT(watched.errors, Contains("/no/such/program failed for change 1 (exit code 127)"));
 }
 
-TEST_CASE("what makes no sense about a watch on the command line is usage, in words") {
+TEST_CASE("watch: invalid arguments are usage errors that explain themselves") {
     const Agent agent;
     struct Row {
         Lines arguments;
@@ -391,8 +396,8 @@ TEST_CASE("what makes no sense about a watch on the command line is usage, in wo
         {{"watch", "--retries", "101", "--", "true"}, "--retries"},
         {{"watch", "--timeout", "0s", "--", "true"}, "--timeout"},
         {{"watch", "--timeout", "25h", "--", "true"}, "--timeout"},
-        {{"watch", "--name", "a:b", "--", "true"}, "'a:b' is not possible"},
-        {{"watch", "--cursor", "/x/.c", "--", "true"}, "the name of the cursor's file"},
+        {{"watch", "--name", "a:b", "--", "true"}, "invalid name 'a:b'"},
+        {{"watch", "--cursor", "/x/.c", "--", "true"}, "the cursor's file name"},
     }));
     CAPTURE(row.arguments);
     const Outcome outcome = muster_at(agent, row.arguments);

@@ -1,5 +1,4 @@
-// `muster` on the leader and its voters, against a server of ours.
-#include "cli/options.h"
+// `muster leader`, `muster voters` and `muster run`, against a fake agent.
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -44,18 +43,18 @@ election::LeaderStatus nobody() {
 
 }  // namespace
 
-TEST_CASE("who leads is shown, and the exit status says whether anybody does") {
+TEST_CASE("leader: shows the leader, and exits 4 if there is none") {
     Agent agent;
     agent.backend.leader_view = led_by("n1", false);
     agent.start();
     const Outcome text = muster_at(agent, {"leader"});
     CHECK(text.status == ExitStatus::Done);
     CHECK(text.output ==
-          "n1 leads\n"
+          "n1 is the leader\n"
           "  address  10.0.0.1:7946\n"
           "  mode     quorum, term 7\n"
-          "  heard    0 ms ago\n"
-          "  voters   n1, n2 reachable; not n3 (2 needed)\n"
+          "  contact  0 ms ago\n"
+          "  voters   n1, n2 reachable; n3 unreachable (2 needed)\n"
           "  cluster  0000000000000abc\n");
     CHECK(muster_at(agent, {"leader", "--format", "json"}).output ==
           R"({"mode":"quorum","fenced":true,"leader":"n1","addr":"10.0.0.1:7946","self":false,)"
@@ -66,12 +65,12 @@ TEST_CASE("who leads is shown, and the exit status says whether anybody does") {
     agent.later([&] { agent.backend.leader_view = nobody(); });
     const Outcome none = muster_at(agent, {"leader"});
     CHECK(none.status == ExitStatus::No);
-    CHECK_THAT(none.output, StartsWith("none: 1 of 3 voters reachable\n"));
+    CHECK_THAT(none.output, StartsWith("no leader: 1 of 3 voters reachable\n"));
     CHECK_THAT(muster_at(agent, {"leader", "--format", "json"}).output,
                Contains(R"("leader":null,"reason":"1 of 3 voters reachable")"));
 }
 
-TEST_CASE("a wait for voters asks for them") {
+TEST_CASE("wait: --voters requires reachable voters") {
     Agent agent;
     agent.backend.leader_view = led_by("n1", false);
     agent.start();
@@ -85,7 +84,7 @@ TEST_CASE("a wait for voters asks for them") {
     CHECK(wait("20s").status == ExitStatus::Done);
 }
 
-TEST_CASE("--am-i is yes on the leader's own host alone") {
+TEST_CASE("leader: --am-i succeeds only on the leader") {
     Agent agent;
     agent.backend.leader_view = led_by("n1", true);
     agent.start();
@@ -96,7 +95,7 @@ TEST_CASE("--am-i is yes on the leader's own host alone") {
     CHECK(muster_at(agent, {"leader", "--am-i"}).status == ExitStatus::No);
 }
 
-TEST_CASE("--am-i refuses a leader that nothing fences, with the remedy") {
+TEST_CASE("leader: --am-i rejects an unfenced leader, and names the remedy") {
     Agent agent;
     election::LeaderStatus view;
     view.mode = election::Mode::View;
@@ -108,16 +107,16 @@ TEST_CASE("--am-i refuses a leader that nothing fences, with the remedy") {
     CHECK(refused.status == ExitStatus::Error);
     CHECK_THAT(refused.errors, Contains("--voter --expect N") && Contains("--unfenced"));
     CHECK(muster_at(agent, {"leader", "--am-i", "--unfenced"}).status == ExitStatus::Done);
-    CHECK_THAT(muster_at(agent, {"leader"}).output, Contains("by this agent's own view alone"));
+    CHECK_THAT(muster_at(agent, {"leader"}).output, Contains("view, not fenced"));
 }
 
-TEST_CASE("a wait for a leader ends when one is told of, or when its time is over") {
+TEST_CASE("leader: --wait ends when there is a leader or the timeout expires") {
     Agent agent;
     agent.backend.leader_view = nobody();
     agent.start();
     const Outcome late = muster_at(agent, {"leader", "--wait", "--timeout", "10ms"});
     CHECK(late.status == ExitStatus::NotReached);
-    // It tells when somebody asks for the second time.
+    // The leader appears at the second request.
     agent.later([&] {
         agent.backend.when_led = [&, asked = 0](const election::Request&) mutable {
             if (++asked == 2)
@@ -130,12 +129,12 @@ TEST_CASE("a wait for a leader ends when one is told of, or when its time is ove
     CHECK(muster_at(agent, {"leader", "--wait"}).status == ExitStatus::Done);
 }
 
-TEST_CASE("leadership is given up and handed over, and who does not lead says who does") {
+TEST_CASE("leader resign, transfer: end the term, and exit 4 on another host") {
     Agent agent;
     agent.backend.led.term = 7;
     agent.start();
     CHECK(muster_at(agent, {"leader", "resign", "--hold-off", "5s"}).output ==
-          "this host leads no longer, term 7 is over\n");
+          "this host resigned as leader; term 7 has ended\n");
     CHECK(std::get<election::Resign>(agent.backend.leads.back()).hold_off == 5s);
     CHECK(muster_at(agent, {"leader", "transfer", "n2", "--format", "json"}).output ==
           "{\"term\":7}\n");
@@ -149,7 +148,7 @@ TEST_CASE("leadership is given up and handed over, and who does not lead says wh
     CHECK(refused.errors == "muster: this agent does not lead; n2 leads: ask there\n");
 }
 
-TEST_CASE("a token is the newest, old, or nobody can say") {
+TEST_CASE("leader check-token: a token is the newest, stale or unconfirmed") {
     using election::TokenVerdict;
     const auto [verdict, status, json] = GENERATE(table<TokenVerdict, ExitStatus, const char*>(
         {{TokenVerdict::Newest, ExitStatus::Done, "{\"newest\":true,\"term\":8}\n"},
@@ -165,25 +164,26 @@ TEST_CASE("a token is the newest, old, or nobody can say") {
     CHECK(std::get<election::CheckToken>(agent.backend.leads.back()).token == 8);
 }
 
-TEST_CASE("of a token that nobody has given out it is said which one is the newest") {
+TEST_CASE("leader check-token: explains an unconfirmed token") {
     Agent agent;
     agent.backend.led.verdict = election::TokenVerdict::Unknown;
     agent.backend.led.term = 8;
     agent.start();
     CHECK(muster_at(agent, {"leader", "check-token", "999"}).output ==
-          "token 999 is greater than any that is known: the newest is 8\n");
+          "token 999 is higher than the newest known term, 8\n");
     CHECK(muster_at(agent, {"leader", "check-token", "8"}).output ==
-          "token 8: no leader can be asked, so nobody can say\n");
+          "token 8 cannot be checked: no leader confirmed it\n");
 }
 
-TEST_CASE("voters are listed and changed") {
+TEST_CASE("voters: list, replace, target and recover") {
     Agent agent;
     agent.backend.leader_view = led_by("n1", true);
     agent.start();
     CHECK(muster_at(agent, {"voters", "list"}).output ==
-          "n1  0000000000000001  reachable  leads\n"
-          "n2  0000000000000002  reachable\n"
-          "n3  0000000000000003  not reachable\n");
+          "NAME  ID                REACHABLE  ROLE\n"
+          "n1    0000000000000001  yes        leader\n"
+          "n2    0000000000000002  yes        voter\n"
+          "n3    0000000000000003  no         voter\n");
     CHECK(muster_at(agent, {"voters", "replace", "n3", "n4", "--format", "json"}).output ==
           R"({"version":4,"target":3,"voters":[)"
           R"({"name":"n1","id":"0000000000000001","reachable":true},)"
@@ -212,7 +212,7 @@ TEST_CASE("voters are listed and changed") {
     CHECK(std::get<election::Recover>(*recovered).names == std::vector<Bytes>{"n1", "n2"});
 }
 
-TEST_CASE("a reset tells the new id, and what it waits for") {
+TEST_CASE("leader reset: prints the new id and the waiting time") {
     Agent agent;
     agent.backend.led.id = election::VoterId{0x2a};
     agent.backend.led.waits_ms = 820;
@@ -222,7 +222,7 @@ TEST_CASE("a reset tells the new id, and what it waits for") {
     CHECK(std::get<election::Reset>(agent.backend.leads.back()).force);
 }
 
-TEST_CASE("a command that is not run says why, but to cron where another host leads") {
+TEST_CASE("run: explains why it did not run, except with --no-wait if another host is leader") {
     Agent agent;
     agent.backend.leader_view = led_by("n2", false);
     agent.backend.led.error = "n2 leads";
@@ -232,7 +232,7 @@ TEST_CASE("a command that is not run says why, but to cron where another host le
     const std::vector<std::string> cron = {"run", "--as-leader", "--no-wait", "--", "true"};
     const Outcome late = muster_at(agent, waits);
     CHECK(late.status == ExitStatus::No);
-    CHECK(late.errors == "muster: not run: this host did not lead within 10ms: n2 leads\n");
+    CHECK(late.errors == "muster: not run: timed out after 10ms: n2 leads\n");
     const Outcome elsewhere = muster_at(agent, cron);
     CHECK(elsewhere.status == ExitStatus::No);
     CHECK(elsewhere.errors.empty());
@@ -245,7 +245,7 @@ TEST_CASE("a command that is not run says why, but to cron where another host le
     CHECK(nowhere.errors == "muster: not run: nobody leads: 1 of 3 voters reachable\n");
 }
 
-TEST_CASE("who waits to lead goes on waiting while its agent is restarted, and says so once") {
+TEST_CASE("run: keeps waiting across an agent restart, and reports that once") {
     Agent agent;
     agent.backend.when_led = [&, asked = 0](const election::Request&) mutable {
         if (++asked == 1)
@@ -259,54 +259,59 @@ TEST_CASE("who waits to lead goes on waiting while its agent is restarted, and s
     const Outcome late =
         muster_at(agent, {"run", "--as-leader", "--wait", "500ms", "--", "/bin/false"});
     CHECK(late.status == ExitStatus::No);
-    CHECK_THAT(late.errors, Contains("has closed the connection") &&
-                                Contains("; trying again\nmuster: not run: this host did not lead "
-                                         "within 500ms: n2 leads\n"));
+    CHECK_THAT(late.errors,
+               Contains("has closed the connection") &&
+                   Contains("; retrying\nmuster: not run: timed out after 500ms: n2 leads\n"));
     agent.later([&] { agent.stop(); });
     const Outcome nobody =
         muster_at(agent, {"run", "--as-leader", "--wait", "300ms", "--", "/bin/false"});
     CHECK(nobody.status == ExitStatus::Error);
-    CHECK_THAT(nobody.errors, Contains("; trying again\nmuster: no agent answers at "));
+    CHECK_THAT(nobody.errors, Contains("; retrying\nmuster: no agent answers at "));
     CHECK(std::count(nobody.errors.begin(), nobody.errors.end(), '\n') == 2);
 }
 
-TEST_CASE("who waits for a name that another command holds says so once") {
+TEST_CASE("run: reports once that another command holds the name") {
     Agent agent;
     agent.backend.led.error = "\"job\" is held by another command";
+    agent.backend.led.code = ErrorCode::LeadershipHeld;
     agent.backend.led.held = true;
     agent.start();
     const Outcome late =
         muster_at(agent, {"run", "--as-leader", "--wait", "300ms", "--name", "job", "--", "true"});
     CHECK(late.status == ExitStatus::No);
     CHECK(late.errors ==
-          "muster: \"job\" is held by another command; trying again\n"
-          "muster: not run: this host did not lead within 300ms: \"job\" is held by another "
+          "muster: \"job\" is held by another command; retrying\n"
+          "muster: not run: timed out after 300ms: \"job\" is held by another "
           "command\n");
 }
 
-TEST_CASE("two scripts of one interpreter are told how they get names of their own") {
+TEST_CASE("run: suggests --name only if the default name is in use") {
     Agent agent;
     agent.backend.led.error = "\"sh\" is held by another command";
+    agent.backend.led.code = ErrorCode::LeadershipHeld;
     agent.backend.led.held = true;
     agent.start();
     const Outcome taken = muster_at(agent, {"run", "--as-leader", "--no-wait", "--", "sh", "a.sh"});
     CHECK(taken.errors ==
-          "muster: not run: \"sh\" is held by another command (--name gives this one a name of its "
-          "own)\n");
-    // Who had it may still act, under the token that another name would have, too.
-    agent.later([&] { agent.backend.led.error = "the last holder of \"sh\" vanished"; });
+          "muster: not run: \"sh\" is held by another command (use --name to give this command a "
+          "different name)\n");
+    // A vanished holder may still act, with the same token that a new name would get.
+    agent.later([&] {
+        agent.backend.led.error = "the last holder of \"sh\" vanished";
+        agent.backend.led.code = ErrorCode::Other;
+    });
     CHECK(muster_at(agent, {"run", "--as-leader", "--no-wait", "--", "sh", "a.sh"}).errors ==
           "muster: not run: the last holder of \"sh\" vanished\n");
 }
 
-TEST_CASE("a key whose commit takes longer than the lease does not keep its command from running") {
+TEST_CASE("run: the command runs even if committing its key outlasts the lease") {
     Agent agent;
     agent.backend.when_led = [used = false](const election::Request& wanted) mutable {
         used = used || std::holds_alternative<election::UseOnce>(wanted);
         election::Reply answer;
         answer.term = 7;
         answer.full_ms = 60000;
-        answer.lease_ms = used ? 60000 : 1;  // is over when the key is committed
+        answer.lease_ms = used ? 60000 : 1;  // expires before the key is committed
         return answer;
     };
     agent.start();
@@ -316,7 +321,7 @@ TEST_CASE("a key whose commit takes longer than the lease does not keep its comm
     CHECK(ran.status == ExitStatus::Done);
 }
 
-TEST_CASE("a key is used up for nothing only where another term has begun") {
+TEST_CASE("run: the command does not run if the term changes while its key is committed") {
     Agent agent;
     agent.backend.when_led = [term = election::Term{7}](const election::Request& wanted) mutable {
         election::Reply answer;
@@ -330,11 +335,11 @@ TEST_CASE("a key is used up for nothing only where another term has begun") {
         agent, {"run", "--as-leader", "--no-wait", "--once", "nightly", "--", "/bin/false"});
     CHECK(lost.status == ExitStatus::No);
     CHECK(lost.errors ==
-          "muster: not run, though its key is used, since this host leads no longer: another term "
-          "has begun\n");
+          "muster: not run (the --once key was used) because this host lost leadership: a new term "
+          "has started\n");
 }
 
-TEST_CASE("where no voters remember a key, a command that needs one is an error") {
+TEST_CASE("run: --once fails without voters") {
     Agent agent;
     agent.backend.led.lease_ms = agent.backend.led.full_ms = 2000;  // and no term
     agent.start();
@@ -344,7 +349,7 @@ TEST_CASE("where no voters remember a key, a command that needs one is an error"
     CHECK_THAT(unfenced.errors, StartsWith("muster: --once needs voters"));
 }
 
-TEST_CASE("a command whose key is used says so") {
+TEST_CASE("run: reports a key that is already used") {
     Agent agent;
     agent.backend.when_led = [](const election::Request& wanted) {
         election::Reply answer;
@@ -361,7 +366,7 @@ TEST_CASE("a command whose key is used says so") {
     CHECK(again.errors == "muster: not run: this key is used\n");
 }
 
-TEST_CASE("a program that is not here does not use its key up") {
+TEST_CASE("run: a program that cannot be started does not use the key") {
     const auto [program, status] = GENERATE(table<const char*, int>({{"/no/such/program", 127},
                                                                      {"no-such-program", 127},
                                                                      {"/etc/passwd", 126},
@@ -373,35 +378,58 @@ TEST_CASE("a program that is not here does not use its key up") {
     const Outcome outcome =
         muster_at(agent, {"run", "--as-leader", "--once", "nightly", "--", program});
     CHECK(static_cast<int>(outcome.status) == status);
-    CHECK_THAT(outcome.errors, StartsWith("muster: not run, and its key is not used: cannot run " +
-                                          std::string(program) + ": "));
+    CHECK_THAT(outcome.errors,
+               StartsWith("muster: not run (the --once key was not used): cannot run " +
+                          std::string(program) + ": "));
     CHECK(std::none_of(
         agent.backend.leads.begin(), agent.backend.leads.end(),
         [](const auto& each) { return std::holds_alternative<election::UseOnce>(each); }));
 }
 
-TEST_CASE("a command's own options are not taken for ours") {
-    const auto parsed = parse_options({"run", "--as-leader", "--once", "nightly", "--grace", "50ms",
-                                       "--", "/usr/bin/backup", "--format", "x", "--", "-v"});
-    REQUIRE(std::holds_alternative<Options>(parsed));
-    const auto options = std::get<RunOptions>(std::get<Options>(parsed).command);
-    CHECK(options.command ==
-          std::vector<std::string>{"/usr/bin/backup", "--format", "x", "--", "-v"});
-    CHECK(options.name == "backup");
-    CHECK(options.once == "nightly");
-    CHECK(options.grace == Duration(50ms));
-    CHECK(options.hold_off == Duration(10s));
-    CHECK(options.lost_status == 4);
-    // A variable that is empty takes no safeguard away, and none of what follows.
-    for (const std::vector<std::string>& wrong :
-         {std::vector<std::string>{"run", "--as-leader", "--once", "", "--", "true"},
-          {"run", "--as-leader", "--once=", "--", "true"},
-          {"run", "--as-leader", "--hold-off", "25h", "--", "true"},
-          {"drain", "on", "--for", ""}}) {
-        CHECK(std::holds_alternative<Usage>(parse_options(wrong)));
-    }
-    CHECK(std::holds_alternative<Options>(
-        parse_options({"run", "--as-leader", "--", "true", "--once="})));
-    CHECK(std::holds_alternative<Usage>(parse_options({"run", "--", "true"})));
-    CHECK(std::holds_alternative<Usage>(parse_options({"run", "--as-leader"})));
+TEST_CASE("run: passes the command's own options through, and applies the defaults") {
+    Agent agent;
+    agent.backend.led.term = 7;
+    agent.backend.led.lease_ms = agent.backend.led.full_ms = 60000;
+    agent.start();
+    const Outcome ran =
+        muster_at(agent, {"run", "--as-leader", "--once", "nightly", "--", "/bin/sh", "-c",
+                          R"(test "$*" = "--format x -- -v --once=")", "sh", "--format", "x", "--",
+                          "-v", "--once="});
+    CHECK(ran.status == ExitStatus::Done);
+    CHECK(ran.errors.empty());
+    const std::vector<election::Request>& requests = agent.backend.leads;
+    REQUIRE(requests.size() >= 4);
+    CHECK(std::get<election::Hold>(requests[0]).name == "sh");
+    CHECK(std::get<election::UseOnce>(requests[1]).key == "nightly");
+    const auto released = std::find_if(requests.begin(), requests.end(), [](const auto& each) {
+        return std::holds_alternative<election::Released>(each);
+    });
+    REQUIRE(released != requests.end());
+    CHECK(std::get<election::Released>(*released).resign);
+    CHECK(std::get<election::Released>(*released).hold_off == 10s);
+}
+
+TEST_CASE("run: fails if --grace does not fit into the lease") {
+    Agent agent;
+    agent.backend.led.term = 7;
+    agent.backend.led.lease_ms = agent.backend.led.full_ms = 60000;
+    agent.start();
+    const Outcome outcome =
+        muster_at(agent, {"run", "--as-leader", "--grace", "50s", "--", "true"});
+    CHECK(outcome.status == ExitStatus::Error);
+    CHECK_THAT(outcome.errors, StartsWith("muster: --grace 50s is too long for a lease of 1m"));
+}
+
+TEST_CASE("run: invalid arguments are usage errors") {
+    const Agent agent;
+    // An empty shell variable must not turn a safeguard off, or consume the next argument.
+    const auto arguments = GENERATE(values<std::vector<std::string>>({
+        {"run", "--as-leader", "--once", "", "--", "true"},
+        {"run", "--as-leader", "--once=", "--", "true"},
+        {"run", "--as-leader", "--hold-off", "25h", "--", "true"},
+        {"run", "--", "true"},
+        {"run", "--as-leader"},
+    }));
+    CAPTURE(arguments);
+    CHECK(muster_at(agent, arguments).status == ExitStatus::Usage);
 }

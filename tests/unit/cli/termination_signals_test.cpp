@@ -4,7 +4,7 @@
 
 using muster::cli::TerminationSignals;
 
-TEST_CASE("a signal that is ignored, as under nohup, asks nobody to end") {
+TEST_CASE("TerminationSignals: an ignored signal, as under nohup, is not reported") {
     const auto before = std::signal(SIGHUP, SIG_IGN);
     {
         const TerminationSignals signals;

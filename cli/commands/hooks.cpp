@@ -1,0 +1,292 @@
+#include "cli/commands/hooks.h"
+
+#include <algorithm>
+#include <chrono>
+#include <sstream>
+
+#include "agent/format/duration.h"
+#include "agent/format/suggest.h"
+#include "agent/format/timestamp.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using api::json_field;
+using format::printable;
+
+std::string hook_duration_text(std::uint64_t ms) {
+    return format::duration_to_string(std::chrono::milliseconds(ms));
+}
+
+// Quotes the arguments whose boundaries would otherwise be unclear.
+std::string hook_command_text(const api::HookInfo& hook) {
+    if (hook.shell && !hook.run.empty())
+        return printable(hook.run.back());
+    std::string text;
+    for (const Bytes& argument : hook.run) {
+        const std::string word = printable(argument);
+        const char* quote = word.empty() || word.find_first_of(" '\"") != word.npos ? "'" : "";
+        text.append(text.empty() ? "" : " ").append(quote).append(word).append(quote);
+    }
+    return text;
+}
+
+std::string hook_state_text(const api::HookInfo& hook) {
+    if (hook.breaker == "open")
+        return "paused for " + hook_duration_text(hook.opens_in_ms);
+    return hook.breaker == "half-open" ? "retrying" : "ready";
+}
+
+// Returns the last line that is not blank, truncated to fit a table, or "-" if there is none.
+std::string last_output_line(const Bytes& output) {
+    constexpr std::size_t max_bytes = 100;
+    const std::size_t end = output.find_last_not_of(" \t\r\n");
+    if (end == Bytes::npos)
+        return "-";
+    const std::size_t newline = output.find_last_of('\n', end);
+    const std::size_t start = newline == Bytes::npos ? 0 : newline + 1;
+    std::size_t cut = std::min(end + 1, start + max_bytes);
+    // Do not split a UTF-8 character.
+    while (cut <= end && cut > start && (static_cast<unsigned char>(output[cut]) & 0xC0U) == 0x80U)
+        --cut;
+    return printable(output.substr(start, cut - start)) + (cut <= end ? "..." : "");
+}
+
+// `hooks list` and `hooks status`.
+struct HooksShow final : Command {
+    enum View : std::uint8_t { List, Status };
+
+    View view;
+    Bytes hook;
+    bool dead = false;
+
+    explicit HooksShow(View chosen) : view(chosen) {}
+
+    void declare(FlagSet& flags) override {
+        flags.argument("HOOK", hook, "show only this hook (default: all)");
+        if (view == List)
+            flags.toggle("--dead", dead,
+                         "list dead letters instead: the events for which a hook kept failing");
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (dead)
+            return list_dead_letters(context);
+        Result<api::HooksReply> reply = context.request(commands::hooks);
+        if (!reply)
+            return context.fail(reply.error());
+        if (!hook.empty()) {
+            std::erase_if(reply->hooks, [&](const auto& each) { return each.name != hook; });
+            if (reply->hooks.empty())
+                return context.fail("there is no hook '" + hook + "' (see `muster hooks list`)");
+        }
+        if (context.json())
+            return context.print(hooks_json(reply->hooks));
+        if (reply->hooks.empty())
+            return context.print("no hooks are configured\n");
+        return context.print((view == List ? hooks_text : hooks_status_text)(reply->hooks));
+    }
+
+    // Reads all pages first, so that they form one table.
+    ExitStatus list_dead_letters(const Context& context) const {
+        Result<Client> client = context.connect_to_musterd();
+        if (!client)
+            return context.fail(client.error());
+        std::vector<api::DeadLetterInfo> letters;
+        api::DeadLettersRequest request{.hook = hook};
+        for (bool more = true; more;) {
+            const auto page = client->call(commands::hooks_dead, request);
+            if (!page)
+                return context.fail(page.error());
+            letters.insert(letters.end(), page->letters.begin(), page->letters.end());
+            more = page->more && page->next > request.from;
+            request.from = page->next;
+        }
+        return context.print(context.json() ? api::to_json_lines(letters)
+                                            : dead_letters_text(letters));
+    }
+};
+
+// `hooks replay` and `hooks drop`.
+struct HooksChangeLetters final : Command {
+    enum Action : std::uint8_t { Replay, Drop };
+
+    bool drops;
+    api::ChangeLettersRequest request;
+
+    explicit HooksChangeLetters(Action action) : drops(action == Drop) {}
+
+    void declare(FlagSet& flags) override {
+        flags.argument("HOOK", request.hook, "the hook's name").required();
+        flags.argument("SEQ", request.seqs, "event numbers, as shown by `hooks list --dead`")
+            .check(format::whole_number_error);
+        flags.toggle("--all", request.all, "select all of the hook's dead letters").excludes("SEQ");
+    }
+    std::string validate(bool /*json*/) override {
+        return request.all || !request.seqs.empty()
+                   ? ""
+                   : "SEQ or --all is required; `muster hooks list --dead` shows the numbers";
+    }
+
+    ExitStatus run(const Context& context) override {
+        const auto reply =
+            context.request(drops ? commands::hooks_drop : commands::hooks_replay, request);
+        if (!reply)
+            return context.fail(reply.error());
+        const auto write = [&](format::Encoder& json) {
+            json_field(json, "hook", request.hook);
+            json_field(json, drops ? "dropped" : "replayed", reply->count);
+            json_field(json, "not_dead", reply->not_dead);
+        };
+        // A dropped number that is not a dead letter may have been a queued event. The agent does
+        // not report which, so that counts as success.
+        return context.print(context.json() ? api::json_object(write) : to_text(*reply),
+                             drops || reply->not_dead.empty() ? ExitStatus::Done : ExitStatus::No);
+    }
+
+    std::string to_text(const api::ChangeLettersReply& reply) const {
+        const std::string hook = printable(request.hook);
+        std::string text = "hook " + hook + ": " + std::to_string(reply.count) +
+                           (reply.count == 1 ? " dead letter " : " dead letters ") +
+                           (drops ? "dropped\n" : "queued for replay\n");
+        if (reply.not_dead.empty())
+            return text;
+        text += "not dead letters:";
+        for (const std::uint64_t seq : reply.not_dead)
+            text += " " + std::to_string(seq);
+        return text + (drops ? " (dropped from the queue if they were waiting)\n"
+                             : " (see `muster hooks list --dead " + hook + "`)\n");
+    }
+};
+
+struct HooksTest final : Command {
+    Bytes hook;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("HOOK", hook, "the hook's name").required();
+    }
+
+    ExitStatus run(const Context& context) override {
+        const auto test = context.request(commands::hooks_test, {hook});
+        if (!test)
+            return context.fail(test.error());
+        const bool ok = test->why.empty();
+        const auto write = [&](format::Encoder& json) {
+            json_field(json, "hook", hook);
+            json_field(json, "ok", ok);
+            json_field(json, "status", test->status);
+            json_field(json, "why", test->why, api::Field::JsonNullIfEmpty);
+            json_field(json, "output", test->output);
+        };
+        const ExitStatus status =
+            context.print(context.json() ? api::json_object(write) : hook_test_text(*test),
+                          ok ? ExitStatus::Done : ExitStatus::No);
+        if (!ok && !context.json())
+            context.warn("hook " + hook + " failed: " + test->why);
+        return status;
+    }
+};
+
+}  // namespace
+
+std::string hooks_text(const std::vector<api::HookInfo>& hooks) {
+    std::vector<Row> rows{{"NAME", "ON", "TIMEOUT", "RETRIES", "RUN"}};
+    for (const api::HookInfo& hook : hooks)
+        rows.push_back({printable(hook.name), printable(hook.on),
+                        hook_duration_text(hook.timeout_ms), std::to_string(hook.retries),
+                        hook_command_text(hook)});
+    return render_table(rows);
+}
+
+std::string hooks_status_text(const std::vector<api::HookInfo>& hooks) {
+    std::vector<Row> rows{{"NAME", "STATE", "WAITING", "OLDEST", "RUNNING", "DONE", "FAILED",
+                           "DEAD", "SKIPPED", "LOST", "LAST FAILURE"}};
+    for (const api::HookInfo& hook : hooks)
+        rows.push_back({printable(hook.name), hook_state_text(hook), std::to_string(hook.waiting),
+                        hook.waiting == 0 ? "-" : hook_duration_text(hook.oldest_ms),
+                        std::to_string(hook.running), std::to_string(hook.done),
+                        std::to_string(hook.failed), std::to_string(hook.dead),
+                        std::to_string(hook.skipped), std::to_string(hook.lost),
+                        hook.last_why.empty() ? "none" : printable(hook.last_why)});
+    return render_table(rows);
+}
+
+std::string hooks_json(const std::vector<api::HookInfo>& hooks) {
+    const auto only_if = [](bool is_known, auto value) {
+        return is_known ? std::optional(value) : std::nullopt;
+    };
+    std::string lines;
+    for (const api::HookInfo& hook : hooks) {
+        lines += api::json_object([&](format::Encoder& json) {
+            json_field(json, "name", hook.name);
+            json_field(json, "on", hook.on);
+            json_field(json, "run", hook.run);
+            json_field(json, "shell", hook.shell);
+            json_field(json, "serf", hook.serf);
+            json_field(json, "timeout_ms", hook.timeout_ms);
+            json_field(json, "retries", hook.retries);
+            json_field(json, "concurrency", hook.concurrency);
+            json_field(json, "queue", hook.queue);
+            json_field(json, "waiting", hook.waiting);
+            json_field(json, "running", hook.running);
+            json_field(json, "done", hook.done);
+            json_field(json, "failed", hook.failed);
+            json_field(json, "dead", hook.dead);
+            json_field(json, "skipped", hook.skipped);
+            json_field(json, "lost", hook.lost);
+            json_field(json, "breaker", hook.breaker);
+            json_field(json, "opens_in_ms", only_if(hook.breaker == "open", hook.opens_in_ms));
+            json_field(json, "oldest_ms", only_if(hook.waiting != 0, hook.oldest_ms));
+            json_field(json, "last_status", only_if(!hook.last_why.empty(), hook.last_status));
+            json_field(json, "last_why", hook.last_why, api::Field::JsonNullIfEmpty);
+        });
+    }
+    return lines;
+}
+
+std::string dead_letters_text(const std::vector<api::DeadLetterInfo>& letters) {
+    if (letters.empty())
+        return "no dead letters\n";
+    std::vector<Row> rows{
+        {"HOOK", "SEQ", "EVENT", "SUBJECT", "FAILED AT", "ATTEMPTS", "REASON", "OUTPUT"}};
+    for (const api::DeadLetterInfo& letter : letters)
+        rows.push_back({printable(letter.hook), std::to_string(letter.seq), printable(letter.event),
+                        letter.subject.empty() ? "-" : printable(letter.subject),
+                        format::to_rfc3339(letter.at_ns), std::to_string(letter.attempts),
+                        printable(letter.why), last_output_line(letter.output)});
+    return render_table(rows);
+}
+
+std::string hook_test_text(const api::HookTestReply& test) {
+    std::string text;
+    std::istringstream output(test.output);
+    for (std::string line; std::getline(output, line);)
+        text += printable(line) + "\n";
+    return text;
+}
+
+void add_hook_commands(CommandTable& table) {
+    constexpr Topic topic = Topic::Hooks;
+    table.add_group({"hooks", topic, "Inspect, test and replay the agent's hooks",
+                     "hooks status\nhooks replay page --all"});
+    table.add<HooksShow, HooksShow::List>({"hooks list", topic,
+                                           "List the hooks, or their dead letters",
+                                           "hooks list\nhooks list --dead page"});
+    table.add<HooksShow, HooksShow::Status>({"hooks status", topic,
+                                             "Show each hook's queue, counters and last failure",
+                                             "hooks status\nhooks status page"});
+    table.add<HooksChangeLetters, HooksChangeLetters::Replay>(
+        {"hooks replay", topic, "Run a hook again for its dead letters",
+         "hooks replay page 17 18\nhooks replay page --all",
+         "Exits with code 4 if one of the numbers is not a dead letter."});
+    table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
+        {"hooks drop", topic, "Discard dead letters or queued events",
+         "hooks drop page 17\nhooks drop page --all"});
+    table.add<HooksTest>({"hooks test", topic, "Run a hook once with a synthetic event",
+                          "hooks test page",
+                          "Prints the hook's output. Exits with code 4 if the hook fails."});
+}
+
+}  // namespace muster::cli

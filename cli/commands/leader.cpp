@@ -1,0 +1,359 @@
+#include "cli/commands/leader.h"
+
+#include <algorithm>
+
+#include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/session.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using api::json_field;
+using format::printable;
+
+std::string voter_reachability_line(const api::LeaderReply& reply) {
+    if (reply.voters.empty())
+        return "";
+    std::vector<Bytes> reachable;
+    std::vector<Bytes> unreachable;
+    for (const api::LeaderReply::Voter& voter : reply.voters)
+        (voter.reachable ? reachable : unreachable).push_back(voter.name);
+    return "  voters   " + (reachable.empty() ? "none" : name_list(reachable)) + " reachable" +
+           (unreachable.empty() ? "" : "; " + name_list(unreachable) + " unreachable") + " (" +
+           std::to_string(reply.needed) + " needed)\n";
+}
+
+std::string current_leader_text(const api::LeaderReply& reply) {
+    if (!reply.leader)
+        return "no leader: " + printable(reply.reason) + "\n" + voter_reachability_line(reply);
+    std::string text =
+        printable(*reply.leader) + " is the leader" + (reply.self ? " (this host)\n" : "\n");
+    if (!reply.address.empty())
+        text += "  address  " + printable(reply.address) + "\n";
+    if (!reply.fenced)
+        return text + "  mode     " + printable(reply.mode) +
+               ", not fenced: other agents may name a different leader\n";
+    text += "  mode     quorum, term " + std::to_string(reply.term.value_or(0)) + "\n";
+    text += reply.self ? "  lease    " + std::to_string(reply.lease_ms) + " ms left\n"
+                       : "  contact  " + std::to_string(reply.age_ms) + " ms ago\n";
+    text += voter_reachability_line(reply);
+    return reply.cluster.empty() ? text : text + "  cluster  " + printable(reply.cluster) + "\n";
+}
+
+struct LeaderShow final : Command {
+    static constexpr char events[] =
+        "leader-acquired,leader-lost,new-leader,quorum-lost,quorum-regained,member-join,"
+        "member-leave,member-failed,member-update";
+    // A lease can expire without an event, so waiting also polls.
+    static constexpr auto poll_interval = std::chrono::milliseconds(500);
+
+    bool am_i = false;
+    bool wait = false;
+    bool unfenced = false;
+    std::optional<Duration> timeout;
+
+    void declare(FlagSet& flags) override {
+        flags.toggle("--am-i", am_i, "check whether this host is the leader");
+        flags.toggle("--wait", wait, "wait for a leader; with --am-i, until this host is leader");
+        flags.option("--timeout", "DURATION", timeout, "limit --wait (default: no limit)")
+            .needs("--wait");
+        flags.toggle("--unfenced", unfenced,
+                     "with --am-i, allow clusters without voters (two leaders are possible)");
+    }
+
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect_to_musterd();
+        if (!client)
+            return context.fail(client.error());
+        const Clock::time_point deadline =
+            timeout ? Clock::now() + std::chrono::ceil<Clock::duration>(*timeout)
+                    : Clock::time_point::max();
+        // Subscribe before the first request, so that no change is missed in between.
+        if (wait) {
+            if (const auto stream = client->subscribe(commands::stream, {events}); !stream)
+                return context.fail(stream.error());
+        }
+        for (;;) {
+            const Result<api::LeaderReply> reply = client->call(commands::leader);
+            if (!reply)
+                return context.fail(reply.error());
+            if (am_i && reply->self && !reply->fenced && !unfenced)
+                return context.fail(
+                    "this host is the leader only in its own view, so another host may be too: "
+                    "configure voters (musterd --voter --expect N), or accept the risk with "
+                    "--unfenced");
+            const bool yes = am_i ? reply->self : reply->leader.has_value();
+            if (yes || !wait)
+                return context.show(reply, to_text, [&](const auto&) { return yes; });
+            if (Clock::now() >= deadline) {
+                context.show(reply, to_text);
+                return ExitStatus::NotReached;
+            }
+            const auto record =
+                client->next_record(std::min(deadline, Clock::now() + poll_interval));
+            if (!record)
+                return context.fail(record.error());
+        }
+    }
+
+    static std::string to_text(const api::LeaderReply& reply) {
+        std::string text = current_leader_text(reply);
+        for (const api::LeaderReply::Conflict& other : reply.conflict) {
+            text += "conflict with another voter set: cluster " + printable(other.cluster);
+            if (!other.leader.empty())
+                text +=
+                    ", leader " + printable(other.leader) + ", term " + std::to_string(other.term);
+            text += " (run `muster leader reset` on each voter of one set)\n";
+        }
+        return text;
+    }
+};
+
+// Sends a request that changes the election's state, and returns `on_success(client, reply)`. A
+// request that fails because this host is not the leader has the exit code "no".
+template <class Request, class OnSuccess>
+ExitStatus change_election(const Context& context,
+                           const commands::ElectionCommand<Request>& command,
+                           const std::type_identity_t<Request>& request, OnSuccess on_success) {
+    Result<Client> client = context.connect_to_musterd();
+    if (!client)
+        return context.fail(client.error());
+    const auto outcome = client->exchange(command, request);
+    if (!outcome)
+        return context.fail(outcome.error());
+    if (!outcome->error)
+        return on_success(*client, outcome->reply);
+    context.warn(outcome->error->text);
+    return outcome->reply.not_leader ? ExitStatus::No : ExitStatus::Error;
+}
+
+ExitStatus show_ended_term(const Context& context, const std::string& action, std::uint64_t term) {
+    if (!context.json())
+        return context.print(action + "; term " + std::to_string(term) + " has ended\n");
+    return context.print(api::json_object([&](auto& json) { json_field(json, "term", term); }));
+}
+
+struct LeaderResign final : Command {
+    api::ResignRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--hold-off", "DURATION", request.hold_off,
+                     "do not campaign for this long (default: a few election timeouts)");
+    }
+    ExitStatus run(const Context& context) override {
+        const auto show = [&](Client&, const api::ElectionReply& reply) {
+            return show_ended_term(context, "this host resigned as leader", reply.term);
+        };
+        return change_election(context, commands::leader_resign, request, show);
+    }
+};
+
+struct LeaderTransfer final : Command {
+    Bytes voter;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("MEMBER", voter, "the voter that should become leader").required();
+    }
+    ExitStatus run(const Context& context) override {
+        const auto show = [&](Client&, const api::ElectionReply& reply) {
+            return show_ended_term(context, "handed over to " + printable(voter), reply.term);
+        };
+        return change_election(context, commands::leader_transfer, {voter}, show);
+    }
+};
+
+struct LeaderCheckToken final : Command {
+    std::uint64_t token = 0;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("TERM", token, "the fencing token, as in $MUSTER_TERM").required();
+    }
+
+    ExitStatus run(const Context& context) override {
+        const auto reply = context.request(commands::leader_check_token, {token});
+        if (!reply)
+            return context.fail(reply.error());
+        const ExitStatus status = reply->verdict == "newest" ? ExitStatus::Done
+                                  : reply->verdict == "old"  ? ExitStatus::No
+                                                             : ExitStatus::NotReached;
+        if (!context.json())
+            return context.print("token " + std::to_string(token) + verdict_text(*reply), status);
+        const auto write = [&](format::Encoder& json) {
+            json.key("newest");
+            reply->verdict == "unknown" ? json.nil() : json.boolean(reply->verdict == "newest");
+            json_field(json, "term", reply->term, api::Field::JsonNullIfEmpty);
+        };
+        return context.print(api::json_object(write), status);
+    }
+
+    std::string verdict_text(const api::ElectionReply& reply) const {
+        if (reply.verdict == "newest")
+            return " is the newest\n";
+        if (reply.verdict == "old")
+            return " is stale\n";
+        if (token > reply.term && reply.term != 0)
+            return " is higher than the newest known term, " + std::to_string(reply.term) + "\n";
+        return " cannot be checked: no leader confirmed it\n";
+    }
+};
+
+struct LeaderReset final : Command {
+    bool force = false;
+
+    void declare(FlagSet& flags) override {
+        flags.toggle("--force", force,
+                     "reset even if the voter set has a leader (if it is this host, it resigns)");
+    }
+    ExitStatus run(const Context& context) override {
+        const auto show = [&](Client&, const api::ElectionReply& reply) {
+            if (!context.json())
+                return context.print("this host now belongs to no voter set and has voter id " +
+                                     printable(reply.id) + "; it waits " +
+                                     std::to_string(reply.waits_ms) +
+                                     " ms for any lease that it granted to expire\n");
+            return context.print(api::json_object([&](format::Encoder& json) {
+                json_field(json, "id", reply.id);
+                json_field(json, "waits_ms", reply.waits_ms);
+            }));
+        };
+        return change_election(context, commands::leader_reset, {force}, show);
+    }
+};
+
+std::string voters_text(const api::LeaderReply& reply) {
+    if (reply.voters.empty())
+        return "no voters are known" +
+               (reply.reason.empty() ? "" : ": " + printable(reply.reason)) + "\n";
+    std::vector<Row> rows{{"NAME", "ID", "REACHABLE", "ROLE"}};
+    for (const api::LeaderReply::Voter& voter : reply.voters)
+        rows.push_back({printable(voter.name), voter.id.empty() ? "?" : printable(voter.id),
+                        voter.reachable ? "yes" : "no",
+                        voter.name == reply.leader ? "leader" : "voter"});
+    if (reply.target == 0 || reply.target == reply.voters.size())
+        return render_table(rows);
+    return render_table(rows) + "target number of voters: " + std::to_string(reply.target) + "\n";
+}
+
+ExitStatus show_voters(const Context& context, const Result<api::LeaderReply>& reply) {
+    if (!reply)
+        return context.fail(reply.error());
+    if (!context.json())
+        return context.print(voters_text(*reply));
+    return context.print(api::json_object([&](format::Encoder& json) {
+        json_field(json, "version", reply->version, api::Field::JsonNullIfEmpty);
+        json_field(json, "target", reply->target, api::Field::JsonNullIfEmpty);
+        json.key("voters");
+        json.begin_list(reply->voters.size());
+        for (const api::LeaderReply::Voter& voter : reply->voters) {
+            json.begin_map(3);
+            json_field(json, "name", voter.name);
+            json_field(json, "id", voter.id, api::Field::JsonNullIfEmpty);
+            json_field(json, "reachable", voter.reachable);
+            json.end_map();
+        }
+        json.end_list();
+    }));
+}
+
+struct VotersList final : Command {
+    ExitStatus run(const Context& context) override {
+        return show_voters(context, context.request(commands::leader));
+    }
+};
+
+struct VotersChange final : Command {
+    enum Action : std::uint8_t { Add, Remove, Replace, SetTarget };
+    static constexpr const char* action_names[] = {"add", "remove", "replace", "target"};
+
+    Action action;
+    api::ChangeVotersRequest request;
+
+    explicit VotersChange(Action chosen) : action(chosen), request{action_names[chosen]} {}
+
+    void declare(FlagSet& flags) override {
+        if (action == SetTarget) {
+            flags.argument("N", request.target, "the number of voters, from 1 to 9")
+                .required()
+                .range(1, 9);
+        } else if (action == Replace) {
+            flags.argument("OLD", request.old, "the voter to remove").required();
+            flags.argument("NEW", request.node, "the spare to add").required();
+        } else {
+            flags.argument("MEMBER", request.node, action == Add ? "the spare" : "the voter")
+                .required();
+        }
+    }
+    ExitStatus run(const Context& context) override {
+        const auto show = [&](Client& client, const api::ElectionReply&) {
+            return show_voters(context, client.call(commands::leader));
+        };
+        return change_election(context, commands::voters_change, request, show);
+    }
+};
+
+struct VotersRecover final : Command {
+    std::vector<Bytes> survivors;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("MEMBER", survivors, "all surviving voters, including this host").required();
+    }
+    ExitStatus run(const Context& context) override {
+        const auto show = [&](Client& client, const api::ElectionReply&) {
+            const Result<api::LeaderReply> reply = client.call(commands::leader);
+            if (reply && !context.json())
+                context.warn(
+                    "if the omitted voters are still running, their leader can act until each "
+                    "resource has seen a fencing token of the new leader");
+            return show_voters(context, reply);
+        };
+        return change_election(context, commands::voters_recover, {survivors}, show);
+    }
+};
+
+}  // namespace
+
+void add_leader_commands(CommandTable& table) {
+    constexpr Topic topic = Topic::Leader;
+    constexpr std::string_view on_leader =
+        "Run this on the leader. On any other host it exits with code 4.";
+    table.add<LeaderShow>(
+        {"leader", topic, "Show the leader, or change it",
+         "leader\nleader --am-i\nleader --wait --timeout 30s",
+         "Exits with code 4 if there is no leader or, with --am-i, if this host is not the leader. "
+         "Exits with code 3 if --timeout expires. The result may be out of date at once, so use "
+         "`muster run` to act as the leader."});
+    table.add<LeaderResign>({"leader resign", topic, "Resign, so that a new leader is elected",
+                             "leader resign --hold-off 1m", on_leader});
+    table.add<LeaderTransfer>({"leader transfer", topic, "Hand leadership over to another voter",
+                               "leader transfer db-2", on_leader});
+    table.add<LeaderCheckToken>(
+        {"leader check-token", topic, "Check whether a fencing token is the newest",
+         "leader check-token 7",
+         "Exits with code 4 if the token is stale, and with code 3 if no leader confirms it."});
+    table.add<LeaderReset>({"leader reset", topic, "Make this host forget its voter set",
+                            "leader reset --force",
+                            "If `muster leader` reports a conflict between two voter sets, run "
+                            "this on each voter of one set. They become spares of the other."});
+    table.add_group({"voters", topic, "List or change voters (run changes on the leader)",
+                     "voters list\nvoters replace db-3 db-4"});
+    table.add<VotersList>({"voters list", topic, "List the voters", "voters list"});
+    table.add<VotersChange, VotersChange::Add>(
+        {"voters add", topic, "Make a spare an additional voter", "voters add db-4", on_leader});
+    table.add<VotersChange, VotersChange::Remove>({"voters remove", topic,
+                                                   "Remove a voter without replacing it",
+                                                   "voters remove db-3", on_leader});
+    table.add<VotersChange, VotersChange::Replace>({"voters replace", topic,
+                                                    "Replace a voter with a spare",
+                                                    "voters replace db-3 db-4", on_leader});
+    table.add<VotersChange, VotersChange::SetTarget>(
+        {"voters target", topic, "Set the number of voters", "voters target 5", on_leader});
+    table.add<VotersRecover>(
+        {"voters recover", topic, "Form a new voter set after the majority is lost",
+         "voters recover db-1 db-2",
+         "Use this only if the other voters are permanently lost. If they are still running, two "
+         "leaders can act at once."});
+}
+
+}  // namespace muster::cli

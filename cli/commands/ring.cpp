@@ -1,0 +1,378 @@
+#include "cli/commands/ring.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdio>
+
+#include "agent/api/protocol/ring.h"
+#include "agent/format/duration.h"
+#include "agent/format/timestamp.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using api::json_field;
+using format::printable;
+
+void declare_ring_name(FlagSet& flags, std::string& ring) {
+    flags.option("--ring", "NAME", ring, "the ring (default: 'default', or else the first)");
+}
+
+std::string share_text(double share) {
+    char text[32];
+    std::snprintf(text, sizeof text, "%.2f%%", 100 * share);
+    return text;
+}
+
+// Describes the ring that an agent will adopt next. REQUIRES: `status.pending` is set.
+template <class Status>
+std::string pending_ring_text(const Status& status) {
+    const Duration wait = status.pending_in.value_or(Duration{});
+    return "changes to " + printable(*status.pending) + " in " +
+           format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(wait));
+}
+
+struct RingOwners final : Command {
+    static constexpr std::size_t max_input = std::size_t{256} << 20U;
+    // Limits on the keys in one request, and on the names in its reply.
+    static constexpr std::size_t max_batch_keys = 1000;
+    static constexpr std::size_t max_batch_bytes = std::size_t{512} << 10U;
+    static constexpr std::size_t max_batch_names = std::size_t{1} << 16U;
+
+    api::RingOwnersRequest request;
+    std::vector<Bytes> keys;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("KEY", keys, "the keys, or - to read one per line from standard input")
+            .required();
+        flags.option("-n", "N", request.owners, "owners per key (default: the ring's replicas)")
+            .range(1, api::max_owners);
+        flags.toggle("--distinct-zones", request.distinct_zones,
+                     "choose owners in different zones where possible");
+        declare_ring_name(flags, request.ring);
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (keys.size() == 1 && keys.front() == "-") {
+            const Result<std::string> input = context.terminal().in(max_input);
+            if (!input)
+                return context.fail(input.error());
+            keys.clear();
+            for (std::size_t start = 0; start < input->size(); start += keys.back().size() + 1)
+                keys.push_back(input->substr(start, input->find('\n', start) - start));
+        }
+        Result<Client> client = context.connect_to_musterd();
+        if (!client)
+            return context.fail(client.error());
+        ExitStatus status = ExitStatus::Done;
+        for (std::size_t start = 0; start < keys.size();) {
+            fill_batch(start);
+            const auto reply = client->call(commands::ring_owners, request);
+            if (!reply)
+                return context.fail(reply.error());
+            if (reply->owners.size() != request.keys.size())
+                return context.fail("the agent returned owners for the wrong number of keys");
+            std::string text;
+            for (const std::vector<Bytes>& owners : reply->owners) {
+                status = owners.empty() ? ExitStatus::No : status;
+                text += line(*reply, keys[start++], owners, context.json());
+            }
+            if (context.print(text) != ExitStatus::Done)
+                return ExitStatus::Error;
+        }
+        return status;
+    }
+
+    // Puts as many keys into the request as the limits allow, from index `start` on.
+    void fill_batch(std::size_t start) {
+        const std::size_t limit = std::clamp<std::size_t>(
+            max_batch_names / std::max<std::size_t>(request.owners, 1), 1, max_batch_keys);
+        const std::size_t end = std::min(keys.size(), start + limit);
+        request.keys.clear();
+        for (std::size_t i = start, bytes = 0; i < end && bytes < max_batch_bytes; ++i)
+            bytes += request.keys.emplace_back(keys[i]).size();
+    }
+
+    static std::string line(const api::RingOwnersReply& reply, const Bytes& key,
+                            const std::vector<Bytes>& owners, bool as_json) {
+        if (!as_json)
+            return printable(key) + ": " + (owners.empty() ? "no owner" : name_list(owners)) + "\n";
+        return api::json_object([&](format::Encoder& json) {
+            json_field(json, "ring", reply.ring);
+            json_field(json, "fingerprint", reply.fingerprint);
+            json_field(json, "key", key);
+            json_field(json, "owners", owners);
+        });
+    }
+};
+
+struct RingShow final : Command {
+    api::RingRequest request;
+    std::optional<api::TimeSpec> at;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--at", "TIME", at,
+                     "show a past ring: a change number, a duration (10m) or a UTC timestamp");
+        declare_ring_name(flags, request.ring);
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (at)
+            api::set_time(*at, request);
+        return context.show(context.request(commands::ring, request), to_text);
+    }
+
+    static std::string to_text(const api::RingReply& ring) {
+        std::string text = "ring " + printable(ring.ring) + ", " + printable(ring.algorithm) +
+                           ", fingerprint " + printable(ring.fingerprint);
+        text += ring.since_ns ? ", since " + format::to_rfc3339(*ring.since_ns) + "\n" : "\n";
+        if (ring.pending)
+            text += "pending: " + pending_ring_text(ring) + " unless the members change again\n";
+        if (!ring.held.empty())
+            text += "held out: " + name_list(ring.held) + "\n";
+        std::vector<Row> rows{{"NAME", "WEIGHT", "SHARE", "ZONE"}};
+        for (const api::RingReply::Member& member : ring.members) {
+            rows.push_back({printable(member.name),
+                            std::to_string(member.weight) + (member.bad_weight ? " (bad tag)" : ""),
+                            share_text(member.share)});
+            if (!member.zone.empty())
+                rows.back().push_back(printable(member.zone));
+        }
+        return text + render_table(rows);
+    }
+};
+
+struct RingDiff final : Command {
+    api::RingDiffRequest request;
+    std::string without;
+    std::string with;
+    std::optional<api::TimeSpec> at;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--without", "MEMBER", without, "simulate removing this member");
+        flags
+            .option("--with", "NAME:WEIGHT", with,
+                    "simulate adding this member, or changing its weight")
+            .excludes("--without");
+        flags
+            .option("--at", "TIME", at,
+                    "compare with a past ring: a change number, a duration (10m) or a UTC "
+                    "timestamp")
+            .excludes("--without")
+            .excludes("--with");
+        declare_ring_name(flags, request.ring);
+    }
+
+    std::string validate(bool /*json*/) override {
+        if (!with.empty())
+            return parse_with();
+        if (!without.empty())
+            request.without = without;
+        else if (at)
+            api::set_time(*at, request);
+        else
+            return "one of --without, --with and --at is required";
+        return {};
+    }
+
+    std::string parse_with() {
+        const std::size_t colon = with.rfind(':');  // the name may contain colons too
+        if (colon != std::string::npos && colon != 0) {
+            request.with = with.substr(0, colon);
+            const char* const end = with.data() + with.size();
+            const auto parsed = std::from_chars(with.data() + colon + 1, end, request.weight);
+            if (parsed.ec == std::errc{} && parsed.ptr == end && request.weight <= 100)
+                return {};
+        }
+        return "--with: expected NAME:WEIGHT with a weight from 0 to 100, got '" + with + "'";
+    }
+
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::ring_diff, request),
+                            [&](const api::RingDiffReply& diff) { return to_text(diff); });
+    }
+
+    std::string to_text(const api::RingDiffReply& diff) const {
+        const std::string text = share_text(diff.moved) + " of the keys " +
+                                 (at ? "have moved" : "would move") +
+                                 (diff.exact ? "\n" : " (estimated)\n");
+        if (!diff.listed)
+            return text + "(too many moves to list)\n";
+        std::vector<Row> rows{{"SHARE", "FROM", "TO"}};
+        for (const api::RingDiffReply::Move& move : diff.moves)
+            rows.push_back({share_text(move.share), printable(move.from.value_or("(no owner)")),
+                            printable(move.to.value_or("(no owner)"))});
+        return diff.moves.empty() ? text : text + render_table(rows);
+    }
+};
+
+struct RingStatus final : Command {
+    api::RingStatusRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--timeout", "DURATION", request.timeout,
+                     "how long to wait for responses, in each of up to two rounds (default: "
+                     "depends on the cluster's size)");
+        declare_ring_name(flags, request.ring);
+    }
+
+    ExitStatus run(const Context& context) override {
+        return context.show(
+            context.request(commands::ring_status, request), to_text,
+            [](const auto& status) { return status.differ.empty() && status.silent.empty(); });
+    }
+
+    static std::string difference(const api::RingStatusReply::Differing& other) {
+        if (!other.error.empty())
+            return "sent an invalid response: " + printable(other.error);
+        if (!other.fingerprint)
+            return "has no ring of this name";
+        std::string text = "uses " + printable(*other.fingerprint);
+        if (other.pending)
+            text += " and " + pending_ring_text(other);
+        if (!other.held.empty())
+            text += "; holds out " + name_list(other.held);
+        if (!other.held.empty() && other.held_more > 0)
+            text += " and " + std::to_string(other.held_more) + " more";
+        return text;
+    }
+
+    static std::string to_text(const api::RingStatusReply& status) {
+        std::string text =
+            "ring " + printable(status.ring) + ": this agent uses " + printable(status.fingerprint);
+        if (status.pending)
+            text += " and " + pending_ring_text(status);
+        text += "\nagree: " + (status.agree.empty() ? "none" : name_list(status.agree)) + "\n";
+        for (const api::RingStatusReply::Differing& other : status.differ)
+            text += "differs: " + printable(other.name) + " " + difference(other) + "\n";
+        if (!status.silent.empty())
+            text += "no response: " + name_list(status.silent) + "\n";
+        return text;
+    }
+};
+
+struct RingExport final : Command {
+    static constexpr int max_attempts = 5;
+
+    std::string ring;
+
+    void declare(FlagSet& flags) override { declare_ring_name(flags, ring); }
+
+    ExitStatus run(const Context& context) override {
+        Result<Client> client = context.connect_to_musterd();
+        if (!client)
+            return context.fail(client.error());
+        for (int attempt = 0; attempt < max_attempts; ++attempt) {
+            const Result<api::RingExportReply> full = read_pages(*client);
+            if (!full)
+                return context.fail(full.error());
+            if (!full->fingerprint.empty())
+                return context.print(export_json(*full));
+        }
+        return context.fail("the ring kept changing during the export; retry when it is stable");
+    }
+
+    // Joins all pages. The result has an empty fingerprint if the ring changed between two of them.
+    Result<api::RingExportReply> read_pages(Client& client) const {
+        Result<api::RingExportReply> full = client.call(commands::ring_export, {.ring = ring});
+        while (full && full->positions.size() < full->count) {
+            const auto page =
+                client.call(commands::ring_export, {.ring = ring, .from = full->positions.size()});
+            if (!page)
+                return page.error();
+            if (page->fingerprint != full->fingerprint || page->positions.empty())
+                return api::RingExportReply{};
+            full->positions.insert(full->positions.end(), page->positions.begin(),
+                                   page->positions.end());
+            full->owners.insert(full->owners.end(), page->owners.begin(), page->owners.end());
+        }
+        return full;
+    }
+
+    static std::string export_json(const api::RingExportReply& full) {
+        return api::json_object([&](format::Encoder& json) {
+            json_field(json, "ring", full.ring);
+            json_field(json, "fingerprint", full.fingerprint);
+            json_field(json, "algorithm", full.algorithm);
+            json_field(json, "vnodes", full.vnodes);
+            json_field(json, "members", full.members);
+            json.key("points");
+            json.begin_list(full.positions.size());
+            for (std::size_t i = 0; i < full.positions.size(); ++i)
+                api::write_value({json}, std::array{full.positions[i], full.owners[i]});
+            json.end_list();
+        });
+    }
+};
+
+std::string drain_text(const api::DrainReply& drain) {
+    if (!drain.draining)
+        return "this host is not drained\n";
+    return "this host is drained until " +
+           (drain.until_ns ? format::to_rfc3339(*drain.until_ns) : "`muster drain off`") + "\n";
+}
+
+struct DrainOn final : Command {
+    Duration time{};  // zero drains until `drain off`
+
+    void declare(FlagSet& flags) override {
+        flags.option("--for", "DURATION", time, "end the drain after this long (default: never)")
+            .not_empty()
+            .check([](const std::string& text) -> std::string {
+                const Result<Duration> parsed = format::parse_duration(text);
+                if (!parsed || (*parsed > Duration::zero() && *parsed <= api::max_drain))
+                    return {};  // the conversion reports a malformed value
+                return "duration must be greater than 0 and at most 365 days, got '" + text + "'";
+            });
+    }
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::drain, {.on = true, .time = time}),
+                            drain_text);
+    }
+};
+
+struct DrainOff final : Command {
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::drain, {.on = false}), drain_text);
+    }
+};
+
+struct DrainStatus final : Command {
+    ExitStatus run(const Context& context) override {
+        return context.show(context.request(commands::drain_status), drain_text,
+                            &api::DrainReply::draining);
+    }
+};
+
+}  // namespace
+
+void add_ring_commands(CommandTable& table) {
+    constexpr Topic topic = Topic::Rings;
+    table.add_group({"ring", topic, "Map keys to members by consistent hashing",
+                     "ring owners user:42\nring show"});
+    table.add<RingOwners>({"ring owners", topic, "Print the members that own each key",
+                           "ring owners user:42\nring owners -n 2 --distinct-zones user:42 user:43",
+                           "Exits with code 4 if a key has no owner."});
+    table.add<RingShow>({"ring show", topic, "List a ring's members and their shares of the keys",
+                         "ring show\nring show --ring cache --at 10m"});
+    table.add<RingExport>({"ring export", topic, "Print a ring's members and points as JSON",
+                           "ring export --ring cache"});
+    table.add<RingDiff>({"ring diff", topic, "Show which keys a change would move, or has moved",
+                         "ring diff --without web-2\nring diff --with web-5:2\nring diff --at 1h"});
+    table.add<RingStatus>({"ring status", topic, "Check that all agents use the same ring",
+                           "ring status --timeout 2s",
+                           "Exits with code 4 if an agent uses a different ring or does not "
+                           "respond."});
+    table.add_group({"drain", topic, "Take this host out of rings and leadership",
+                     "drain on --for 10m\ndrain off"});
+    table.add<DrainOn>({"drain on", topic, "Drain this host", "drain on\ndrain on --for 10m",
+                        "The drain survives restarts of an agent that has a data directory."});
+    table.add<DrainOff>({"drain off", topic, "End the drain", "drain off"});
+    table.add<DrainStatus>({"drain status", topic, "Show whether this host is drained",
+                            "drain status", "Exits with code 4 if it is not drained."});
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,410 @@
+// The guard of a command, from before it may start until all of its processes have exited.
+// agent/api/client/lease.h computes the deadlines, and agent/process/supervisor.h enforces them.
+#include "cli/commands/run.h"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <utility>
+
+#include "agent/api/client/lease.h"
+#include "agent/api/protocol/leader.h"
+#include "agent/format/duration.h"
+#include "agent/os/clock.h"
+#include "agent/process/program.h"
+#include "agent/process/supervisor.h"
+#include "cli/commands/watch/event_command.h"
+#include "cli/termination_signals.h"
+#include "swim/base/errno_text.h"
+
+namespace muster::cli {
+
+namespace {
+
+struct RunAsLeader final : Command {
+    std::vector<std::string> command;
+    std::string name;  // the name to hold the leadership under; empty selects the program's
+    bool as_leader = false;
+    bool no_wait = false;
+    bool unfenced = false;
+    std::string once;  // the key, or empty
+    std::optional<Duration> wait;
+    std::optional<Duration> lasts;
+    std::optional<Duration> grace;
+    std::optional<Duration> hold_off;
+    std::uint64_t lost_status = 4;
+
+    void declare(FlagSet& flags) override {
+        flags.toggle("--as-leader", as_leader, "run only while this host is leader").required();
+        flags.toggle("--no-wait", no_wait,
+                     "for cron: do not wait to become leader, and do not resign afterwards");
+        flags
+            .option("--wait", "DURATION", wait,
+                    "wait at most this long to become leader (default: no limit)")
+            .excludes("--no-wait");
+        flags.option("--once", "KEY", once, "run at most once for this key in the whole cluster")
+            .not_empty();
+        flags.option("--lasts", "DURATION", lasts, "how long the key stays used (default: 24h)")
+            .needs("--once");
+        flags.option("--grace", "DURATION", grace,
+                     "time from SIGTERM to SIGKILL if leadership is lost (default: 15% of the "
+                     "lease)");
+        flags.option("--hold-off", "DURATION", hold_off,
+                     "do not campaign for this long after the command exits (default: 10s)");
+        flags
+            .option("--lost-status", "N", lost_status,
+                    "exit code if leadership is lost (default: 4)")
+            .range(0, 255);
+        flags.option("--name", "NAME", name,
+                     "only one command with this name runs at a time (default: the program's "
+                     "file name)");
+        flags.toggle("--unfenced", unfenced,
+                     "allow clusters without voters (two leaders are possible)");
+        flags.argument("CMD", command, "the command and its arguments").required();
+    }
+    std::string validate(bool /*json*/) override {
+        if (!hold_off || *hold_off <= std::chrono::hours(24))
+            return {};
+        return "--hold-off: must be at most 24h, got " + format::duration_to_string(*hold_off);
+    }
+    ExitStatus run(const Context& context) override;
+};
+
+class LeaseGuard {
+public:
+    struct Exit {
+        int status = 0;
+        std::string message = {};  // empty unless there is something to explain
+    };
+
+    // REQUIRES: both arguments outlive the guard.
+    LeaseGuard(const Context& context, const RunAsLeader& options)
+        : context_(context), options_(options), name_(options.name) {
+        if (const std::string& program = options.command.front(); name_.empty())
+            name_ = program.substr(program.rfind('/') + 1);
+    }
+
+    Result<Exit> run();
+
+private:
+    using Outcome = api::Outcome<api::ElectionReply>;
+
+    static constexpr int retry_interval_ms = 100;
+    static constexpr auto reply_timeout = std::chrono::seconds(10);
+    // Many commits may be queued behind a slow disk.
+    static constexpr auto commit_timeout = std::chrono::minutes(1);
+
+    static api::CallOptions within(Duration timeout) {
+        return {.deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout)};
+    }
+    static Duration from_ms(std::uint64_t ms) {
+        return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
+    }
+
+    Result<Outcome> hold(Duration timeout, bool wants);
+    Result<Outcome> connect_and_hold();
+    Result<std::optional<Exit>> wait_to_lead();
+    Exit not_run(const Outcome& outcome);
+    std::string rejection_text(const Error& error) const;
+    void report_retry(const Result<Outcome>& outcome);
+    Result<std::optional<Exit>> check_program() const;
+    std::optional<Error> use_key();
+    Result<Exit> supervise();
+    void renew(Duration timeout);
+    Exit lost(const std::string& consequence);
+    std::string loss_reason();
+    void release(bool resign);
+    process::KillDeadlines deadlines() const {
+        return {countdown_->terminate_at(), countdown_->kill_at()};
+    }
+
+    const Context& context_;
+    const RunAsLeader& options_;
+    std::string name_;
+    std::optional<Client> client_;  // nullopt while reconnecting, before the command starts
+    os::Clock clock_;
+    TerminationSignals signals_;
+    process::SupervisedProcess process_;
+    std::optional<api::LeaseCountdown> countdown_;
+    api::LeaseTerms terms_;
+    api::ElectionReply held_;  // the reply that granted the lease
+    bool connected_ = true;
+    std::string last_report_;    // see report_retry()
+    std::string renewal_error_;  // why a renewal failed; empty if none has
+};
+
+// Acquires or renews the lease. The lease counts from before the request, because the reply may
+// have waited in the socket (F21 in docs/internals/election.md).
+Result<LeaseGuard::Outcome> LeaseGuard::hold(Duration timeout, bool wants) {
+    const api::CallOptions call_options = within(timeout);
+    const TimePoint before = clock_.now();
+    Result<Outcome> outcome = client_->exchange(
+        commands::leader_hold, {.name = name_, .wants = wants, .unfenced = options_.unfenced},
+        call_options);
+    if (!outcome || outcome->error)
+        return outcome;
+    if (!countdown_) {
+        const Duration lease = from_ms(outcome->reply.full_ms);
+        terms_ = {lease, options_.grace.value_or(api::default_grace(lease)),
+                  api::lease_margin(lease)};
+        countdown_.emplace(terms_);
+    }
+    countdown_->renewed(before, clock_.now(), from_ms(outcome->reply.lease_ms));
+    return outcome;
+}
+
+// Tries once to acquire the lease. If no reply arrives, the next attempt uses a new connection.
+Result<LeaseGuard::Outcome> LeaseGuard::connect_and_hold() {
+    if (!client_) {
+        Result<Client> client = context_.connect();
+        if (!client)
+            return client.error();
+        client_.emplace(*std::move(client));
+    }
+    Result<Outcome> outcome = hold(reply_timeout, !options_.no_wait);
+    if (!outcome)
+        client_.reset();
+    return outcome;
+}
+
+// With --no-wait, prints nothing if another host is the leader. That is the normal case for a
+// crontab that is the same on all hosts, and cron would mail the output. Having no leader is
+// reported, because then the job runs nowhere.
+LeaseGuard::Exit LeaseGuard::not_run(const Outcome& outcome) {
+    constexpr int status = static_cast<int>(ExitStatus::No);
+    if (options_.no_wait && outcome.reply.not_leader) {
+        const auto leader = client_->call(commands::leader, {}, within(reply_timeout));
+        if (leader && leader->leader && !leader->self)
+            return {status};
+    }
+    const std::string waited =
+        options_.wait ? "timed out after " + format::duration_to_string(*options_.wait) + ": " : "";
+    return {status, "not run: " + waited + rejection_text(*outcome.error)};
+}
+
+// Two scripts of one interpreter have the same default name, so suggest --name. Do not suggest it
+// after a holder has vanished: a new name would get the same token as that holder.
+std::string LeaseGuard::rejection_text(const Error& error) const {
+    const bool collides = options_.name.empty() && error.code == ErrorCode::LeadershipHeld;
+    return error.text + (collides ? " (use --name to give this command a different name)" : "");
+}
+
+// Reports, once each, that the agent is unreachable or that this host is leader but cannot hold the
+// name. Waiting while another host is the leader is normal and is not reported.
+void LeaseGuard::report_retry(const Result<Outcome>& outcome) {
+    const bool held = outcome && outcome->reply.held && !outcome->reply.gives_up;
+    const std::string report = !outcome ? "unreachable" : held ? outcome->error->text : "";
+    if (std::exchange(last_report_, report) != report && !report.empty())
+        context_.warn((outcome ? rejection_text(*outcome->error) : outcome.error().text) +
+                      "; retrying");
+}
+
+// Returns nullopt once this host holds the lease. The command has not started yet, so the wait
+// continues across a restart of the agent.
+Result<std::optional<LeaseGuard::Exit>> LeaseGuard::wait_to_lead() {
+    const Deadline deadline = options_.wait ? within(*options_.wait).deadline : std::nullopt;
+    for (;;) {
+        const Result<Outcome> outcome = connect_and_hold();
+        const bool expired = options_.no_wait || (deadline && Clock::now() >= *deadline);
+        if (!outcome && expired)
+            return outcome.error();
+        if (outcome && !outcome->error) {
+            held_ = outcome->reply;
+            return std::optional<Exit>();
+        }
+        if (outcome && !outcome->reply.not_leader && !outcome->reply.gives_up &&
+            !outcome->reply.held)
+            return *outcome->error;
+        if (expired)
+            return std::optional(not_run(*outcome));
+        report_retry(outcome);
+        pollfd signal{signals_.descriptor(), POLLIN, 0};
+        poll(&signal, 1, retry_interval_ms);
+        if (const int number = signals_.take(); number != 0)
+            return std::optional(Exit{process::signalled_status + number});
+    }
+}
+
+// Returns nullopt if the program is executable, or else the exit code that starting it would give.
+Result<std::optional<LeaseGuard::Exit>> LeaseGuard::check_program() const {
+    const auto program = process::Program::prepare(options_.command, inherited_environment(), "");
+    if (!program)
+        return program.error();
+    const int error = program->check_executable();
+    if (error == 0)
+        return std::optional<Exit>();
+    return std::optional(Exit{error == ENOENT ? process::not_found : process::cannot_execute,
+                              "not run (the --once key was not used): cannot run " +
+                                  options_.command.front() + ": " + errno_text(error)});
+}
+
+std::optional<Error> LeaseGuard::use_key() {
+    using std::chrono::seconds;
+    const seconds expiry =
+        std::chrono::floor<seconds>(Duration(wall_now())) +
+        std::chrono::floor<seconds>(options_.lasts.value_or(std::chrono::hours(24)));
+    const auto used =
+        client_->call(commands::leader_once,
+                      {.key = options_.once, .expiry = static_cast<std::uint64_t>(expiry.count())},
+                      within(commit_timeout));
+    return used ? std::nullopt : std::optional(used.error());
+}
+
+void LeaseGuard::release(bool resign) {
+    if (!connected_)
+        return;
+    const Duration hold_off =
+        resign ? options_.hold_off.value_or(std::chrono::seconds(10)) : Duration::zero();
+    (void)client_->call(commands::leader_release,
+                        {.name = name_, .resign = resign, .hold_off = hold_off},
+                        within(reply_timeout));
+}
+
+// Renews the lease. If the agent rejects that, the command is terminated at once. If the agent does
+// not reply, the command runs until the deadlines that are already set.
+void LeaseGuard::renew(Duration timeout) {
+    const Result<Outcome> outcome = hold(timeout, /*wants=*/false);
+    if (!outcome) {
+        connected_ = false;
+        renewal_error_ = outcome.error().text;
+        return;
+    }
+    if (outcome->error || outcome->reply.term != held_.term) {
+        renewal_error_ = outcome->error ? outcome->error->text : "a new term has started";
+        countdown_->terminate_now(clock_.now());
+    }
+    process_.set_deadlines(deadlines());
+}
+
+LeaseGuard::Exit LeaseGuard::lost(const std::string& consequence) {
+    return {static_cast<int>(options_.lost_status),
+            consequence + " because this host lost leadership: " + loss_reason()};
+}
+
+std::string LeaseGuard::loss_reason() {
+    if (!renewal_error_.empty())
+        return renewal_error_;
+    // A leader that cannot reach its voters rejects no renewal. Its lease just expires.
+    const auto leader = client_->call(commands::leader, {}, within(reply_timeout));
+    if (!leader)
+        return leader.error().text;
+    if (leader->reachable < leader->needed)
+        return std::to_string(leader->reachable) + " of " + std::to_string(leader->voters.size()) +
+               " voters reachable (see `muster leader`)";
+    return "the lease was not renewed in time (was this host paused or overloaded?)";
+}
+
+// Starts the command, and renews the lease until the command exits.
+Result<LeaseGuard::Exit> LeaseGuard::supervise() {
+    process::SupervisedCommand command{options_.command, {}, terms_.grace};
+    if (held_.term != 0) {
+        command.environment.emplace_back("MUSTER_TERM", std::to_string(held_.term));
+        command.environment.emplace_back("MUSTER_CLUSTER", held_.cluster);
+    }
+    if (const auto error = process_.start(command, deadlines()))
+        return *error;
+    TimePoint next_renewal = countdown_->next_poll_at(clock_.now());
+    bool was_killed = false;
+    for (;;) {
+        const TimePoint now = clock_.now();
+        if (now >= countdown_->kill_at()) {
+            process_.kill_all();  // in case the supervisor has not done so
+            was_killed = true;
+        }
+        const bool renews = connected_ && !countdown_->is_terminating(now);
+        if (renews && now >= next_renewal) {
+            renew(countdown_->terminate_at() - now);
+            next_renewal = countdown_->next_poll_at(clock_.now());
+            continue;
+        }
+        const Duration left = (renews ? next_renewal : countdown_->kill_at()) - now;
+        const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
+        pollfd fds[] = {{signals_.descriptor(), POLLIN, 0}, {process_.descriptor(), POLLIN, 0}};
+        poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(ms, 0, 1000)));
+        if (const int signal = signals_.take(); signal != 0)
+            process_.send_signal(signal);
+        if (fds[1].revents == 0)
+            continue;
+        const std::optional<process::CommandExit> end = process_.read_exit();
+        if (end && end->orphaned && !was_killed)
+            return Exit{static_cast<int>(options_.lost_status),
+                        name_ + " was terminated because its supervisor process was killed"};
+        if (end && (end->lost || end->orphaned))
+            return lost(name_ + " was terminated");
+        if (end)
+            return Exit{end->status};
+    }
+}
+
+Result<LeaseGuard::Exit> LeaseGuard::run() {
+    const Result<std::optional<Exit>> waited = wait_to_lead();
+    if (!waited)
+        return waited.error();
+    if (*waited)
+        return **waited;
+    if (const std::string problem = api::validate_lease_terms(terms_); !problem.empty()) {
+        release(/*resign=*/false);
+        return Error{problem};
+    }
+    const std::string skipped =
+        options_.once.empty() ? "not run" : "not run (the --once key was used)";
+    if (!options_.once.empty()) {
+        if (held_.term == 0)
+            return Error{
+                "--once needs voters to store the key, but none are configured (start musterd "
+                "with --voter and --expect on some hosts)"};
+        Result<std::optional<Exit>> unusable = check_program();
+        if (!unusable || *unusable) {
+            release(/*resign=*/!options_.no_wait);  // another host may have the program
+            return unusable ? Result(**std::move(unusable)) : unusable.error();
+        }
+        if (const auto error = use_key()) {
+            release(/*resign=*/false);
+            return Exit{static_cast<int>(ExitStatus::No), "not run: " + error->text};
+        }
+        // The commit may have outlasted the lease that was granted. Nothing is running yet, so it
+        // is safe to start a new countdown, provided that the term is still the same.
+        countdown_.emplace(terms_);
+        renew(reply_timeout);
+        if (const int number = signals_.take(); number != 0) {
+            release(/*resign=*/false);
+            return Exit{process::signalled_status + number, skipped + ": interrupted by a signal"};
+        }
+    }
+    if (!connected_ || countdown_->is_terminating(clock_.now())) {
+        release(/*resign=*/false);
+        return lost(skipped);
+    }
+    Result<Exit> result = supervise();
+    release(/*resign=*/!options_.no_wait);
+    return result;
+}
+
+ExitStatus RunAsLeader::run(const Context& context) {
+    const Result<LeaseGuard::Exit> result = LeaseGuard(context, *this).run();
+    if (!result)
+        return context.fail(result.error());
+    if (!result->message.empty())
+        context.warn(result->message);
+    return static_cast<ExitStatus>(result->status);
+}
+
+}  // namespace
+
+void add_run_command(CommandTable& table) {
+    table.add<RunAsLeader>(
+        {"run", Topic::Leader, "Run a command only while this host is the leader",
+         "run --as-leader -- /usr/local/bin/scheduler\n"
+         "run --as-leader --no-wait --once backup-2026-01-31 -- /usr/local/bin/backup",
+         "Waits until this host is the leader, runs the command, and resigns when it exits. If "
+         "leadership is lost, the command is terminated before the lease expires. With voters, "
+         "$MUSTER_TERM holds its fencing token.\n\n"
+         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N after "
+         "signal N), or with --lost-status if leadership is lost. Exits with code 4 if the command "
+         "did not run because this host was not the leader, the name was in use, or the --once key "
+         "could not be used."});
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,431 @@
+#include "cli/commands/watch/watch.h"
+
+#include <poll.h>
+#include <sys/random.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/format/duration.h"
+#include "agent/format/suggest.h"
+#include "agent/hooks/scheduler.h"
+#include "cli/commands/history.h"
+#include "cli/commands/watch/cursor.h"
+#include "cli/commands/watch/event_command.h"
+#include "cli/commands/watch/hook_environment.h"
+
+namespace muster::cli {
+
+namespace {
+
+struct WatchCommand final : Command {
+    std::string on;
+    std::optional<std::uint64_t> from;
+    std::string cursor;
+    std::vector<std::string> command;  // if empty, events are printed
+    std::string name;
+    std::uint64_t retries = 5;
+    std::optional<Duration> timeout;
+    std::string on_failure = "stop";
+
+    void declare(FlagSet& flags) override {
+        flags.option("--on", "EVENTS", on,
+                     "only these events, as in a hook's `on` setting (default: all)");
+        flags
+            .option("--from", "SEQ", from,
+                    "start at this change number, or at the oldest for 0 (default: the next "
+                    "change)")
+            .check(format::whole_number_error);
+        flags.option("--cursor", "FILE", cursor,
+                     "save the position in FILE and resume from it; an existing FILE overrides "
+                     "--from");
+        flags.argument("CMD", command, "the command to run for each event, like a hook");
+        flags
+            .option("--name", "NAME", name,
+                    "the command's name in $MUSTER_KEY (default: the cursor's file name, or watch)")
+            .needs("CMD");
+        flags.option("--retries", "N", retries, "retries after the command fails (default: 5)")
+            .range(0, hooks::max_retries)
+            .needs("CMD");
+        flags
+            .option("--timeout", "DURATION", timeout,
+                    "terminate the command after this long, as a failure (default: 60s)")
+            .needs("CMD");
+        flags
+            .option("--on-failure", "stop|skip", on_failure,
+                    "after the last retry, exit with code 1 or skip the event (default: stop)")
+            .one_of({"stop", "skip"})
+            .needs("CMD");
+    }
+
+    std::string validate(bool /*json*/) override {
+        if (const auto events = api::watched_events(on); !events)
+            return "--on: " + events.error().text;
+        if (timeout && (*timeout <= Duration::zero() || *timeout > hooks::max_timeout))
+            return "--timeout: must be greater than 0 and at most 24h, got " +
+                   format::duration_to_string(*timeout);
+        const bool is_default = name.empty();
+        if (is_default)
+            name = cursor.empty() ? "watch" : cursor.substr(cursor.rfind('/') + 1);
+        if (command.empty() || is_hook_name(name))
+            return {};
+        return "--name: invalid name '" + name + (is_default ? "' (the cursor's file name)" : "'") +
+               ": use 1 to 64 letters, digits, '-', '_' or '.', not starting with '-' or '.'";
+    }
+
+    // The name follows the rules for hooks, because it appears between two colons in each key.
+    static bool is_hook_name(std::string_view text) {
+        const auto is_allowed = [](char c) {
+            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                   c == '.' || c == '_' || c == '-';
+        };
+        return !text.empty() && text.size() <= hooks::max_name_size && text.front() != '-' &&
+               text.front() != '.' && std::all_of(text.begin(), text.end(), is_allowed);
+    }
+
+    ExitStatus run(const Context& context) override;
+};
+
+// Follows the journal in order, across restarts of the agent. The position advances only after an
+// event has been handled, so the command runs at least once for each event.
+class Watcher {
+public:
+    // REQUIRES: both arguments outlive the watcher.
+    Watcher(const Context& context, const WatchCommand& options)
+        : context_(context), options_(options), next_(options.from) {
+        if (!options.command.empty())
+            command_.emplace();
+        spec_.name = options.name;
+        spec_.timeout = options.timeout.value_or(std::chrono::seconds(60));
+        spec_.retries = static_cast<unsigned>(options.retries);
+    }
+
+    ExitStatus run();
+
+private:
+    // A page must fit into the socket's buffer while a command runs, because the agent disconnects
+    // a client that does not read its output.
+    static constexpr std::uint64_t page_size = 32;
+    static constexpr auto min_backoff = std::chrono::milliseconds(100);
+    static constexpr auto max_backoff = std::chrono::seconds(5);
+    // Limits the wait for the rest of a record, so that a paused agent cannot block our signals.
+    static constexpr auto partial_record_timeout = std::chrono::milliseconds(100);
+
+    static std::uint64_t random_seed() {
+        std::uint64_t seed = 0;
+        return getrandom(&seed, sizeof seed, 0) > 0 ? seed : 0;  // any seed will do for jitter
+    }
+
+    // These return errors that a new connection may fix. Fatal errors are printed and set exit_.
+    std::optional<Error> follow();
+    std::optional<Error> start_page(Client& client);
+    std::optional<Error> switch_journal(Client& client, const api::WatchReply& reply);
+    std::optional<Error> handle(Client& client, const api::WatchRecord& record);
+    std::optional<Error> handle_change(Client& client, const history::ChangeRecord& change);
+    std::optional<Error> handle_gap(Client& client, std::uint64_t from,
+                                    std::optional<std::uint64_t> to, std::uint64_t last);
+    std::optional<Error> deliver(Client& client, history::Change change);
+
+    Result<std::optional<api::Value>> next_record(Client& client);
+    bool attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& failures);
+    void pause(Clock::duration duration);
+    void advance(std::uint64_t next);
+    void save();
+    void print(const std::string& text, std::uint64_t next);
+
+    const Context& context_;
+    const WatchCommand& options_;
+    std::optional<EventCommand> command_;  // nullopt if events are printed
+    hooks::Spec spec_;
+    Random random_{random_seed()};
+
+    std::string journal_;                // the journal's id; empty if not known yet
+    std::optional<std::uint64_t> next_;  // the first unhandled change; nullopt for the next new one
+    bool has_saved_ = false;             // this process has written the cursor
+    bool dirty_ = false;                 // the cursor is behind next_
+    bool interrupted_ = false;           // a lost connection was reported, but no resumption yet
+    bool started_ = false;               // the agent accepted a watch on this connection
+    bool must_reconnect_ = false;        // the current watch started at the wrong position
+    std::optional<ExitStatus> exit_;
+};
+
+void Watcher::print(const std::string& text, std::uint64_t next) {
+    if (context_.terminal().out(text))
+        advance(next);
+    else
+        exit_ = ExitStatus::Error;
+}
+
+void Watcher::advance(std::uint64_t next) {
+    next_ = next;
+    dirty_ = true;
+}
+
+void Watcher::save() {
+    dirty_ = false;
+    if (options_.cursor.empty())
+        return;
+    if (const auto error = write_cursor(options_.cursor, {.journal = journal_, .seq = *next_ - 1}))
+        exit_ = context_.fail(*error);
+}
+
+void Watcher::pause(Clock::duration duration) {
+    if (command_)
+        return command_->wait(-1, Clock::now() + duration);
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(duration).count();
+    poll(nullptr, 0, static_cast<int>(ms));
+}
+
+ExitStatus Watcher::run() {
+    if (!options_.cursor.empty()) {
+        const Result<std::optional<Cursor>> cursor = read_cursor(options_.cursor);
+        if (!cursor)
+            return context_.fail(cursor.error());
+        if (*cursor) {
+            journal_ = (*cursor)->journal;
+            next_ = (*cursor)->seq + 1;
+        }
+    }
+    bool ever_started = false;
+    Clock::duration backoff = min_backoff;
+    for (;;) {
+        started_ = must_reconnect_ = false;
+        const std::optional<Error> error = follow();
+        if (dirty_)
+            save();
+        if (exit_ || (command_ && command_->stop_requested()))
+            return exit_.value_or(ExitStatus::Done);
+        ever_started = ever_started || started_;
+        if (!error)
+            continue;
+        if (!ever_started)
+            return context_.fail(*error);
+        if (started_)
+            backoff = min_backoff;
+        if (!std::exchange(interrupted_, true))
+            context_.warn(error->text + "; retrying");
+        pause(backoff);
+        backoff = std::min<Clock::duration>(2 * backoff, max_backoff);
+    }
+}
+
+// Follows the journal on one connection. Returns nullopt if the caller should exit or reconnect at
+// once.
+std::optional<Error> Watcher::follow() {
+    Result<Client> client = context_.connect_to_musterd();
+    if (!client)
+        return client.error();
+    for (;;) {
+        if (auto error = start_page(*client))
+            return error;
+        for (bool done = false; !done;) {
+            if (exit_ || must_reconnect_)
+                return std::nullopt;
+            if (dirty_ && !client->has_record())
+                save();
+            const auto value = next_record(*client);
+            if (!value)
+                return value.error();
+            if (!*value)
+                return std::nullopt;
+            const auto record = api::decode<api::WatchRecord>(**value, "watch record");
+            if (!record)
+                return record.error();
+            if (auto error = handle(*client, *record))
+                return error;
+            done = record->is_done();
+        }
+    }
+}
+
+// Returns nullopt after a termination signal.
+Result<std::optional<api::Value>> Watcher::next_record(Client& client) {
+    if (!command_)
+        return client.next_record(std::nullopt);
+    while (!command_->stop_requested()) {
+        if (!client.has_record()) {
+            command_->wait(client.descriptor(), std::nullopt);
+            continue;
+        }
+        auto record = client.next_record(Clock::now() + partial_record_timeout);
+        if (!record || *record)
+            return record;
+        command_->wait(-1, Clock::now());
+    }
+    return std::optional<api::Value>();
+}
+
+std::optional<Error> Watcher::start_page(Client& client) {
+    const auto reply = client.watch({.from = next_, .on = options_.on, .limit = page_size});
+    if (!reply)
+        return reply.error();
+    started_ = true;
+    if (!journal_.empty() && reply->journal != journal_)
+        return switch_journal(client, *reply);
+    if (next_.value_or(0) > reply->from) {
+        const std::string problem =
+            journal_.empty() ? "change " + std::to_string(*next_) + " does not exist yet"
+                             : "the journal ends at change " + std::to_string(reply->newest) +
+                                   ", before this watch's position (was the data directory "
+                                   "restored from a copy?)";
+        context_.warn(problem + "; starting at change " + std::to_string(reply->from));
+    }
+    // Save once even if the position is unchanged, so that an unwritable file is reported before
+    // the command runs.
+    const bool must_save = !std::exchange(has_saved_, true) || next_ != reply->from;
+    journal_ = reply->journal;
+    next_ = reply->from;
+    if (must_save)
+        save();
+    if (std::exchange(interrupted_, false))
+        context_.warn("resuming at change " + std::to_string(*next_));
+    return std::nullopt;
+}
+
+std::optional<Error> Watcher::switch_journal(Client& client, const api::WatchReply& reply) {
+    const std::string previous = std::exchange(journal_, reply.journal);
+    context_.warn(
+        "the agent has a new journal (was it renamed, or its data directory emptied?), so any "
+        "events after change " +
+        std::to_string(next_.value_or(1) - 1) + " of the old one are lost; starting at change " +
+        std::to_string(reply.oldest) + " of the new one");
+    interrupted_ = false;
+    if (auto error = handle_gap(client, next_.value_or(1), std::nullopt, reply.oldest - 1)) {
+        journal_ = previous;
+        return error;
+    }
+    must_reconnect_ = true;  // the watch was requested with a position in the old journal
+    return std::nullopt;
+}
+
+std::optional<Error> Watcher::handle(Client& client, const api::WatchRecord& record) {
+    if (record.gap)
+        return handle_gap(client, record.gap->from, record.gap->to, record.gap->to);
+    if (record.change)
+        return record.change->seq < *next_ ? std::nullopt : handle_change(client, *record.change);
+    if (record.next > *next_)
+        advance(record.next);
+    return std::nullopt;
+}
+
+std::optional<Error> Watcher::handle_change(Client& client, const history::ChangeRecord& change) {
+    if (!command_) {
+        print(context_.json() ? history::to_json(change) + '\n' : change_text(change),
+              change.seq + 1);
+        return std::nullopt;
+    }
+    if (std::optional<history::Change> event = history::change_from(change))
+        return deliver(client, *std::move(event));
+    context_.warn("skipping change " + std::to_string(change.seq) +
+                  ": this version of muster does not know the event '" + change.event + "'");
+    advance(change.seq + 1);
+    return std::nullopt;
+}
+
+// The watch continues after change `last`.
+std::optional<Error> Watcher::handle_gap(Client& client, std::uint64_t from,
+                                         std::optional<std::uint64_t> to, std::uint64_t last) {
+    if (!command_) {
+        print((context_.json() ? api::gap_json : gap_text)(from, to), last + 1);
+        return std::nullopt;
+    }
+    if (to)
+        context_.warn("changes " + std::to_string(from) + " to " + std::to_string(*to) +
+                      " are no longer in the journal");
+    // Like a hook that has lost events, the command gets the member list to resynchronise from.
+    history::Change gap;
+    gap.kind = history::Kind::Gap;
+    gap.seq = last;
+    gap.wall_ns = wall_now();
+    gap.number = to ? *to - from + 1 : 0;
+    return deliver(client, std::move(gap));
+}
+
+// Runs the command for one change until it succeeds, is skipped, or the watch must exit.
+std::optional<Error> Watcher::deliver(Client& client, history::Change change) {
+    const std::uint64_t seq = change.seq;
+    Result<hooks::Caller> caller = fetch_caller(client);
+    if (!caller)
+        return caller.error();
+    if (!context_.target().rpc_addr.empty())
+        caller->api.clear();  // a TCP address is not a socket path
+    hooks::Call call;
+    if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap) {
+        Result<history::MemberSnapshot> members = fetch_member_snapshot(client);
+        if (!members)
+            return members.error();
+        call.members = *std::move(members);
+    }
+    call.changes = {std::move(change)};
+    call.journal_id = journal_;
+    unsigned failures = 0;
+    while (!attempt(call, *caller, failures)) {
+        if (exit_ || command_->stop_requested())
+            return std::nullopt;
+    }
+    advance(seq + 1);
+    save();
+    return std::nullopt;
+}
+
+// Runs the command once. Returns true if it succeeded or the event is skipped. Otherwise waits for
+// the retry delay, unless the watch must exit.
+bool Watcher::attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& failures) {
+    call.attempt = failures + 1;
+    hooks::Invocation invocation = hooks::make_invocation(call, spec_, caller);
+    process::Command command;
+    command.arguments = options_.command;
+    command.environment = inherited_environment();
+    command.environment.insert(command.environment.end(), invocation.environment.begin(),
+                               invocation.environment.end());
+    command.input = std::move(invocation.input);
+    command.capture_output = false;
+    const EventCommand::Outcome outcome = command_->run(command, spec_.timeout);
+    if (outcome.failure.empty())
+        return true;
+    if (command_->stop_requested())
+        return false;
+    const std::string seq = std::to_string(call.changes.back().seq);
+    std::string text =
+        options_.command.front() + " failed for change " + seq + " (" + outcome.failure + ")";
+    if (outcome.started && ++failures > spec_.retries) {
+        text += " after " + std::to_string(failures) + (failures == 1 ? " attempt" : " attempts");
+        if (options_.on_failure == "skip") {
+            context_.warn(text + "; skipping it");
+            return true;
+        }
+        exit_ = context_.fail(text + "; exiting (restart the watch" +
+                              (options_.cursor.empty() ? " with --from " + seq : "") +
+                              " to retry this change, or see --on-failure)");
+        return false;
+    }
+    const Duration delay = hooks::retry_delay(std::max(failures, 1U), random_);
+    text += "; retrying in " +
+            format::duration_to_string(std::chrono::ceil<std::chrono::seconds>(delay));
+    if (outcome.started)
+        text +=
+            " (retry " + std::to_string(failures) + " of " + std::to_string(spec_.retries) + ")";
+    context_.warn(text);
+    pause(std::chrono::ceil<Clock::duration>(delay));
+    return false;
+}
+
+ExitStatus WatchCommand::run(const Context& context) {
+    return Watcher(context, *this).run();
+}
+
+}  // namespace
+
+void add_watch_command(CommandTable& table) {
+    table.add<WatchCommand>(
+        {"watch", Topic::Hooks, "Print events in order, or run a command for each",
+         "watch --on member-failed,member-leave --format json\n"
+         "watch --on user:deploy --cursor /var/lib/deploy/cursor -- /usr/local/bin/deploy",
+         "The watch reconnects if the agent restarts. With --cursor it also resumes after its own "
+         "restart.\n\n"
+         "CMD runs at least once for each event, with a hook's variables and input. It may run "
+         "again after a failure or an interruption, so use $MUSTER_KEY to detect repeats."});
+}
+
+}  // namespace muster::cli
