@@ -204,7 +204,9 @@ void LeaseGuard::report_retry(const Result<Outcome>& outcome) {
 // Returns nullopt once this host holds the lease. The command has not started yet, so the wait
 // continues across a restart of the agent.
 Result<std::optional<LeaseGuard::Exit>> LeaseGuard::wait_to_lead() {
-    const Deadline deadline = options_.wait ? within(*options_.wait).deadline : std::nullopt;
+    Deadline deadline;
+    if (options_.wait)
+        deadline = Clock::now() + std::chrono::ceil<Clock::duration>(*options_.wait);
     for (;;) {
         const Result<Outcome> outcome = connect_and_hold();
         const bool expired = options_.no_wait || (deadline && Clock::now() >= *deadline);
