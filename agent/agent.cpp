@@ -296,8 +296,8 @@ void Agent::Impl::log_startup() {
 // ---- Timer ----
 
 // Input is handled before timeouts. An agent that was paused must not suspect a member whose ack is
-// waiting in a socket (docs/detection.md, "Own stall"). tick() reads the UDP socket itself. If a
-// stream is open, its handler must get an iteration of the loop first.
+// waiting in a socket (docs/internals/detection.md, "Local stalls"). tick() reads the UDP socket
+// itself. If a stream is open, its handler must get an iteration of the loop first.
 void Agent::Impl::on_timer() {
     if (transport.next_deadline() == never)
         tick();

@@ -1,51 +1,43 @@
-# All of `muster` but main(): a client of agent/api's messages, without Asio.
+# All of `muster` except main(). It is a client of the API and does not use Asio.
 add_library(muster_cli STATIC
-    cursor.cpp
-    event_command.cpp
-    fingerprint.cpp
-    keygen.cpp
-    options.cpp
-    options_cluster.cpp
-    options_hooks.cpp
-    options_ring.cpp
-    options_leader.cpp
-    options_watch.cpp
-    render_cluster.cpp
-    render_history.cpp
-    render_hooks.cpp
-    render_info.cpp
-    render_keys.cpp
-    render_leader.cpp
-    render_log.cpp
-    render_members.cpp
-    render_ring.cpp
-    render_trace.cpp
-    rotation.cpp
-    run.cpp
-    run_cluster.cpp
-    run_command.cpp
-    run_history.cpp
-    run_hooks.cpp
-    run_keys.cpp
-    run_ring.cpp
-    run_leader.cpp
-    run_rotate.cpp
-    run_top.cpp
-    run_trace.cpp
-    run_watch.cpp
-    table.cpp
-    top/poller.cpp
-    top/model.cpp
-    top/keyboard.cpp
-    top/map.cpp
-    top/render.cpp
-    top/rows.cpp
-    top/screen.cpp
-    top/ui_state.cpp
-    top/style.cpp
-    wait.cpp
-    watch_caller.cpp)
-target_link_libraries(muster_cli PUBLIC muster_api_client PRIVATE muster_cli11 muster_os muster_hooks muster_nettle muster_process muster_version)
+    cli.cpp
+    command_line.cpp
+    commands/history.cpp
+    commands/hooks.cpp
+    commands/keys/fingerprint.cpp
+    commands/keys/keygen.cpp
+    commands/keys/keys.cpp
+    commands/keys/rotate.cpp
+    commands/keys/rotation_plan.cpp
+    commands/leader.cpp
+    commands/members.cpp
+    commands/messaging.cpp
+    commands/ring.cpp
+    commands/run.cpp
+    commands/status.cpp
+    commands/top/keyboard.cpp
+    commands/top/map.cpp
+    commands/top/model.cpp
+    commands/top/poller.cpp
+    commands/top/render.cpp
+    commands/top/rows.cpp
+    commands/top/screen.cpp
+    commands/top/style.cpp
+    commands/top/top.cpp
+    commands/top/ui_state.cpp
+    commands/trace.cpp
+    commands/wait.cpp
+    commands/watch/cursor.cpp
+    commands/watch/event_command.cpp
+    commands/watch/hook_environment.cpp
+    commands/watch/watch.cpp
+    context.cpp
+    flag_set.cpp
+    help.cpp
+    table.cpp)
+target_link_libraries(muster_cli
+    PUBLIC muster_api_client
+    PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_nettle muster_process muster_version)
 
 add_executable(muster main.cpp)
 target_link_libraries(muster PRIVATE muster_cli)

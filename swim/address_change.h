@@ -12,7 +12,7 @@
 //
 // After a restart, the node first pings its own name at the old address, without announcing itself.
 // An ack means that its data directory was cloned from a member that is still running. The node
-// must not send updates for that member (docs/detection.md, "Renamed with its data directory").
+// must not send updates for that member (docs/internals/detection.md, "Renamed agents").
 //
 // This class only decides what to send and when. Membership sends it. Pure.
 #pragma once

@@ -33,7 +33,7 @@ public:
 
     // The kind of gossip round. An extra round runs between two gossip ticks, as soon as a new item
     // is queued. An item takes part in at most one extra round and uses at most half of its
-    // transmissions there, so that the rest are spread over time (docs/detection.md).
+    // transmissions there, so that the rest are spread over time (docs/internals/detection.md).
     enum class Round : std::uint8_t { Regular, Extra };
 
     // The recipient of a packet (id 0 if unspecified), and the number of other possible recipients.

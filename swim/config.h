@@ -66,7 +66,8 @@ struct Config {
     bool buddy_system = true;        // a probe notifies its target of a suspicion
     bool confirm_suspicions = true;  // count and rebroadcast confirmations
 
-    // The extensions described in docs/detection.md. Disabling one restores memberlist's behaviour.
+    // The extensions described in docs/internals/detection.md. Disabling one restores memberlist's
+    // behaviour.
     bool broadcast_at_once = true;
     bool exchange_floods = true;  // use push/pull and direct sends when gossip is overloaded
     bool accuse_first = true;

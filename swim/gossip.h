@@ -1,5 +1,6 @@
 // Sends queued broadcasts on every gossip tick, and in one extra round right after a new one is
-// queued (docs/protocol/memberlist.md section 9.4; docs/detection.md "Broadcast at once").
+// queued (docs/protocol/memberlist.md section 9.4; docs/internals/detection.md "Broadcast at
+// once").
 //
 // No timer runs while the queues are empty or the node is alone, so an idle agent does not wake up
 // to gossip.
@@ -39,7 +40,7 @@ private:
     TimePoint next_tick_ = never;  // never while the queues are empty or the node is alone
     TimePoint next_extra_ = never;
     TimePoint last_extra_{};
-    Duration spacing_;        // minimum time between extra rounds (q in docs/detection.md)
+    Duration spacing_;  // minimum time between extra rounds (q in docs/internals/detection.md)
     std::size_t cursor_ = 0;  // position of the next recipient in the member table
 };
 

@@ -1,5 +1,5 @@
 // When many members join through this node at once, sends each of them the members that joined
-// after it (docs/detection.md, "Newcomers are introduced").
+// after it (docs/internals/detection.md, "Join forwarding").
 //
 // The reply to a join lists only the earlier members. The later ones would arrive by gossip, which
 // is slowest during a mass join. This node knows them all and sees when the joins stop. It sends

@@ -518,7 +518,7 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
                        Output& out) {
     const Origin origin{Origin::Kind::PushPull, peer};
     // memberlist records itself as the reporter of a peer's suspicion. A lone reporter would then
-    // see its own suspicion come back as a confirmation (docs/detection.md, S13).
+    // see its own suspicion come back as a confirmation (docs/internals/detection.md, S13).
     const bool report_as_self = !config_.second_opinion || peer.empty();
     const BytesView reporter = report_as_self ? config_.name : peer;
     const auto suspected = [this](BytesView name) {

@@ -1,6 +1,6 @@
 // A probe schedule that all muster agents compute independently from the member names and the wall
 // clock. Each member is probed exactly once per interval, instead of a random number of times
-// (docs/detection.md, "Probe slots").
+// (docs/internals/detection.md, "Probe slots").
 //
 // Agents do not coordinate. One with a different member list or clock effectively probes at random,
 // which is no worse than memberlist. Pure. The caller supplies the offset of the wall clock.

@@ -2,7 +2,7 @@
 //
 // In a lossy network, every member is suspected a few times a minute. A member that loses four
 // fifths of its packets refutes about twenty times a minute and so is never declared dead
-// (docs/detection.md, "Half broken").
+// (docs/internals/detection.md, "Degraded members").
 #pragma once
 
 #include <algorithm>

@@ -1,7 +1,7 @@
-// Notifies suspects directly until they refute (docs/detection.md, "Accused first"). Gossip does
-// not guarantee that a suspect learns of the suspicion, or that every member receives its
-// refutation. With a third of all packets lost, a member occasionally misses one of them until the
-// suspicion expires.
+// Notifies suspects directly until they refute (docs/internals/detection.md, "Notifying suspects").
+// Gossip does not guarantee that a suspect learns of the suspicion, or that every member receives
+// its refutation. With a third of all packets lost, a member occasionally misses one of them until
+// the suspicion expires.
 //
 //     our own probe failed     notify at once, then every probe_timeout
 //     reported by others       the same, but start after hearsay_delay() to let gossip work first

@@ -221,9 +221,9 @@ void Swim::set_wall(TimePoint now, Duration wall_offset) {
     prober_.set_wall(wall_offset);
 }
 
-// Detects that the process was paused or its event loop lagged (docs/detection.md "Own stall"). A
-// new grace period starts only after a probe has completed, so that an agent that stalls constantly
-// still detects failures.
+// Detects that the process was paused or its event loop lagged (docs/internals/detection.md, "Local
+// stalls"). A new grace period starts only after a probe has completed, so that an agent that
+// stalls constantly still detects failures.
 void Swim::detect_stall(TimePoint now) {
     if (!config_.notice_own_stall || expected_tick_ == never ||
         now - expected_tick_ <= config_.probe_timeout / 2) {

@@ -480,7 +480,7 @@ class LiveRing:
         self.close()
 
 
-# ---- leadership: docs/election.md ----
+# ---- leadership: docs/internals/election.md ----
 
 
 def _clock():

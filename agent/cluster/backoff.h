@@ -1,5 +1,5 @@
-// Exponential backoff with jitter, for ReconnectList and SeedSchedule (docs/detection.md, "Retry
-// for ever").
+// Exponential backoff with jitter, for ReconnectList and SeedSchedule (docs/internals/detection.md,
+// "Reconnecting").
 #pragma once
 
 #include <cstddef>

@@ -573,7 +573,7 @@ void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& confli
     }
 }
 
-// ---- flap damping (docs/detection.md, "Held out") ----
+// ---- flap damping (docs/internals/detection.md, "Held out") ----
 
 bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
                              const WireRecord& record) {
@@ -697,7 +697,7 @@ void Cluster::import_holds(TimePoint now, BytesView bytes) {
         }
         // Use the member's status time, not the peer's clock. When many members return at once, the
         // clock is ahead of join intents that are still in flight (schedule S18 in
-        // docs/detection.md).
+        // docs/internals/detection.md).
         flap_damper_.import_hold(now, held.name, held.remaining, status_ltime(*state, held.name));
     }
 }

@@ -1,6 +1,6 @@
 // Cluster implements the layer that Serf adds to memberlist: reported member status, join and leave
 // intents, user events, queries and graceful leave (docs/protocol/serf.md sections 5, 6 and 10;
-// docs/detection.md, "Retry for ever").
+// docs/internals/detection.md, "Reconnecting").
 //
 // It runs on top of the SWIM layer. Its inputs are changes to SWIM's member table (the wire table)
 // and the opaque messages and push/pull states that SWIM carries. Its outputs are messages to send

@@ -1,5 +1,5 @@
 // Options of the cluster layer: those from Serf (docs/protocol/serf.md section 13), and those for
-// muster's own reconnect, join and hold rules (docs/detection.md).
+// muster's own reconnect, join and hold rules (docs/internals/detection.md).
 #pragma once
 
 #include <chrono>

@@ -20,7 +20,8 @@ struct MemberEvent {
     std::uint64_t index = 0;  // Members::index() after this change
     Bytes name;
     Endpoint endpoint;
-    Bytes tags;  // encoded; see agent/cluster/tags.h
+    Bytes tags;         // encoded; see agent/cluster/tags.h
+    Bytes tags_before;  // set only for Kind::Update
     swim::Versions versions;
     cluster::Status from = cluster::Status::None;
     cluster::Status to = cluster::Status::None;

@@ -1,5 +1,5 @@
 // FlapDamper decides which members are held out: alive according to SWIM, but still reported as
-// failed (docs/detection.md, "Held out").
+// failed (docs/internals/detection.md, "Held out").
 //
 // A member that fails and returns without restarting is held until it has been alive, unsuspected
 // and at the same incarnation for the hold time. Any suspicion or rise in incarnation restarts the

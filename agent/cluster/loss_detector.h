@@ -1,6 +1,6 @@
 // LossDetector detects packet loss across the whole network. It reports loss when half of all
-// members have refuted at least twice within a minute (docs/detection.md, "Half broken"). Frequent
-// refutations then say nothing about an individual member.
+// members have refuted at least twice within a minute (docs/internals/detection.md, "Degraded
+// members"). Frequent refutations then say nothing about an individual member.
 //
 // It counts in fixed one-minute windows, and each member at most once per window. Pure.
 #pragma once

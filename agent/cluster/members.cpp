@@ -140,9 +140,13 @@ void Members::updated(const swim::WireEvent& event, const WireRecord& record, Ev
     if (position == table_.end()) {
         return;
     }
+    Bytes tags_before = position->second.meta;
     copy(record, position->second);
     position->second.incarnation = event.incarnation;
     report(MemberEvent::Kind::Update, *position, position->second.status, event.cause, events);
+    if (!position->second.held) {
+        events.back().tags_before = std::move(tags_before);
+    }
 }
 
 void Members::suspected(const swim::WireEvent& event, Events& events) {

@@ -1,8 +1,8 @@
 // Members is the member table that this agent reports to users (docs/protocol/serf.md section 10).
 //
 // It is separate from SWIM's wire table, which forgets a dead member within seconds. This table
-// lists a failed member for a day. Nothing here affects what SWIM sends (docs/detection.md, "Two
-// layers, never mixed").
+// lists a failed member for a day. Nothing here affects what SWIM sends
+// (docs/internals/detection.md, "Two layers").
 //
 // A held member (agent/cluster/flap_damper.h) keeps its true status here but is reported as failed.
 // No events are emitted for it until it is released or leaves.

@@ -1,6 +1,6 @@
 // ReconnectList schedules reconnect attempts to members that failed without leaving. Attempts back
 // off but continue until forget_after, so that even a long partition heals by itself
-// (docs/detection.md, "Retry for ever").
+// (docs/internals/detection.md, "Reconnecting").
 //
 // The list is separate from the wire table, which forgets a dead member within seconds. A dead
 // entry kept there would make peers suspect the member after it restarts. An attempt is a ping that

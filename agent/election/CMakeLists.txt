@@ -1,4 +1,4 @@
-# Leader election: voters, terms and leases (docs/election.md). Pure.
+# Leader election: voters, terms and leases (docs/internals/election.md). Pure.
 add_library(muster_election STATIC
     ballot.cpp
     bootstrap.cpp

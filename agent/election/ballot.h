@@ -1,5 +1,6 @@
 // Ballot holds one voter's hard state and applies the rules for votes and promises
-// (docs/election.md, "Votes and promises"). The safety of the election rests on these rules.
+// (docs/internals/election.md, "Votes and promises"). The safety of the election rests on these
+// rules.
 //
 // A promise binds the voter against every candidate. That includes the leader that it was given to,
 // even after that leader restarts, because one of its commands may still be running (F7). A vote

@@ -1,5 +1,5 @@
 // Bootstrap creates a cluster of voters, and recovers one that has lost its majority
-// (docs/election.md, "Founding, recovery, reset").
+// (docs/internals/election.md, "Bootstrap, recovery and reset").
 //
 // A coordinator (Lock::founder) sends a plan to the participants. All of them must durably lock
 // themselves to that attempt before the coordinator decides. A majority is not enough: five hosts

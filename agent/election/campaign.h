@@ -1,4 +1,5 @@
-// Campaign is one voter's election timer and vote count (docs/election.md, "Votes and promises").
+// Campaign is one voter's election timer and vote count (docs/internals/election.md, "Votes and
+// promises").
 //
 //     due = max(promise.until, wait_until, hold-off, since) + U[0, J]
 //           + J if another voter has a higher priority

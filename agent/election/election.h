@@ -1,4 +1,5 @@
-// Election is one node's part in leader election: voters, terms and leases (docs/election.md).
+// Election is one node's part in leader election: voters, terms and leases
+// (docs/internals/election.md).
 //
 // The voter, candidate and leader roles form one state machine, and the safety argument spans all
 // three. This class orders their steps and delegates the rest:

@@ -1,5 +1,5 @@
 // Handover tracks the clients that act under this node's lease (holders), so that the leader can
-// resign without two of them acting at once (docs/election.md, "Giving up").
+// resign without two of them acting at once (docs/internals/election.md, "Resigning").
 //
 // Each holder is told how long it may act. The leader waits until the holder reports that it has
 // stopped or until that time has passed, even if its connection breaks. A name has one holder at a

@@ -1,5 +1,5 @@
 // LeaderLease is the leader's bookkeeping for one term: the Appends it sent, the responses, when
-// its lease ends, and what is committed (docs/election.md, "The lease").
+// its lease ends, and what is committed (docs/internals/election.md, "The lease").
 //
 //     lease_end = min over {voters, previous voters} of the (floor(n/2) + 1)-th greatest (s + L)
 //

@@ -1,6 +1,6 @@
 // LeaderLookup keeps what this node knows about leaders, and builds the queries that find out more.
 // A voter learns about its leader from Appends. A non-voter queries the voters
-// (docs/election.md, "Without voters").
+// (docs/internals/election.md, "Without voters").
 //
 // Within a cluster, the leader with the highest term wins. Terms of different clusters are never
 // compared. The user event muster:new-leader only triggers a query, because anyone can send it and

@@ -1,5 +1,5 @@
 // The table of `--once` keys. A key is committed to the record before its command starts, so the
-// command starts at most once in the whole cluster (docs/election.md, "muster run").
+// command starts at most once in the whole cluster (docs/internals/election.md, "muster run").
 //
 // An entry is removed only when the wall clocks of a majority have passed its expiry, so one wrong
 // clock cannot free a key. A full table rejects new keys and never evicts (F24).

@@ -1,6 +1,6 @@
 // Reconfigurator chooses what the leader does next, apart from renewing its lease: which record it
 // proposes (a voter change or a --once key), which non-voters it sends Appends to, and when it
-// transfers leadership on its own. See docs/election.md, "Changing the voters".
+// transfers leadership on its own. See docs/internals/election.md, "Changing the voters".
 //
 // It owns the pending requests and reports their outcome in Output::done. It neither stores nor
 // sends a record; Election does that. The rules for a single change are in voter_change.h.

@@ -4,7 +4,8 @@
 // A change that is in flight is stored in the record itself (`added`, `removed`). Until it is
 // complete, a majority is more than half of the new voters AND more than half of the previous ones.
 // This one rule applies to votes, commits and leases. A node evaluates it with the newest record
-// that it has, committed or not. Schedules F3 and F5 in docs/election.md break simpler rules.
+// that it has, committed or not. Schedules F3 and F5 in docs/internals/election.md break simpler
+// rules.
 //
 // A record is encoded as msgpack in at most max_record_size bytes, so that a message that carries
 // one fits in a single datagram.

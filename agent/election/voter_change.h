@@ -1,5 +1,5 @@
 // The rules for changing the voter set: when a change is valid, when it is safe to begin, and which
-// changes the leader makes automatically (docs/election.md, "Changing the voters").
+// changes the leader makes automatically (docs/internals/election.md, "Changing the voters").
 //
 // A change adds, removes or replaces one voter, and only one change runs at a time. It is in flight
 // until a majority of the previous set AND of the new set have stored it. A second record then

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/history/describe.h"
+
 namespace muster::events {
 
 namespace {
@@ -55,6 +57,11 @@ std::string reason(const Cause& cause, BytesView self) {
     return {};
 }
 
+std::string update_phrase(const MemberEvent& event) {
+    const std::string tags = history::describe_metadata_change(event.tags_before, event.tags);
+    return tags.empty() ? "was updated (address " + event.endpoint.to_string() + ")" : tags;
+}
+
 std::string with_reason(const std::string& text, const std::string& why) {
     return why.empty() ? text : text + ": " + why;
 }
@@ -86,7 +93,7 @@ std::string describe(const MemberEvent& event, BytesView self) {
                 return member + " failed: it rejoined but is held out";
             return with_reason(member + " failed", why);
         case MemberEvent::Kind::Update:
-            return member + " was updated (address " + event.endpoint.to_string() + ")";
+            return member + " " + update_phrase(event);
         case MemberEvent::Kind::Reap:
             return member + " was removed from the member list (previous status: " +
                    cluster::to_string(event.from) + ")";

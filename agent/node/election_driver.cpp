@@ -67,7 +67,7 @@ bool ElectionDriver::needs_election() const {
 }
 
 // Candidates restored from the snapshot may all have failed, and then no member event will report
-// them (schedule F20 in docs/election.md).
+// them (schedule F20 in docs/internals/election.md).
 bool ElectionDriver::knows_candidates() const {
     const auto& table = cluster_.members().table();
     return std::any_of(table.begin(), table.end(), [](const auto& each) {

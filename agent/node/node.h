@@ -5,9 +5,9 @@
 // same seed and inputs give the same effects. No call blocks. Call tick() when next_deadline() has
 // passed. An early or repeated tick is harmless.
 //
-// The two membership layers are separate (docs/detection.md). SWIM's member table (swim/) follows
-// memberlist exactly. The reported status (agent/cluster/) follows Serf and never changes what SWIM
-// sends.
+// The two membership layers are separate (docs/internals/detection.md). SWIM's member table (swim/)
+// follows memberlist exactly. The reported status (agent/cluster/) follows Serf and never changes
+// what SWIM sends.
 //
 // Thread safety: none. One thread owns the Node.
 #pragma once

@@ -1,6 +1,6 @@
 // NodeRename handles an agent that restarts with its data directory under a new name. It announces
-// that the old name has left, so that the cluster does not report it as failed (docs/detection.md,
-// "Renamed with its data directory").
+// that the old name has left, so that the cluster does not report it as failed
+// (docs/internals/detection.md, "Renamed agents").
 //
 // It first pings the old name at the old address. An ack means that the data directory is a copy
 // and the original is still running. In that case it announces nothing. The same applies if another

@@ -4,8 +4,8 @@
 // run.
 //
 // Each member is first pinged by name, because its address may now belong to another cluster and
-// only the right member acks (docs/detection.md, schedule S4). Members that do not ack are left to
-// the reconnect list. Pure.
+// only the right member acks (docs/internals/detection.md, schedule S4). Members that do not ack
+// are left to the reconnect list. Pure.
 #pragma once
 
 #include <set>

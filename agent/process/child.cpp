@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "agent/os/descriptor.h"
+#include "agent/os/signals.h"
 #include "agent/process/descendants.h"
 #include "agent/process/program.h"
 #include "agent/process/tail.h"
@@ -78,22 +79,6 @@ void set_nonblocking(const os::Descriptor& end) {
     if (end)
         fcntl(end.get(), F_SETFL, O_NONBLOCK);
 }
-
-// Blocks all signals in the calling thread for the object's lifetime.
-class SignalsBlocked {
-public:
-    SignalsBlocked() {
-        sigset_t all;
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before_);
-    }
-    ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-    SignalsBlocked(const SignalsBlocked&) = delete;
-    SignalsBlocked& operator=(const SignalsBlocked&) = delete;
-
-private:
-    sigset_t before_{};
-};
 
 // Processes that were killed but had not exited when their Child was destroyed.
 class UnreapedChildren {
@@ -268,7 +253,7 @@ Result<Child> Child::start(const Command& command) {
     set_nonblocking(output.reading);
     auto impl = std::make_unique<Impl>(command.output_limit);
     {
-        const SignalsBlocked blocked;
+        const os::SignalsBlocked blocked;
         impl->pid = fork();
         if (impl->pid == 0)
             exec_child(*program, {input.get(), output.writing.get(), second.get()});

@@ -1,5 +1,5 @@
 // The query behind `muster ring status`, which requests every agent's ring fingerprints
-// (docs/ring.md, "The question between agents"). This file encodes and decodes the responses and
+// (docs/ring.md, "Ring status protocol"). This file encodes and decodes the responses and
 // determines which agents agree.
 //
 // The query travels like any other query. This code performs no I/O.

@@ -21,7 +21,7 @@ Duration suspicion_max(const swim::Config& config, std::size_t n);
 // bound assumes that the member gets no help and has the worst awareness score. It covers the rest
 // of the current probe round and a full further round (2n - 1 periods, SWIM 2002 section 4.3), with
 // each period scaled by that score, and then the suspicion
-// (docs/detection.md, "Invariants, precisely"):
+// (docs/internals/detection.md, "Invariants"):
 //
 //     (2 n - 1) * probe_interval * awareness_max + suspicion_max(n) + 2 * probe_interval
 //

@@ -2,7 +2,7 @@
 // an API client would see them.
 //
 // It does not depend on World. The caller passes in the node's output, and the checker records a
-// violation for each broken rule (docs/detection.md, "Invariants, precisely"):
+// violation for each broken rule (docs/internals/detection.md, "Invariants"):
 // - The view and the events agree. Each event starts from the status at which the previous one
 //   ended, and only alive <-> leaving changes without an event. Indexes increase. As an exception,
 //   a member that our join partner holds out first appears as failed without an event, because it

@@ -43,7 +43,7 @@ def the_files_of_conf_d_add_to_the_one_beside_them_and_a_reload_reads_them_all(r
     write(f"{folder}/20-label.toml", "label = 'd'\n")
     write(f"{folder}/30-hook.toml", HOOK.format(name="three"))
     reloaded = agent.json("reload")
-    check_equal(sorted(reloaded["changed"]), ["hook three is new", "hook two is gone"], "what has changed")
+    check_equal(sorted(reloaded["changed"]), ['hook "three" added', 'hook "two" removed'], "what has changed")
     check_equal(reloaded["needs_restart"], ["label"], "what waits for a restart")
     shown = in_effect(agent)
     check_equal(shown["label"]["value"], "c", "what is still in effect")
@@ -56,7 +56,7 @@ def the_files_of_conf_d_add_to_the_one_beside_them_and_a_reload_reads_them_all(r
     os.remove(f"{folder}/30-hook.toml")
     agent.send_signal(signal.SIGHUP)
     wait_until(lambda: "hook.three" not in in_effect(agent), 20, "SIGHUP reading them too")
-    check("label has changed, and is in use after a restart only" in agent.log(), "the log of the reload")
+    check("label changed, but needs a restart to take effect" in agent.log(), "the log of the reload")
 
 
 @case(budget=60)
@@ -68,7 +68,7 @@ def a_reload_takes_over_tags_and_the_level_of_the_log(run):
     agent.cli("tags", "set", "role=db", "build=7")
     write(agent.config, "log_level = 'debug'\n[tag]\nrole = 'web'\nzone = 'b'\nrack = '1'\n")
     check_equal(agent.json("reload"),
-                {"changed": ["tag rack is new", "tag zone is another", "log_level is debug"], "needs_restart": []}, "a reload")
+                {"changed": ['tag "rack" added', 'tag "zone" changed', "log_level changed to debug"], "needs_restart": []}, "a reload")
     check_equal(agent.table()[agent.name][3], {"role": "db", "zone": "b", "rack": "1", "build": "7"}, "the tags")
     shown = in_effect(agent)
     check_equal((shown["log_level"]["value"], shown["tag.zone"]["value"]), ("debug", "b"), "what is in effect")
@@ -79,7 +79,7 @@ def a_reload_takes_over_tags_and_the_level_of_the_log(run):
     agent.cli("tags", "set", f"live={'x' * 100}")
     write(agent.config, f"[tag]\nrole = 'cache'\nbig = '{'x' * 400}'\n")
     agent.send_signal(signal.SIGHUP)
-    wait_until(lambda: "nothing was taken over, since the tags do not fit" in agent.log(), 20, "the log of a reload that was refused")
+    wait_until(lambda: "nothing was applied: the configured tags do not fit" in agent.log(), 20, "the log of a reload that was refused")
 
 
 @case(budget=60)
@@ -105,7 +105,7 @@ def an_import_that_is_no_configuration_of_serfs_is_refused(run):
                               timeout=20, env=ENVIRONMENT)
     done = imported('{"node_nam": "a"}')
     check_equal((done.returncode, done.stdout), (2, ""), "a key that Serf has not")
-    check("'node_nam' is no key of Serf's agent (did you mean 'node_name'?)" in done.stderr, done.stderr)
+    check("unknown Serf key 'node_nam' (did you mean 'node_name'?)" in done.stderr, done.stderr)
     # Serf's agent takes it, and a musterd would not: the import says so, and prints nothing.
     done = imported('{"tags": {"muster": "x"}}')
     check_equal((done.returncode, done.stdout), (2, ""), "a tag that is musterd's own")

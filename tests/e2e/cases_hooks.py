@@ -78,10 +78,10 @@ def hooks_that_hang_flood_fork_and_fail_hold_up_nothing_but_themselves(run):
     wait_until(lambda: len(forked.all()) == 10, 20, "ten calls of the hook whose child holds its output open")
     check_equal(len(forked.left()), 10, "whom it left behind is let live")
     for name, why in (("fails", "exit code 3"), ("is-not-there", "exit code 127")):
-        wait_until(lambda: logged(agent, f"hook {name}", why, "set aside"), 20, f"a line about {name}")
+        wait_until(lambda: logged(agent, f"hook {name}", why, "became a dead letter"), 20, f"a line about {name}")
         check(logged(agent, f"hook {name} keeps failing: it is stopped for"), f"the breaker of {name}")
     check(not logged(agent, "hook is-deaf:"), "who does not read has not failed")
-    wait_until(lambda: logged(agent, "hook floods: did not end within 8 s"), 40, "the end of the flood")
+    wait_until(lambda: logged(agent, "hook floods: timed out after 8 s"), 40, "the end of the flood")
     check(resident_kb(agent) < 64 * 1024, f"{resident_kb(agent)} kB, after a flood")
     info = agent.json("info")
     check(info["loop"]["worst_ms"] < 3000, f"the loop was late by {info['loop']['worst_ms']} ms")
@@ -129,7 +129,7 @@ def a_hook_whose_time_is_up_ends_with_all_its_group(run):
     fire(agent, "go")
     wait_until(lambda: len(stubborn.all()) >= 3 and orphans.all() and stopped.all(), 20, "all of them started")
     for name in ("stubborn", "parent", "stopped"):
-        wait_until(lambda: logged(agent, f"hook {name}: did not end within 1 s, and was ended", "set aside after 1 try"), 30,
+        wait_until(lambda: logged(agent, f"hook {name}: timed out after 1 s", "became a dead letter after 1 attempt"), 30,
                    f"the end of {name}")
     wait_until(lambda: not stubborn.left() + orphans.left() + stopped.left(), 10, "nobody left of their groups")
     fire(agent, "go", b"again")
@@ -274,7 +274,7 @@ def a_reload_changes_hooks_and_calls_none_again(run):
     fire(agent, "one")
     wait_until(lambda: told(first) == told(second) == ["start", "one"], 15, "both called")
     reload(hook("stays", "start,user", run=first.words) + hook("new", "start,user", run=third.words))
-    wait_until(lambda: logged(agent, "read again", "hook new is new", "hook goes is gone"), 10, "a line that says so")
+    wait_until(lambda: logged(agent, "configuration reloaded", 'hook "new" added', 'hook "goes" removed'), 10, "a line that says so")
     fire(agent, "two")
     wait_until(lambda: told(first) == ["start", "one", "two"] and told(third) == ["two"], 15, "the new one called for what is new")
     check_equal(told(second), ["start", "one"], "one that is gone")
@@ -289,7 +289,7 @@ def a_reload_changes_hooks_and_calls_none_again(run):
     fire(agent, "three")
     wait_until(lambda: told(first)[3:] == ["three"] and told(third) == ["two", "three"], 15, "the hooks of before")
     reload(good)
-    wait_until(lambda: logged(agent, "read again", "hook stays is another"), 10, "a line that says so")
+    wait_until(lambda: logged(agent, "configuration reloaded", 'hook "stays" changed'), 10, "a line that says so")
     fire(agent, "four")
     fire(agent, "five")
     wait_until(lambda: told(third)[2:] == ["four", "five"] and told(first)[4:] == ["four"], 15, "the changed one called for its own")
@@ -322,10 +322,10 @@ def a_query_is_answered_by_a_hook_that_succeeds_in_time(run):
     check_equal((call["SERF_EVENT"], call["SERF_QUERY_NAME"], call["MUSTER_QUERY_FROM"], call.input),
                 (b"query", b"echo", asking.name.encode(), b"$(touch x)\n"), "what a hook is given of a query")
     check(0 < int(call["MUSTER_QUERY_LEFT_MS"]) <= 3000, f"the time left: {call['MUSTER_QUERY_LEFT_MS']}")
-    for name, words in (("fails", "exit code 1"), ("large", "query large: response exceeds limit of 1024 bytes"), ("slow", "did not end within"),
-                        ("patient", "did not end within 1 s")):
+    for name, words in (("fails", "exit code 1"), ("large", "query large: response exceeds limit of 1024 bytes"), ("slow", "timed out after"),
+                        ("patient", "timed out after 1 s")):
         check_equal(asked(asking, name, timeout="2s"), [], f"answers to {name}")
-        wait_until(lambda: logged(answering, f"hook {name} did not answer the query {name}", words), 15,
+        wait_until(lambda: logged(answering, f"hook {name} did not answer query {name}", words), 15,
                    lambda: f"a line about {name}:\n{answering.log_tail()}")
     check_equal(asked(asking, "silent", timeout="2s"), [], "answers of one that says nothing")
     check(not logged(answering, "hook silent"), "which is no failure")

@@ -55,7 +55,7 @@ def a_hook_that_fails_is_given_up_replayed_after_it_was_mended_and_dropped(run):
     write_program(program, f'echo "$MUSTER_SEQ $MUSTER_ATTEMPT" >>{done_with}; cat >>{done_with}; echo "paged $MUSTER_HOOK"')
     done = agent.cli("hooks", "replay", "page", str(first), "999999")
     check_equal(done.returncode, 4, f"a number that was not given up: {done}")
-    check("not given up: 999999" in done.stdout, done.stdout)
+    check("not dead letters: 999999" in done.stdout, done.stdout)
     wait_until(lambda: lines(agent, "status")[0]["done"] == 1, 20, "the replayed event being done")
     with open(done_with) as file:
         check_equal(file.read(), f"{first} 1\nv1\n", "what the hook was given")
@@ -94,12 +94,12 @@ def a_reload_says_what_has_changed_and_an_error_changes_nothing(run):
 
     check_equal(agent.json("reload"), {"changed": [], "needs_restart": []}, "a reload of what is in use")
     configure(hook + hook.replace('"page"', '"log"'))
-    check_equal(agent.json("reload")["changed"], ["hook log is new"], "what has changed")
+    check_equal(agent.json("reload")["changed"], ['hook "log" added'], "what has changed")
     check_equal([each["name"] for each in lines(agent, "list")], ["page", "log"], "the hooks after it")
     configure('[swim]\nprobe_interval = "777ms"\n' + hook.replace("retries = 0", "retries = 7"))
     done = agent.cli("reload")
     check_equal(done.returncode, 0, f"a reload: {done.stderr}")
-    for words in ("in use: hook page is another\n", "in use: hook log is gone\n", "needs a restart: "):
+    for words in ("applied: hook \"page\" changed\n", "applied: hook \"log\" removed\n", "needs a restart: "):
         check(words in done.stdout, f"'{words}' in:\n{done.stdout}")
     check_equal([(each["name"], each["retries"]) for each in lines(agent, "status")], [("page", 7)], "the hooks")
     configure(hook.replace("retries = 0", "retries = -1"))

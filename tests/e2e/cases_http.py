@@ -158,7 +158,7 @@ def http_says_what_is_wrong_with_a_request_and_serves_nothing_else(run):
     check("'at'" in error(agent, "/v1/members?at=x", 400), "a time that is none")
     check("'tag.role'" in error(agent, "/v1/history?tag.role=web", 400), "a filter that is none there")
     check("'status' is given more than once" in error(agent, "/v1/members?status=alive&status=failed", 400), "two of a name")
-    check("nothing at '/v1/nothing'" in error(agent, "/v1/nothing", 404), "a path that is none")
+    check("path '/v1/nothing' not found" in error(agent, "/v1/nothing", 404), "a path that is none")
     for path in ("/../../../etc/passwd", "/%2e%2e/%2e%2e/etc/passwd", "/..%2f..%2fetc/passwd", "//etc/passwd", "/.hidden",
                  "/index.html%00.js", "/page"):
         check(get(agent, path).status in (400, 404), path)
@@ -205,8 +205,8 @@ def the_page_is_where_the_program_is_and_its_absence_is_said(run):
     cluster = run.cluster()
     check(b"<html" in answer(serving(cluster).start(), "/").body, "the page")
     without = serving(cluster, config='http_files = "/no/such/place"\n').start()
-    check("HTTP has no page: there is no directory /no/such/place (see http_files)" in without.log(), without.log())
-    check_equal(error(without, "/", 404), "there is nothing at '/': this agent has no page (see http_files)", "the reason")
+    check("the web page is disabled: /no/such/place is not a directory (see http_files)" in without.log(), without.log())
+    check_equal(error(without, "/", 404), "path '/' not found: the web page is disabled (see http_files)", "the reason")
 
 
 @case(budget=60)
@@ -340,7 +340,7 @@ def health_has_three_meanings(run):
     check_equal(get(lonely, "/healthz/live").status, 200, "it lives")
     ready = get(lonely, "/healthz/ready")
     check_equal(ready.status, 503, "it has met nobody")
-    check(b"met no other member" in ready.body, str(ready.body))
+    check(b"has not joined any other member" in ready.body, str(ready.body))
     check_equal(get(lonely, "/healthz/startup").status, 503, "it still starts")
     other = cluster.add("muster").start(lonely)
     wait_until(lambda: get(lonely, "/healthz/ready").status == 200, 20, "that it is ready")
@@ -472,7 +472,7 @@ def http_goes_on_after_there_was_no_descriptor_for_a_client(run):
     resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, (3, before[1]))
     with socket.create_connection((agent.ip, HTTP_PORT), timeout=20) as waiting:
         waiting.sendall(f"GET /healthz/live HTTP/1.1\r\nHost: {agent.ip}\r\n\r\n".encode())
-        wait_until(lambda: "cannot accept a client of HTTP: Too many open files" in agent.log(), 20, "the log's word of it")
+        wait_until(lambda: "cannot accept an HTTP connection: Too many open files" in agent.log(), 20, "the log's word of it")
         resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, before)
         check(waiting.recv(65536).startswith(b"HTTP/1.1 200"), "the answer to who had to wait")
     answer(agent, "/healthz/live")

@@ -188,7 +188,7 @@ def a_voter_without_a_place_to_keep_its_votes_is_refused(run):
     address = run.cluster().address()
     done = run_in(None, BINARIES["musterd"], "--node=n", f"--bind={address}", f"--api={run.directory}/n.sock", "--ephemeral",
                   "--voter")
-    check(done.returncode == 2 and "would forget its votes" in done.stderr, f"--voter with --ephemeral: {done}")
+    check(done.returncode == 2 and "a voter requires a data directory" in done.stderr, f"--voter with --ephemeral: {done}")
 
 
 @case(budget=60)
@@ -342,7 +342,7 @@ def a_command_that_lost_its_leadership_says_how(run):
                     other.kill()
         said = guard.communicate(timeout=20)[1]
         check_equal(guard.returncode, 4, f"the status after {how}")
-        check(said.startswith("muster: sh was ended, since this host leads no longer: ") and words in said
+        check(said.startswith("muster: sh was terminated because this host lost leadership: ") and words in said
               and said.count("\n") == 1, f"what is said after {how}: {said}")
         if how == "drain":
             leader.cli("drain", "off")

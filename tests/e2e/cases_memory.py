@@ -74,7 +74,7 @@ def event_over_a_crash(run, seeds):
     restarted = agents[1]
 
     def heard(name):
-        return sum(f"heard the user event {name} " in line for line in restarted.log().splitlines())
+        return sum(f"received user event {name} " in line for line in restarted.log().splitlines())
 
     agents[0].rpc.ask("event", {"Name": "before", "Payload": b"", "Coalesce": False})
     wait_until(lambda: heard("before") == 1, 10, "the event delivered")
@@ -166,7 +166,7 @@ def a_full_disk_costs_the_memory_and_nothing_else(run):
 def what_is_kept_is_said_at_the_start(run):
     cluster = run.cluster()
     keeping = cluster.add("muster", data=True).start()
-    check(f"keeping state in {os.path.dirname(state_of(keeping))}" in keeping.log(), "where")
+    check(f"saving state in {os.path.dirname(state_of(keeping))}" in keeping.log(), "where")
     ephemeral = cluster.add("muster").start()
-    check("keeping no state" in ephemeral.log(), "or nowhere")
+    check("state is not saved" in ephemeral.log(), "or nowhere")
     check_equal(json.loads(keeping.cli("--format=json", "info").stdout)["node"], keeping.name, "info")

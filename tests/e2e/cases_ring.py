@@ -171,9 +171,9 @@ def wrong_rings_are_refused_by_file_line_and_key(run):
 
     refused("[[ring]]\nvnodes = 3\n", "c.toml:1", "needs a name")
     refused("[[ring]]\nname = \"a\"\nvnodes = 0\n", "c.toml:3", "vnodes", "65536")
-    refused("[[ring]]\nname = \"a\"\nvnodes = \"many\"\n", "c.toml:3", "ring.vnodes", "whole number")
+    refused("[[ring]]\nname = \"a\"\nvnodes = \"many\"\n", "c.toml:3", "ring.vnodes", "must be an integer")
     refused("[[ring]]\nname = \"a b\"\n", "c.toml:2", "name")
-    refused("[[ring]]\nname = \"a\"\n\n[[ring]]\nname = \"a\"\n", "c.toml:4", "two of this name", "line 1")
+    refused("[[ring]]\nname = \"a\"\n\n[[ring]]\nname = \"a\"\n", "c.toml:4", "duplicate name", "line 1")
     refused("[[ring]]\nname = \"a\"\nalgorithm = \"jump\"\n", "c.toml:3", "rendezvous")
     refused("[[ring]]\nname = \"a\"\nreplicsa = 3\n", "c.toml:3", "did you mean 'replicas'")
     refused("[[ring]]\nname = \"a\"\nsettle = \"2h\"\n", "c.toml:3", "1m")
@@ -251,9 +251,9 @@ def agents_with_other_rings_are_named(run):
     by_name = {each["name"]: each for each in status["differ"]}
     check(by_name[other.name]["fingerprint"] not in (None, status["fingerprint"]), f"another fingerprint: {by_name}")
     check_equal(by_name[third.name]["fingerprint"], None, "the one without such a ring")
-    check("it has no ring of this name" in one.cli("ring", "status").stdout, "and so says the text")
+    check("has no ring of this name" in one.cli("ring", "status").stdout, "and so says the text")
     waited = one.cli("wait", "--ring-agreed", "--timeout=700ms")
-    check_equal((waited.returncode, "another ring" in waited.stdout), (3, True), f"wait, in vain: {waited.stdout}")
+    check_equal((waited.returncode, "uses a different ring" in waited.stdout), (3, True), f"wait, in vain: {waited.stdout}")
     other.send_signal(19)       # SIGSTOP: alive still, and silent
     try:
         silent = json.loads(one.cli("--format=json", "ring", "status", "--timeout=300ms", timeout=60).stdout)["silent"]

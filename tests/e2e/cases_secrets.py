@@ -73,7 +73,7 @@ def no_secret_is_in_a_log_a_list_of_processes_an_answer_or_the_history(run):
 
     said = {"its errors": (wrong.stdout + wrong.stderr + refused.stdout + refused.stderr).encode()}
     for agent in agents:
-        for command in ("info", "members", "history", "doctor", "reload", "hooks list", "hooks status", "keys status",
+        for command in ("info --all", "members", "history", "doctor", "reload", "hooks list", "hooks status", "keys status",
                         "config", "explain " + one.name, "leader", "ring show"):
             for form in ("text", "json"):
                 done = agent.cli(f"--format={form}", *command.split())

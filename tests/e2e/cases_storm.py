@@ -137,7 +137,7 @@ class Storm:
 
 def holds_count_as_alive(agent):
     """Whom a musterd holds out is alive on the wire, and shown as failed until it has been steady for up to ten
-    minutes (docs/detection.md, "Held out"): of the storm's end that is what is to be seen."""
+    minutes (docs/internals/detection.md, "Held out"): of the storm's end that is what is to be seen."""
     table = agent.table
 
     def with_those_held():

@@ -43,7 +43,7 @@ def a_failure_is_explained_and_a_healthy_agent_has_no_findings(run):
     alive = agents[0].json("explain", agents[2].name)
     check_equal(alive["status"], "alive", "before")
     check(any("answered a probe" in s for s in wait_until(
-        lambda: [s for s in agents[0].json("explain", agents[2].name)["sentences"] if "directly by UDP" in s], 20,
+        lambda: [s for s in agents[0].json("explain", agents[2].name)["sentences"] if "directly over UDP" in s], 20,
         "a probe that was answered")), "how it answered")
     agents[2].kill()
     cluster.converge()
@@ -56,9 +56,9 @@ def a_failure_is_explained_and_a_healthy_agent_has_no_findings(run):
     check(accusers and accusers <= names - {victim}, f"somebody accused it: {story['evidence']}")
     text = "\n".join(story["sentences"])
     check(any(name in text for name in accusers), f"the accuser is named: {text}")
-    check(f"{victim} at {agents[2].ip}:7946 is failed since" in text, f"that it failed: {text}")
+    check(text.startswith(f"{victim} ({agents[2].ip}:7946, ") and ") has been listed as failed since" in text, f"that it failed: {text}")
     check("force-leave" in text, f"what to do: {text}")
-    check("is failed since" in agents[0].cli("explain", victim).stdout, "the same for people")
+    check("has been listed as failed since" in agents[0].cli("explain", victim).stdout, "the same for people")
     unknown = agents[0].cli("explain", "nobody")
     check_equal(unknown.returncode, 1, "a name that nobody has")
     check("nobody" in unknown.stderr, unknown.stderr)
@@ -76,10 +76,10 @@ def more_than_half_of_the_members_missing_is_said_and_taken_back(run):
     rows = wait_until(lambda: turnouts(one), 40, "that two of three are missed")
     check_equal(rows, [("members-missing", 1, 3)], "what the history has")
     warnings = one.json("info")["warnings"]
-    check(any(w.startswith("1 of 3 known members reachable since ") for w in warnings), f"a warning: {warnings}")
+    check(any(w.startswith("1 of 3 known members reachable (fewer than half since ") for w in warnings), f"a warning: {warnings}")
     wait_until(lambda: finds(one, "fewer than half"), 10, "a finding")
     check_equal(one.cli("doctor").returncode, 4, "the exit status")
-    check("1 of 3 known members alive" in one.cli("history").stdout, "the same for people")
+    check("1 of 3 known members are reachable" in one.cli("history").stdout, "the same for people")
     # It remembers them, and misses them again after a restart: but not at once.
     one.kill()
     one.start()
@@ -155,11 +155,11 @@ def a_blocked_udp_port_is_found_and_told_of_each_member(run):
     for agent in agents:
         agent.start(*([] if agent is agents[0] else [agents[0]]))
     cluster.converge()
-    found = wait_until(lambda: [f for f in finds(agents[0], "UDP does not come through") if "2 of 2" in f["evidence"]], 30,
+    found = wait_until(lambda: [f for f in finds(agents[0], "UDP probes fail") if "2 of 2" in f["evidence"]], 30,
                        "the finding")
     check("7946" in found[0]["remedy"], f"what to do: {found}")
     text = "\n".join(agents[0].json("explain", agents[1].name)["sentences"])
-    check("by TCP, as UDP brought no answer in time" in text and "UDP port 7946" in text, f"the way to one of them: {text}")
+    check("over TCP after UDP timed out" in text and "UDP port 7946" in text, f"the way to one of them: {text}")
     for other in agents[1:]:
         check_equal(finds(other, "UDP"), [], "what is found where UDP works")
 
@@ -167,9 +167,9 @@ def a_blocked_udp_port_is_found_and_told_of_each_member(run):
 @case(budget=60)
 def an_agent_that_was_stopped_finds_that_of_itself(run):
     agent = run.cluster().add("muster").start()
-    check_equal(finds(agent, "does not run when it should"), [], "before")
+    check_equal(finds(agent, "has stalled"), [], "before")
     agent.send_signal(signal.SIGSTOP)
     time.sleep(2.5)        # so long it stands still
     agent.send_signal(signal.SIGCONT)
-    found = wait_until(lambda: finds(agent, "does not run when it should"), 10, "the finding")
-    check("s" in found[0]["evidence"] and "late" in found[0]["evidence"], f"how it is seen: {found}")
+    found = wait_until(lambda: finds(agent, "has stalled"), 10, "the finding")
+    check("s" in found[0]["evidence"] and "event loop lag" in found[0]["evidence"], f"how it is seen: {found}")

@@ -35,7 +35,7 @@ def a_trace_on_twenty_agents_names_each_of_them_once(run):
     check_equal((sorted(tree), status), (sorted(agent.name for agent in agents), 0), "whom the tree names")
     check_equal([name for name, line in tree.items() if line["from"] is None], [asker.name], "who had it from nobody")
     text = asker.cli("trace", timeout=60).stdout
-    check(text.startswith(f"{asker.name}  sent it\n  ") and "20 of 20 musterds had it" in text, f"the tree:\n{text}")
+    check(text.startswith(f"{asker.name}  origin\n  ") and "20 of 20 musterd agents responded" in text, f"the tree:\n{text}")
     stopped.send_signal(signal.SIGSTOP)     # alive still, and silent
     try:
         tree, status = trace(asker, "--timeout=500ms")

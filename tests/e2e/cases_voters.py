@@ -128,7 +128,7 @@ def two_clusters_that_meet_say_so_and_one_is_reset(run):
     wait_until(lambda: seen(ours, theirs) and seen(theirs, ours), 30,
                lambda: f"each leader telling of the other: {asked(ours, 'leader')}, {asked(theirs, 'leader')}")
     check(leads(ours) and leads(theirs), "each goes on leading its own: terms are never mixed")
-    check(term_of(ours) and "another cluster of voters is seen" in ours.cli("leader").stdout, "the text says so")
+    check(term_of(ours) and "conflict with another voter set" in ours.cli("leader").stdout, "the text says so")
     check("voter cluster conflict" in ours.log(), "so does the log")
     check("--force" in theirs.cli("leader", "reset").stderr, "a leader is not reset by mistake")
     for agent in agents[3:]:
@@ -195,4 +195,4 @@ def a_former_voter_whose_tags_have_grown_says_so_and_does_not_start(run):
     size = next(size for size in range(512, 0, -1) if musterd(BINARIES["musterd"], "--validate", size=size).returncode == 0)
     done = musterd(*agent.command([]), size=size)
     check_equal(done.returncode, 1, f"its status: {done.stderr}")
-    check("this host is a voter still, which takes room beside its tags" in done.stderr, done.stderr)
+    check("this host is still a voter, which reserves part of the tag space" in done.stderr, done.stderr)

@@ -109,8 +109,8 @@ def a_watch_gives_its_command_each_change_in_order_though_the_agent_is_killed(ru
     check_equal(seen, [row["seq"] for row in rows], "all changes, in their order")
     check_equal(len(recorder.calls()), len(seen), "how many calls: none came twice, as the watch was not killed")
     check(watch.process.poll() is None, "the watch goes on")
-    check_equal(watch.words().count("trying again"), watch.words().count("going on with change"), "each break and its end")
-    check(watch.words().count("going on with change") >= 1, "that it was interrupted, and goes on")
+    check_equal(watch.words().count("retrying"), watch.words().count("resuming at change"), "each break and its end")
+    check(watch.words().count("resuming at change") >= 1, "that it was interrupted, and goes on")
     wait_until(lambda: cursor_of(cursor)["seq"] == rows[-1]["seq"], 10, "the cursor at the last one")
     one = recorder.calls()[0]
     check_equal((one["SERF_SELF_NAME"], one["MUSTER_HOOK"], one["OUR_OWN"], one["MUSTER_API"]),
@@ -181,7 +181,7 @@ def a_command_that_fails_stops_the_watch_and_the_next_start_begins_with_that_eve
     wait_until(lambda: os.path.exists(cursor), 10, "the cursor, before there is any event")
     send(agent, "first", "second")
     check_equal(watch.ended(), 1, "its exit status")
-    check("after 2 tries: ending before it" in watch.words(), watch.words())
+    check("after 2 attempts; exiting" in watch.words(), watch.words())
     check_equal([(c["MUSTER_USER_EVENT"], c["MUSTER_ATTEMPT"]) for c in recorder.calls()], [(b"first", b"1"), (b"first", b"2")], "the tries")
     os.unlink(broken)
     watch.start()
@@ -218,12 +218,12 @@ def what_retention_has_passed_by_is_a_gap_for_a_watch_and_another_journal_begins
     call = wait_until(recorder.calls, 20, "the call for the gap")[0]
     check_equal((call["MUSTER_EVENT"], int(call["MUSTER_LOST"]) > 0), (b"resync", True), "what it is told")
     check_equal(call.input.split(b"\t")[0], agent.name.encode(), "who is there")
-    check("are not kept any more" in watch.words(), watch.words())
+    check("are no longer in the journal" in watch.words(), watch.words())
     # A data directory that was emptied.
     agent.kill()
     subprocess.run(["rm", "-r", os.path.join(agent.directory, f"{agent.name}.data")], check=True)
     agent.start()
-    wait_until(lambda: "another one than before" in lines.words(), 20, lambda: f"that it is another: {lines.words()}")
+    wait_until(lambda: "the agent has a new journal" in lines.words(), 20, lambda: f"that it is another: {lines.words()}")
     gone = wait_until(lambda: [i for i, row in enumerate(lines.rows()) if row.get("gap", {}).get("to", 0) is None], 20, "the gap")[0]
     fresh = wait_until(lambda: [rows for rows in [lines.rows()] if len(rows) > gone + 1], 20, "the new one's changes")[0]
     check_equal((fresh[gone]["gap"]["to"], fresh[gone + 1]["seq"]), (None, 1), "a gap of unknown size, and the oldest")

@@ -1,5 +1,5 @@
 # The published experiments of the field, in the simulated world: tests/experiments/run.sh, and
-# docs/experiments.md. Figures take minutes to hours, and a release build.
+# docs/benchmarks.md. Figures take minutes to hours, and a release build.
 find_package(Threads REQUIRED)
 add_executable(experiments EXCLUDE_FROM_ALL classic.cpp cluster.cpp experiments.cpp lifeguard.cpp lossy.cpp
     rapid.cpp scale.cpp table.cpp variants.cpp)

@@ -1,5 +1,5 @@
 // experiments NAME [--repeats N] [--every N] [--seed S] [--row NAME]... [--jobs N] [--json FILE]:
-// the published experiments of the field, in the simulated world (docs/experiments.md).
+// the published experiments of the field, in the simulated world (docs/benchmarks.md).
 //
 // Prints its progress, then a table. One seed gives one run, whatever runs beside it.
 #include <sys/resource.h>

@@ -1,6 +1,6 @@
 #!/bin/bash
 # gate.sh: with all of Lifeguard's parts off the simulator must behave as the paper's SWIM did, and
-# with them on as its Lifeguard, or no figure of it counts (docs/experiments.md): the medians of a few
+# with them on as its Lifeguard, or no figure of it counts (docs/benchmarks.md): the medians of a few
 # runs, within 5 % of the published ones. Last line: `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1

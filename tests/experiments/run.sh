@@ -1,6 +1,6 @@
 #!/bin/bash
 # run.sh NAME [ARGUMENTS...]: one of the published experiments, in the simulated world
-# (docs/experiments.md); without a name, what there is. Builds the program first, for release.
+# (docs/benchmarks.md); without a name, what there is. Builds the program first, for release.
 set -eu
 cd "$(dirname "$0")/../.."
 log=build/experiments.log

@@ -56,7 +56,7 @@ NodeConfig lifeguard() {
     return config;
 }
 
-// All that docs/detection.md adds.
+// All that docs/internals/detection.md adds.
 NodeConfig muster() {
     NodeConfig config;
     config.cluster.hold_out = false;

@@ -92,7 +92,7 @@ class Churn:
                 agent.leave()
 
     def may_fail(self, agent):
-        """A musterd holds out whoever returns from a fourth failure within ten minutes (docs/detection.md, "Held out"):
+        """A musterd holds out whoever returns from a fourth failure within ten minutes (docs/internals/detection.md, "Held out"):
         then not all agree for as long."""
         return len([at for at in self.killed_at[agent.name] if time.time() - at < 600]) < 3
 

@@ -156,4 +156,4 @@ def queries_are_answered_by_the_handlers_of_both_kinds(run):
         check_equal([call.input for call in agent.recorder.calls()], [b"x\n"] * 2, f"what the handler of {agent} read")
     calls = [{call["SERF_QUERY_LTIME"]: serfs_variables(call, agent) for call in agent.recorder.calls()} for agent in both]
     check_equal(calls[1], calls[0], "all variables of each query")
-    check("answers 1 already" not in muster.log(), "queries at once are all answered")
+    check("is already handling" not in muster.log(), "queries at once are all answered")

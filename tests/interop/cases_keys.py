@@ -138,6 +138,6 @@ def an_agent_whose_key_is_wrong_is_named_in_muster_info(run):
     stale.start()
     watcher = cluster.agents[0]
     check(stale.cli("join", watcher.ip, timeout=30).returncode == 1, "a join with another key")
-    wanted = f"from {stale.ip} ({stale.name}) could not be decrypted: is its key current?"
+    wanted = f"from {stale.ip} ({stale.name}) could not be decrypted: check its keyring"
     wait_until(lambda: wanted in watcher.cli("info").stdout, 20,
                lambda: f"a word about {stale} in muster info at {watcher}: {watcher.cli('info').stdout}", every=1)

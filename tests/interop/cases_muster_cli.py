@@ -84,8 +84,8 @@ def every_command_of_muster_works_against_a_serf_as_against_a_musterd(run):
         check_equal((status, errors), (0, ""), f"muster info at {agent}: {text}")
 
     # Tags.
-    says_the_same(made, "tags", "set", "zone=1", "role=other", serf_says="the tags are changed\n")
-    says_the_same(made, "tags", "delete", "zone", serf_says="the tags are changed\n")
+    says_the_same(made, "tags", "set", "zone=1", "role=other", serf_says="tags updated\n")
+    says_the_same(made, "tags", "delete", "zone", serf_says="tags updated\n")
     for _, agent in made:
         status, text, errors = muster(agent, "tags", "set", "big=" + "x" * 600)
         check_equal((status, text), (1, ""), f"too large tags at {agent}")
@@ -96,7 +96,7 @@ def every_command_of_muster_works_against_a_serf_as_against_a_musterd(run):
 
     # Events and queries.
     streams = [[agent.events("user:hello") for agent in cluster.agents] for cluster, _ in made]
-    says_the_same(made, "event", "hello", "-", input="from outside", serf_says="the event hello is on its way\n")
+    says_the_same(made, "event", "hello", "-", input="from outside", serf_says="sent event hello\n")
     for heard in streams:
         for stream in heard:
             wait_until(lambda: told(stream, "user") == [("hello", b"from outside")], 15, "the event")

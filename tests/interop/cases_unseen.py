@@ -33,7 +33,7 @@ def a_trace_passes_through_a_serf_that_runs_no_handler_and_logs_nothing(run):
     tree = wait_until(traced, 40, lambda: f"both in the tree:\n{first.cli('trace', timeout=60).stdout}")
     check_equal(sorted(tree), sorted((first.name, second.name)), "who is in the tree")
     check_equal((tree[second.name]["from"], tree[second.name]["by_serf"]), (serf.name, True), "who gave it to the other")
-    check(f"by way of serf agent {serf.name}" in first.cli("trace", timeout=60).stdout, "what a person is told")
+    check(f"via Serf agent {serf.name}" in first.cli("trace", timeout=60).stdout, "what a person is told")
     first.cli("ring", "status", timeout=60)
     wait_until(lambda: "muster:beacon" in serf.log(), 30, "a beacon that passes through the serf")
 

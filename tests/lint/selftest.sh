@@ -63,8 +63,8 @@ expect "a reason without a package" 'dependency\] libfoo-dev is there' "$said"
 
 # ---- api ----
 clean
-plant agent/api/messages/messages.cpp '    {Command::Members, "members", false, false},'
-plant agent/api/messages/messages.cpp '    {Command::Leave, "leave", /*has_body=*/false, /*changes=*/true},'
+plant agent/api/protocol/members.h 'inline constexpr Command<NoBody, MembersReply> members{"members", Read};'
+plant agent/api/protocol/members.h 'inline constexpr Command<NoBody, NoBody> leave{"leave", Write, Serf};'
 plant docs/api.md '## Every command'
 plant docs/api.md '| `leave`, `dance` | | | all |'
 plant docs/api.md '## Errors'

@@ -12,7 +12,7 @@ HARNESS = ("tests/interop/harness/*",)
 PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
 THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log/*", "agent/net/*", "agent/os/*",
             "agent/process/*", "agent/hooks/runner/*", "agent/runtime/*", "agent/controllers/*", "agent/store/*",
-            "cli/top/*")
+            "cli/commands/top/*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/*.[1578]")
 
 

@@ -12,8 +12,8 @@
 //     return      its next life is a member again
 //     leave       a member that leaves is left everywhere
 //
-// Each is judged on a calm network, so the bounds are those of docs/detection.md. A broken one is
-// a sentence. It knows no test framework: scenarios and the storm runner use it.
+// Each is judged on a calm network, so the bounds are those of docs/internals/detection.md. A
+// broken one is a sentence. It knows no test framework: scenarios and the storm runner use it.
 #pragma once
 
 #include <optional>
@@ -25,7 +25,8 @@
 
 namespace muster::sim {
 
-//     (2n - 1) T' + T' + suspicion max + dissemination    (docs/detection.md, "Invariants")
+//     (2n - 1) T' + T' + suspicion max + dissemination    (docs/internals/detection.md,
+//     "Invariants")
 Duration completeness_bound(std::size_t n, const swim::Config& config);
 
 class Aftermath {

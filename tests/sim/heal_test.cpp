@@ -1,4 +1,4 @@
-// Partitions of any length heal by themselves (docs/detection.md, "Retry for ever").
+// Partitions of any length heal by themselves (docs/internals/detection.md, "Reconnecting").
 #include "agent/sim/invariants.h"
 #include "tests/sim/sim.h"
 

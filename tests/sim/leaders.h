@@ -1,4 +1,4 @@
-// Who leads in a storm, and after it (docs/election.md, "Invariants"):
+// Who leads in a storm, and after it (docs/internals/election.md, "Invariants"):
 //
 //     I1   nobody shares a term with another
 //     I4   who begins to lead does so alone

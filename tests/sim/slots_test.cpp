@@ -1,5 +1,6 @@
-// Whom whole nodes probe, and when, by the schedule that they share (docs/detection.md, "Probe
-// slots"): in worlds where nobody is asked to probe for others, so that every ping is a probe.
+// Whom whole nodes probe, and when, by the schedule that they share (docs/internals/detection.md,
+// "Probe slots"): in worlds where nobody is asked to probe for others, so that every ping is a
+// probe.
 #include <map>
 #include <memory>
 

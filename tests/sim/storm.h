@@ -35,7 +35,7 @@ struct Weather {
     // with `leaves`, where seeds move away.
     bool seeds = false;
     // So many members vote for a leader. No clock leaps then: what leases are safe under is drift
-    // (docs/election.md).
+    // (docs/internals/election.md).
     std::size_t voters = 0;
 };
 

@@ -154,7 +154,7 @@ def first_start(w):
     same(w.m1.show("musterd", "ActiveState"), "active", "the unit")
     check(w.m1.status("muster", "info") == 0, "the socket answers when the start is done")
     said = w.m1.run("journalctl", "-u", "musterd", "-o", "cat")
-    check("ready without having met another member" in said, f"the log does not say that it is alone:\n{said}")
+    check("ready without joining a cluster" in said, f"the log does not say that it is alone:\n{said}")
 
 
 @case("a start with others is ready once it has met one of them")
@@ -164,7 +164,7 @@ def other_starts(w):
         members = machine.json("muster", "members", "--format", "json", "--status", "alive")["members"]
         check(len(members) >= 2, f"ready on {machine.name} with {len(members)} members")
         said = machine.run("journalctl", "-u", "musterd", "-o", "cat")
-        check("ready without having met" not in said, f"{machine.name} says that it is alone")
+        check("ready without joining" not in said, f"{machine.name} says that it is alone")
 
 
 @case("the status names members, leader and quorum")
@@ -227,14 +227,14 @@ def access(w):
 def keys(w):
     for machine in w.machines:
         said = machine.run("journalctl", "-u", "musterd", "-o", "cat")
-        check("the first keys are those of the credential keyring" in said, f"{machine.name} does not say whence:\n{said}")
+        check("was created from the systemd credential" in said, f"{machine.name} does not say whence:\n{said}")
         check("not encrypted" not in said, f"{machine.name} is not encrypted")
     w.m1.run("muster", "keys", "rotate", timeout=120)
     ring = json.loads(w.m3.path("/var/lib/muster/keyring").read_text())
     check(KEY not in ring and len(ring) == 1, "the first key is still there")
     w.m3.run("systemctl", "restart", "musterd")
     said = w.m3.run("journalctl", "-u", "musterd", "-n", "20", "-o", "cat")
-    check("the credential keyring has 1 key that /var/lib/muster/keyring has not" in said, f"it does not say so:\n{said}")
+    check("the systemd credential has 1 key missing from /var/lib/muster/keyring" in said, f"it does not say so:\n{said}")
     same(json.loads(w.m3.path("/var/lib/muster/keyring").read_text()), ring, "the keyring after a restart")
     wait_until("m1 and m3 understand each other", lambda: seen(w.m3, "m1") == "alive" == seen(w.m1, "m3"))
 
@@ -269,7 +269,7 @@ def journal(w):
     led = [line for each in w.machines for line in each.journal("MUSTER_EVENT=leader-acquired")]
     check(led and all(line["MUSTER_TERM"].isdigit() for line in led), f"no leader's term: {led}")
     warned = w.m1.journal("-u", "musterd", "-p", "warning")
-    check(any("without having met" in line["MESSAGE"] for line in warned), "a warning has no priority of one")
+    check(any("ready without joining" in line["MESSAGE"] for line in warned), "a warning has no priority of one")
 
 
 # ---- hooks, inside and outside ----
@@ -390,7 +390,7 @@ def leader_restarts(w):
     machine = next(each for each in w.machines if each.name == first["leader"])
     unflapped(w, machine, lambda: machine.run("systemctl", "restart", "musterd"))
     said = machine.run("journalctl", "-u", "musterd", "-n", "40", "-o", "cat")
-    check("leadership is handed over" in said, f"it does not hand over:\n{said}")
+    check("this agent resigned as leader" in said, f"it does not hand over:\n{said}")
     wait_until("a later term", lambda: (leader(w.m1) or first)["term"] > first["term"])
 
 

@@ -177,7 +177,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, help="of each experiment, instead of its own number")
     parser.add_argument("--json", metavar="FILE", help="a line for each figure")
     parser.add_argument("--plot", metavar="FILE", help="the ratios as a picture, SVG")
-    parser.add_argument("--markdown", metavar="FILE", help="the table, as docs/benchmarks.md has it")
+    parser.add_argument("--markdown", metavar="FILE", help="the results as a Markdown table")
     parser.add_argument("--mixed", action="store_true", help="in the place of the musterds a cluster of as many serfs as musterds")
     parser.add_argument("--list", action="store_true", help="print the experiments' names")
     options = parser.parse_args()

@@ -14,9 +14,9 @@ from .traffic import as_agent
 # What a log says of a member: (event, name).
 # A serf that heard of a leave only after the member was gone calls it forced.
 TOLD = {"serf": re.compile(rb"serf: EventMember(Join|Failed|Leave|Update)(?: \(forced\))?: (\S+)"),
-        "muster": re.compile(rb" member (\S+) (joined|is back|failed|left|changed)")}
+        "muster": re.compile(rb" member (\S+) (joined|rejoined|failed|left|changed)")}
 EVENTS = {b"Join": "alive", b"Failed": "failed", b"Leave": "left", b"Update": "changed",
-          b"joined": "alive", b"is back": "alive"}
+          b"joined": "alive", b"rejoined": "alive"}
 GATHERING = 0.002   # seconds between two looks at the logs, at least: a look at many lines is cheaper than many looks
 PATIENCE = 0.05     # and at most, for what is not in a log
 

@@ -1,5 +1,5 @@
-// What must hold at every step of an election, whatever happens (docs/election.md, "Invariants"),
-// checked by number against true time, which no voter can see.
+// What must hold at every step of an election, whatever happens (docs/internals/election.md,
+// "Invariants"), checked by number against true time, which no voter can see.
 //
 //   I1  one id becomes leader of a term          I5  tokens given to holders rise in true time
 //   I2  committed records descend from another   I7  no answer leaves before its write

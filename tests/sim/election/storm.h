@@ -3,7 +3,7 @@
 // Ranges are TigerBeetle's: loss up to 30 %, duplication up to 50 %, clogged links, symmetric and
 // one-way splits, crashes, pauses longer than the lease, slow, stuck and failing disks, clock rates
 // up to the bound. Half of all elections and proposals meet a fault within a round trip: there it
-// hurts, and a storm that is not aimed finds nothing (docs/election.md, "How it is tested").
+// hurts, and a storm that is not aimed finds nothing (docs/internals/election.md, "Testing").
 #pragma once
 
 #include "tests/sim/election/invariants.h"

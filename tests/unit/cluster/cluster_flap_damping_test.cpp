@@ -1,4 +1,4 @@
-// Members held out, as the whole Serf layer reports them (docs/detection.md, "Held out").
+// Members held out, as the whole Serf layer reports them (docs/internals/detection.md, "Held out").
 #include <catch2/catch.hpp>
 
 #include "tests/unit/cluster/support.h"

@@ -164,9 +164,9 @@ TEST_CASE("what a hook cannot be without") {
          "m.toml:4: hook 'a': run: the command contains a NUL byte"},
         {"name = \"a\"\nrun = [\"x\"]\n", "m.toml:1: hook 'a': on: is required"},
         {"name = \"a\"\nrun = [\"x\"]\non = \"member-jion\"\n",
-         "m.toml:4: hook 'a': on: 'member-jion' is not an event (did you mean 'member-join'?"},
-        {"name = \"a\"\nrun = [\"x\"]\non = []\n", "m.toml:4: hook 'a': on: no event is named"},
-        {"name = \"a\"\nrun = [\"x\"]\non = \"\"\n", "m.toml:4: hook 'a': on: '' is not an event"},
+         "m.toml:4: hook 'a': on: unknown event 'member-jion' (did you mean 'member-join'?"},
+        {"name = \"a\"\nrun = [\"x\"]\non = []\n", "m.toml:4: hook 'a': on: no events given"},
+        {"name = \"a\"\nrun = [\"x\"]\non = \"\"\n", "m.toml:4: hook 'a': on: unknown event ''"},
     }));
     CAPTURE(keys);
     CHECK_THAT(only_error(loaded("[[hook]]\n" + std::string(keys))), StartsWith(words));
@@ -298,10 +298,10 @@ TEST_CASE("a handler has its name from its specification, whatever stands beside
 TEST_CASE("a specification that is wrong is repeated, and said what is") {
     const LoadedConfig wrong = loaded("", {"--event-handler", "bogus=x"});
     CHECK_THAT(only_error(wrong),
-               StartsWith("--event-handler: 'bogus=x': 'bogus' is not an event (It may be"));
+               StartsWith("--event-handler: 'bogus=x': unknown event 'bogus' (valid events:"));
     CHECK_THAT(only_error(wrong), Contains("if the '=' is part of the command, write *=COMMAND"));
     CHECK_THAT(only_error(loaded("event_handler = [\"a\", \"member-jion=x\"]\n")),
-               StartsWith("m.toml:1: event_handler: 'member-jion=x': 'member-jion' is not an event "
+               StartsWith("m.toml:1: event_handler: 'member-jion=x': unknown event 'member-jion' "
                           "(did you mean 'member-join'?"));
     CHECK_THAT(only_error(loaded("", {}, {{"MUSTER_EVENT_HANDLER", "user="}})),
                StartsWith("MUSTER_EVENT_HANDLER: 'user=': the command is empty"));

@@ -1,5 +1,5 @@
-// The schedules that break simpler rules, F1 to F12 (docs/election.md, "Schedules"): each was found
-// by thinking, by others' bugs, or by the model, and each is tried on the real code.
+// The schedules that break simpler rules, F1 to F12 (docs/internals/election.md, "Schedules"): each
+// was found by thinking, by others' bugs, or by the model, and each is tried on the real code.
 #include "tests/unit/election/table.h"
 
 using namespace muster;

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/cluster/tags.h"
+
 using namespace muster;
 using cluster::Status;
 using swim::CauseKind;
@@ -78,6 +80,14 @@ TEST_CASE("a name that could be taken for other words stands between quotes") {
     CHECK(events::quote_name("n1,") == "'n1,'");
     CHECK(events::quote_name("it's") == "'it's'");
     CHECK(events::quote_name("a\nb") == "'a\nb'");
+}
+
+TEST_CASE("describe: an update says how the tags changed") {
+    MemberEvent update = event(Kind::Update, Status::Alive, Status::Alive);
+    update.tags_before = *cluster::encode_tags({{"muster", "1"}, {"role", "web"}});
+    update.tags = *cluster::encode_tags({{"muster", "1d"}, {"role", "db"}});
+    CHECK(events::describe(update, "n1") ==
+          "member n2 was drained; changed tags: role=db (was web)");
 }
 
 TEST_CASE("a conflict names both addresses and what to do") {

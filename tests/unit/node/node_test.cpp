@@ -140,7 +140,7 @@ TEST_CASE("changes of members are counted by kind, and who comes back from a fai
     CHECK(a.node.stats().returned == 0);
     const Endpoint where = endpoint(2);
     hear(swim::Alive{2, "n2", where.ip(), where.port(), no_tags, vsn});
-    // It is not believed at once (docs/detection.md, "Held out").
+    // It is not believed at once (docs/internals/detection.md, "Held out").
     CHECK(a.node.stats().returned == 0);
     CHECK(a.node.stats().failures_refuted == 0);
     a.pass(1min);

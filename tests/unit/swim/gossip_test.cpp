@@ -1,5 +1,5 @@
 // When broadcasts leave, and to whom: one member in conversation, on the test's clock
-// (docs/protocol/memberlist.md section 9; docs/detection.md "Broadcast at once").
+// (docs/protocol/memberlist.md section 9; docs/internals/detection.md "Broadcast at once").
 #include <set>
 
 #include "swim/swim.h"

@@ -1,5 +1,5 @@
-// Who is told of whom when many join through one member (docs/detection.md, "Newcomers are
-// introduced").
+// Who is told of whom when many join through one member (docs/internals/detection.md, "Join
+// forwarding").
 #include <map>
 #include <numeric>
 

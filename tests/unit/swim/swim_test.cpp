@@ -1,5 +1,5 @@
 // Probing, relaying, gossiping: one member in conversation, on the test's clock
-// (docs/protocol/memberlist.md sections 8 and 9; docs/detection.md).
+// (docs/protocol/memberlist.md sections 8 and 9; docs/internals/detection.md).
 #include "swim/swim.h"
 
 #include <set>
