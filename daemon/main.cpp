@@ -192,7 +192,7 @@ int print_import(const std::vector<std::string>& names) {
         environment.list_directory = nullptr;
         const std::string config_flag = "--config=" + std::string(generated_file);
         for (const std::string& error : load({"--validate", config_flag}, environment).errors)
-            errors.push_back("as musterd's " + error);
+            errors.push_back("the imported configuration is invalid: " + error);
     }
     for (const std::string& note : imported.notes)
         std::fprintf(stderr, "musterd: %s\n", note.c_str());

@@ -109,6 +109,6 @@ def an_import_that_is_no_configuration_of_serfs_is_refused(run):
     # Serf's agent takes it, and a musterd would not: the import says so, and prints nothing.
     done = imported('{"tags": {"muster": "x"}}')
     check_equal((done.returncode, done.stdout), (2, ""), "a tag that is musterd's own")
-    check("error: as musterd's tag: the tag 'muster' is reserved" in done.stderr, done.stderr)
+    check("error: the imported configuration is invalid: tag: the tag 'muster' is reserved" in done.stderr, done.stderr)
     check_equal(subprocess.run([BINARIES["musterd"], "import-serf"], capture_output=True, env=ENVIRONMENT).returncode, 2,
                 "no file at all")

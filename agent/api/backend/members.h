@@ -37,8 +37,8 @@ public:
     // Returns this agent's name.
     virtual const Bytes& self() const = 0;
     virtual const cluster::Tags& tags() const = 0;
-    // Returns whether the member is reachable but still reported as failed (docs/detection.md,
-    // "Held out").
+    // Returns whether the member is reachable but still reported as failed
+    // (docs/internals/detection.md, "Held out").
     virtual bool is_held_out(const Bytes& name) const = 0;
     // Returns why the member should not be forced to leave, or an empty string.
     virtual std::string force_leave_refusal(const Bytes& name) const = 0;

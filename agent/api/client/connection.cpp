@@ -127,7 +127,7 @@ Result<Connection> Connection::open_unix(const std::string& path, int cancel_fd)
     std::memcpy(address.sun_path, path.data(), path.size());
     const int descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (descriptor < 0)
-        return Error{"cannot make a socket: " + errno_text(errno)};
+        return Error{"cannot create a socket: " + errno_text(errno)};
     Connection connection(descriptor, path, cancel_fd);
     // Without a timeout, connect() would block forever on a stopped agent whose backlog is full.
     const timeval send_timeout{.tv_sec = 10, .tv_usec = 0};
@@ -141,7 +141,7 @@ Result<Connection> Connection::open_unix(const std::string& path, int cancel_fd)
     if (errno == ENOENT || errno == ECONNREFUSED || errno == ENOTDIR)
         return no_agent_error(path);
     if (errno == EAGAIN)
-        return Error{"the agent at " + path + " does not take our connection (is it stopped?)"};
+        return Error{"the agent at " + path + " does not accept the connection (is it stopped?)"};
     return Error{"cannot connect to " + path + ": " + errno_text(errno)};
 }
 
@@ -174,7 +174,7 @@ std::optional<Error> Connection::send(BytesView bytes, Deadline deadline) {
         if (size >= 0)
             bytes.remove_prefix(static_cast<std::size_t>(size));
         else if (errno == EAGAIN && !wait_for(descriptor_, POLLOUT, deadline, cancel_fd_))
-            return Error{"the agent at " + peer_ + " does not take our request (is it stopped?)"};
+            return Error{"the agent at " + peer_ + " does not read the request (is it stopped?)"};
         else if (errno != EAGAIN && errno != EINTR)
             return closed_error();
     }
@@ -184,7 +184,7 @@ std::optional<Error> Connection::send(BytesView bytes, Deadline deadline) {
 // An agent at its client limit closes the connection without sending anything.
 Error Connection::closed_error(const std::string& detail) const {
     return Error{"the agent at " + peer_ + " has closed the connection" +
-                 (received_any_ ? detail : " at once (has it too many clients? its log says so)")};
+                 (received_any_ ? detail : " at once (check its log for the connection limit)")};
 }
 
 // Reads more bytes into the buffer. Returns false if the deadline passes.
@@ -211,11 +211,11 @@ Result<std::optional<Value>> Connection::receive(Deadline deadline) {
                 parse_msgpack(BytesView(received_).substr(0, framer_.size()), reply_limits);
             received_.erase(0, framer_.size());
             if (!value)
-                return Error{"what answers at " + peer_ + " is no agent: " + value.error().text};
+                return Error{"the server at " + peer_ + " is not an agent: " + value.error().text};
             return std::optional(*std::move(value));
         }
         if (outcome != Framer::Outcome::Incomplete)
-            return Error{"what answers at " + peer_ + " is no agent: its reply is not msgpack"};
+            return Error{"the server at " + peer_ + " is not an agent: its reply is not msgpack"};
         const Result<bool> filled = fill(deadline);
         if (!filled)
             return filled.error();

@@ -1,5 +1,5 @@
-// Computes the deadlines of a command that runs under a lease (docs/election.md, "muster run").
-// Pure: the caller passes in the time.
+// Computes the deadlines of a command that runs under a lease (docs/internals/election.md, "muster
+// run"). Pure: the caller passes in the time.
 //
 //     expiry  = (time just before the request) + (remaining time in the reply)
 //     SIGTERM at expiry - grace - margin

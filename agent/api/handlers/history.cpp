@@ -89,11 +89,11 @@ void explain_member(Backend& backend, const ExplainRequest& request,
             return call.fail(history_unreadable(page.error()));
         if (!explanation)
             return call.fail("no member '" + format::printable(member) +
-                             "' is known, nor does the history know one of that name "
-                             "(see muster members)");
+                             "' in the member list or the history (see `muster members`)");
         if (!page)
-            explanation->sentences.push_back("How that came is not known: " + page.error().text +
-                                             ".");
+            explanation->sentences.push_back(
+                "The cause is unknown because the history cannot be read: " + page.error().text +
+                ".");
         call.reply({explanation->member, explanation->status, explanation->since_ns,
                     explanation->sentences, records_of(explanation->evidence)});
     };

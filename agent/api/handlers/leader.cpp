@@ -82,7 +82,7 @@ public:
         auto& holders = call.caller().state<HeldNames>()->holders;
         if (!holders.contains(request.name)) {
             if (holders.size() >= HeldNames::max_names)
-                return call.fail("this client holds too many names");
+                return call.fail("this client already holds 16 names, which is the limit");
             holders.emplace(request.name, ++last_holder_);
         }
         submit(election::Hold{holders[request.name], request.name, request.wants, request.unfenced},
@@ -102,7 +102,7 @@ public:
 
     void transfer(const TransferRequest& request, const ElectionCall& call) {
         if (request.node.empty())
-            return call.fail("say to whom: field Node is empty");
+            return call.fail("field Node must name the new leader");
         submit(election::Resign{request.node, {}}, call);
     }
 
@@ -122,7 +122,7 @@ public:
         using enum election::ChangeVoters::Action;
         if (request.action == "target" &&
             (request.target < 1 || request.target > election::max_voters))
-            return call.fail("Target is a number from 1 to 9");
+            return call.fail("field Target must be from 1 to 9");
         for (const auto& [word, action] :
              {std::pair("add", Add), std::pair("remove", Remove), std::pair("replace", Replace),
               std::pair("target", Target)}) {
@@ -131,7 +131,7 @@ public:
                                                      static_cast<std::uint8_t>(request.target)},
                               call);
         }
-        call.fail("Action is add, remove, replace or target");
+        call.fail("field Action must be add, remove, replace or target");
     }
 
     void recover(const RecoverRequest& request, const ElectionCall& call) {

@@ -21,8 +21,8 @@ MemberFilter::~MemberFilter() = default;
 
 Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matching matching) {
     if (request.tags.size() > format::max_tag_regexes)
-        return Error{"expressions for " + std::to_string(request.tags.size()) +
-                     " tags, the limit is " + std::to_string(format::max_tag_regexes)};
+        return Error{"the filter has " + std::to_string(request.tags.size()) +
+                     " tags, and the limit is " + std::to_string(format::max_tag_regexes)};
     const auto how = matching == Matching::Full ? format::Utf8Regex::Matching::FullMatch
                                                 : format::Utf8Regex::Matching::Anchored;
     auto expressions = std::make_unique<Expressions>();

@@ -40,7 +40,7 @@ const ring::Tracker* find_ring(const Backend& backend, const Bytes& name, const 
     for (const ring::Tracker& tracker : rings.all())
         names += (names.empty() ? "" : ", ") + tracker.settings().name;
     call.fail("there is no ring '" + format::printable(name) +
-              "' in this agent's configuration (there is: " + names + ")");
+              "' in this agent's configuration (rings: " + names + ")");
     return nullptr;
 }
 
@@ -203,8 +203,8 @@ void find_owners(Backend& backend, RingOwnersRequest request, const Call<RingOwn
         return;
     if (backend.ring.rings().waits_for_join())
         return call.fail(
-            "not joined yet: this agent was just started, and looks for the others; "
-            "ask again in a moment");
+            "not joined yet: this agent has just started and is still joining the cluster; retry "
+            "shortly");
     request.ring = tracker->settings().name;
     request.owners = request.owners == 0 ? tracker->settings().replicas : request.owners;
     const auto per_key =
@@ -212,7 +212,7 @@ void find_owners(Backend& backend, RingOwnersRequest request, const Call<RingOwn
     if (request.keys.size() * per_key > max_owners_per_reply)
         return call.fail("ring-owners: " + std::to_string(per_key) + " owners of " +
                          std::to_string(request.keys.size()) +
-                         " keys are too many for one answer: ask for fewer keys at a time");
+                         " keys do not fit into one reply; request fewer keys at a time");
     RingJob job{.ring = request.ring, .sets = {tracker->in_use()}};
     job.is_quick = is_quick_lookup(request, *tracker->in_use());
     submit_job(backend, std::move(job), call,
@@ -350,7 +350,7 @@ void check_agreement(Backend& backend, BroadcastQueries& queries, const RingStat
     broadcast.done = call.then([&backend, call, name, count](const std::string& error) {
         const ring::Tracker* current = backend.ring.rings().find(name);
         if (!error.empty() || current == nullptr)
-            return call.fail(error.empty() ? "the ring is gone from the configuration" : error);
+            return call.fail(error.empty() ? "the ring was removed from the configuration" : error);
         call.reply(status_reply(backend, *current, *count));
     });
     queries.start(std::move(broadcast));

@@ -105,7 +105,7 @@ void Watches::send_page(const std::shared_ptr<Watch>& watch, const Result<histor
     if (!page)
         return end(*watch, page.error());
     if (page->journal != watch->journal)
-        return end(*watch, {"the journal was set aside, and a new one has begun: watch that one"});
+        return end(*watch, {"the journal was replaced by a new one; start a new watch"});
     newest_ = page->newest;
     if (watch->next < page->oldest)
         send(*watch, {.gap = WatchRecord::Gap{watch->next, page->oldest - 1}}, page->oldest);

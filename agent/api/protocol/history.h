@@ -59,8 +59,7 @@ struct MembersAtRequest {
     std::string validate() const {
         if (seq.has_value() != time_ns.has_value())
             return {};
-        return "give one of the fields At, with a change's number, and Time, in nanoseconds since "
-               "1970";
+        return "exactly one of the fields At and Time is required";
     }
 };
 
@@ -68,9 +67,7 @@ struct ExplainRequest {
     Bytes member = {};
 
     Fields fields() { return {{"Member", member}}; }
-    std::string validate() const {
-        return member.empty() ? "field Member is missing: the name of a member" : "";
-    }
+    std::string validate() const { return member.empty() ? "field Member is missing" : ""; }
 };
 
 // Why a member has its status.

@@ -107,8 +107,7 @@ struct DeadLettersReply {
     Fields fields() { return {{"Letters", letters}, {"Next", next}, {"More", more}}; }
 };
 
-inline constexpr char missing_hook[] =
-    "field Hook is missing: the name of a hook (see `muster hooks list`)";
+inline constexpr char missing_hook[] = "field Hook is missing (see `muster hooks list`)";
 inline constexpr std::size_t max_seqs_per_request = 1000;
 
 // Selects dead letters of one hook, by their changes' numbers or all of them.
@@ -123,9 +122,9 @@ struct ChangeLettersRequest {
             return missing_hook;
         if (seqs.size() > max_seqs_per_request)
             return "field Seqs: at most " + std::to_string(max_seqs_per_request) +
-                   " numbers can be given at once, not " + std::to_string(seqs.size());
+                   " numbers are allowed in one request, got " + std::to_string(seqs.size());
         if (all == !seqs.empty())
-            return "give one of the fields Seqs, with numbers of changes, and All, with true";
+            return "exactly one of the fields Seqs and All is required";
         return {};
     }
 };

@@ -121,7 +121,7 @@ struct HoldRequest {
 // `hold_off` is how long the agent does not campaign after it resigns.
 inline std::string validate_hold_off(Duration hold_off) {
     const bool is_valid = hold_off >= Duration::zero() && hold_off <= std::chrono::hours(24);
-    return is_valid ? "" : "field HoldOff: expected at most a day";
+    return is_valid ? "" : "field HoldOff: expected 0 to 24 hours, in nanoseconds";
 }
 
 struct ReleaseRequest {
@@ -157,7 +157,7 @@ struct OnceRequest {
     std::uint64_t expiry = 0;  // seconds since 1970
 
     Fields fields() { return {{"Key", key}, {"Expiry", expiry}}; }
-    std::string validate() const { return key.empty() ? "field Key: expected some bytes" : ""; }
+    std::string validate() const { return key.empty() ? "field Key must not be empty" : ""; }
 };
 
 struct ResetRequest {

@@ -86,7 +86,7 @@ struct RingOwnersRequest {
     std::string validate() const {
         if (owners <= max_owners)
             return {};
-        return "field N: at most " + std::to_string(max_owners) + " owners can be asked for, not " +
+        return "field N: at most " + std::to_string(max_owners) + " owners can be requested, got " +
                std::to_string(owners);
     }
 };
@@ -121,10 +121,9 @@ struct RingDiffRequest {
         if (int{without.has_value()} + int{with.has_value()} + int{seq.has_value()} +
                 int{time_ns.has_value()} !=
             1)
-            return "give one of the fields Without and With, with a member's name, At, with a "
-                   "change's number, and Time, in nanoseconds since 1970";
+            return "exactly one of the fields Without, With, At and Time is required";
         if (with && weight > 100)
-            return "field Weight: a weight is from 0 to 100, not " + std::to_string(weight);
+            return "field Weight: expected 0 to 100, got " + std::to_string(weight);
         return {};
     }
     bool is_historical() const { return seq || time_ns; }
@@ -266,7 +265,7 @@ struct DrainRequest {
         if (!on)
             return "field On is missing (true or false)";
         if (time < Duration::zero() || time > max_drain)
-            return "field For: a time in nanoseconds of at most a year is expected";
+            return "field For: expected 0 to 365 days, in nanoseconds";
         return {};
     }
 };

@@ -109,15 +109,14 @@ Result<TimeSpec> parse_time_spec(std::string_view text, std::int64_t now_ns) {
         // Whoever asks may have a clock that is a little ahead.
         constexpr std::int64_t tolerance = 60 * second;
         if (*time > now_ns + tolerance)
-            return Error{"'" + std::string(text) + "' is yet to come: it is now " +
-                         format::to_rfc3339(now_ns) + " (times are UTC unless they say otherwise)"};
+            return Error{"'" + std::string(text) + "' is in the future: it is now " +
+                         format::to_rfc3339(now_ns) + " (times without a zone are UTC)"};
         return TimeSpec{.seq = std::nullopt, .wall_ns = *time};
     }
     if (const Result<Duration> ago = format::parse_duration(text))
         return TimeSpec{.seq = std::nullopt, .wall_ns = now_ns - ago->count()};
-    return Error{"'" + std::string(text) +
-                 "' is no moment (a change's number; so long ago, as 10m; or a time, as "
-                 "2026-01-31T03:12:07Z)"};
+    return Error{"invalid time '" + std::string(text) +
+                 "': use a change number, a duration (10m) or a timestamp (2026-01-31T03:12:07Z)"};
 }
 
 }  // namespace muster::api

@@ -4,14 +4,14 @@ namespace muster::api {
 
 Result<hooks::EventSet> watched_events(std::string_view on) {
     if (on.size() > max_on_size)
-        return Error{"it has " + std::to_string(on.size()) + " bytes, at most " +
-                     std::to_string(max_on_size) + " are possible (write all for every event)"};
+        return Error{"the list has " + std::to_string(on.size()) + " bytes, and the limit is " +
+                     std::to_string(max_on_size) + " (use 'all' for every event)"};
     const std::vector<std::string> filters = hooks::EventSet::split(on.empty() ? "all" : on);
     for (const std::string& filter : filters) {
         if (filter == "query" || filter.starts_with("query:"))
             return Error{"'" + format::printable(filter) +
-                         "' cannot be watched: queries are no part of the history (give the agent "
-                         "a hook for them, which can also answer them: docs/hooks.md)"};
+                         "' cannot be watched: queries are not recorded in the history (use a "
+                         "hook, see muster-hooks(7))"};
     }
     return hooks::EventSet::parse(filters);
 }

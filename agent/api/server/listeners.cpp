@@ -54,17 +54,17 @@ std::optional<Error> make_way(const std::string& path) {
         return std::nullopt;  // nothing there, or bind() will say what is wrong
     if (!S_ISSOCK(found.st_mode))
         return Error{"cannot listen on " + path +
-                     ": there is a file that is no socket (move it away, or see --api)"};
+                     ": the file exists and is not a socket (move it, or change --api)"};
     const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
     const int outcome = ::connect(probe.get(), generic(address), sizeof address);
     if (outcome == 0 || errno == EAGAIN || errno == EINPROGRESS)
         return Error{"cannot listen on " + path +
-                     ": another musterd answers there (stop it, or see --api)"};
+                     ": another musterd is listening there (stop it, or change --api)"};
     if (errno == ECONNREFUSED && ::unlink(path.c_str()) == 0)
         return std::nullopt;
     return Error{"cannot replace the old socket " + path + ": " + errno_text(errno) +
-                 " (remove it, or see --api)"};
+                 " (remove it, or change --api)"};
 }
 
 socklen_t tcp_address(const Endpoint& endpoint, sockaddr_storage& storage) {
@@ -90,7 +90,7 @@ socklen_t tcp_address(const Endpoint& endpoint, sockaddr_storage& storage) {
 Result<UnixListener> listen_unix(const std::string& path, unsigned mode) {
     if (path.size() >= sizeof(sockaddr_un::sun_path))
         return Error{"cannot listen on " + path + ": the path has " + std::to_string(path.size()) +
-                     " bytes, a socket's may have 107 (see --api)"};
+                     " bytes, and the limit for a socket is 107 (see --api)"};
     if (auto error = make_way(path))
         return *error;
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -118,7 +118,7 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
     const Endpoint plain = endpoint.plain();
     if (!plain.is_loopback() && !clients_authenticate)
         return Error{"refusing to serve the RPC on " + plain.to_string() +
-                     " without a token: whoever reaches it could change the cluster (listen on "
+                     " without a token: anyone who can connect could change the cluster (listen on "
                      "127.0.0.1, or set rpc_auth)"};
     sockaddr_storage address{};
     const socklen_t size = tcp_address(plain, address);

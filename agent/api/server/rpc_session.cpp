@@ -209,7 +209,7 @@ void RpcSession::process_input() {
 bool RpcSession::choose_framing(char first) {
     const std::optional<Framing> framing = framing_of(first);
     if (!framing || (framing == Framing::JsonLines && !access_.json)) {
-        reject_input("not-a-request", "neither a msgpack map nor a JSON object");
+        reject_input("not-a-request", "the request is neither a msgpack map nor a JSON object");
         return false;
     }
     encoding_ = framing == Framing::JsonLines ? format::Encoding::Json : format::Encoding::Serf;
@@ -304,8 +304,8 @@ void RpcSession::on_timer() {
     if (!std::exchange(parked_body_, std::nullopt))
         return;
     count("index-not-reached");
-    answer({"the view has index " + std::to_string(context_.application.index()) +
-            ", it did not reach " + std::to_string(header_.min_index) + " in time"},
+    answer({"timed out waiting for index " + std::to_string(header_.min_index) +
+            "; the member list has index " + std::to_string(context_.application.index())},
            nullptr);
     process_input();
 }

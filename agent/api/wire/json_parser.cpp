@@ -44,9 +44,9 @@ Result<Value> parse_json(std::string_view text, const ValueLimits& limits) {
     Sax sax(limits);
     const bool parsed = Json::sax_parse(text.begin(), text.end(), &sax);
     if (sax.builder.exceeded())
-        return Error{"a JSON line that is nested too deep or has too many values"};
+        return Error{"the JSON line is nested too deeply or has too many values"};
     if (!parsed)
-        return Error{"not JSON in UTF-8: see byte " + std::to_string(sax.error_position)};
+        return Error{"invalid JSON or UTF-8 at byte " + std::to_string(sax.error_position)};
     return sax.builder.take();
 }
 

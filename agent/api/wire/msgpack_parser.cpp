@@ -55,9 +55,9 @@ Result<Value> parse_msgpack(BytesView object, const ValueLimits& limits) {
     std::size_t consumed = 0;
     const bool parsed = msgpack::parse(object.data(), object.size(), consumed, visitor);
     if (visitor.builder.exceeded())
-        return Error{"a msgpack object that is nested too deep or has too many values"};
+        return Error{"the msgpack object is nested too deeply or has too many values"};
     if (!parsed || consumed != object.size())
-        return Error{"not one whole msgpack object with text as keys"};
+        return Error{"expected exactly one msgpack object with string keys"};
     return visitor.builder.take();
 }
 

@@ -84,7 +84,7 @@ void RecordReader::read(std::string_view key, bool& target) {
 }
 
 void RecordReader::read(std::string_view key, std::uint64_t& target) {
-    read_scalar(key, target, "a number that is not negative", &Value::uint);
+    read_scalar(key, target, "a whole number of at least 0", &Value::uint);
 }
 
 void RecordReader::read(std::string_view key, std::int64_t& target) {
@@ -112,7 +112,7 @@ Bytes RecordReader::element_text(std::string_view key, const Value& element, con
 
 void RecordReader::read(std::string_view key, std::vector<Bytes>& target) {
     for (const Value& element : list(key))
-        target.push_back(element_text(key, element, "a list of texts"));
+        target.push_back(element_text(key, element, "a list of strings"));
 }
 
 void RecordReader::read(std::string_view key, std::vector<std::vector<Bytes>>& target) {
@@ -121,7 +121,7 @@ void RecordReader::read(std::string_view key, std::vector<std::vector<Bytes>>& t
             return wrong_type(key, "a list of lists", inner);
         std::vector<Bytes>& texts = target.emplace_back();
         for (const Value& element : *inner.list())
-            texts.push_back(element_text(key, element, "lists of texts"));
+            texts.push_back(element_text(key, element, "lists of strings"));
     }
 }
 
@@ -162,8 +162,8 @@ void RecordReader::read(std::string_view key, std::span<double> target) {
 }
 
 void RecordReader::read(std::string_view key, format::TextMap& target) {
-    for (const Value::Field& entry : map(key, "a map of texts"))
-        target[entry.key] = element_text(key, entry.value, "a map of texts");
+    for (const Value::Field& entry : map(key, "a map of strings"))
+        target[entry.key] = element_text(key, entry.value, "a map of strings");
     const std::string sibling = base64_key(key);
     for (const Value::Field& entry : map(sibling, "a map of base64")) {
         std::optional<Bytes> name = format::decode_base64(entry.key);
