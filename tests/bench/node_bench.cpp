@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/server/replies.h"
+#include "agent/api/protocol/member_record.h"
 #include "agent/cluster/coordinates/coordinate.h"
 #include "agent/node/node.h"
 #include "swim/wire/codec.h"

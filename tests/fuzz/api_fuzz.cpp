@@ -1,13 +1,11 @@
-// Any bytes as what a client says to the local API, in either encoding: the first byte says in what
-// pieces the rest arrives, and what the client may do. The conversation ends or goes on; the
-// backend is asked only for what a request says, and what is answered can be read.
+// Feeds arbitrary bytes to an RpcSession, in either encoding. The first byte selects the size of
+// the chunks and the client's permissions. A read-only client must not change the backend.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 
-#include "agent/api/handlers/read_limiter.h"
-#include "agent/api/server/conversation.h"
-#include "agent/api/server/kept_traces.h"
+#include "agent/api/handlers/all.h"
+#include "agent/api/server/rpc_session.h"
 #include "swim/base/assert.h"
 #include "tests/unit/api/fake_backend.h"
 
@@ -16,7 +14,7 @@ using namespace muster::api;
 
 namespace {
 
-class CountingLink final : public Link {
+class CountingSink final : public ReplySink {
 public:
     void send(BytesView bytes) override { sent += bytes.size(); }
     void send(BytesView header, const SharedBytes& body) override {
@@ -59,27 +57,25 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946", {{"role", "web"}});
     backend.add("node-b", "10.0.0.2:7946");
-    CountingLink link;
+    CountingSink sink;
     ServerConfig config;
-    MemberListCache members(backend.interfaces);
-    ReadLimiter pages(backend.interfaces);
-    KeptTraces traces;
+    const Application application = make_application(backend.interfaces);
     ServerStats stats;
     Access access;
     access.json = (bytes[0] & 1U) != 0;
     access.may_change = (bytes[0] & 2U) != 0;
     {
-        const auto conversation = std::make_shared<Conversation>(
-            Premises{backend.interfaces, members, stats, config, pages, traces}, link, access);
-        for (std::size_t at = 0; at < said.size() && !link.finished; at += piece) {
-            conversation->receive(said.substr(at, piece));
-            for (int turns = 0; link.again && turns < 100; ++turns) {
-                link.again = false;
-                conversation->resume();
+        const auto session =
+            std::make_shared<RpcSession>(ServerContext{application, config, stats}, sink, access);
+        for (std::size_t at = 0; at < said.size() && !sink.finished; at += piece) {
+            session->receive(said.substr(at, piece));
+            for (int turns = 0; sink.again && turns < 100; ++turns) {
+                sink.again = false;
+                session->resume();
             }
-            if (link.wake) {
-                link.wake = false;
-                conversation->woken();
+            if (sink.wake) {
+                sink.wake = false;
+                session->on_timer();
             }
         }
     }

@@ -31,13 +31,12 @@ TEST_CASE("Serf anchors without grouping, ours matches as a whole") {
         }));
     CAPTURE(expression, name);
     CHECK(name_matches(expression, name, Matching::Serf) == serf);
-    CHECK(name_matches(expression, name, Matching::Whole) == whole);
+    CHECK(name_matches(expression, name, Matching::Full) == whole);
 }
 
 TEST_CASE("a tag's expression always filters, an absent tag is an empty one") {
     const auto matches = [](const cluster::Tags& wanted, const cluster::Tags& tags) {
-        return MemberFilter::compile({.tags = wanted}, Matching::Whole)
-            ->matches("n", "alive", tags);
+        return MemberFilter::compile({.tags = wanted}, Matching::Full)->matches("n", "alive", tags);
     };
     CHECK(matches({{"role", "web|db"}}, {{"role", "db"}}));
     CHECK_FALSE(matches({{"role", "web|db"}}, {{"role", "cache"}}));
@@ -51,15 +50,15 @@ TEST_CASE("names that are not UTF-8 can be matched, one character a byte") {
     CHECK(name_matches("a.b",
                        "a\xff"
                        "b",
-                       Matching::Whole));
+                       Matching::Full));
     CHECK(name_matches("a..b",
                        "a\xff\xfe"
                        "b",
-                       Matching::Whole));
+                       Matching::Full));
     CHECK_FALSE(name_matches("a.b",
                              "a\xff\xfe"
                              "b",
-                             Matching::Whole));
+                             Matching::Full));
 }
 
 TEST_CASE("a wrong expression is an error that names it") {
@@ -68,14 +67,14 @@ TEST_CASE("a wrong expression is an error that names it") {
         REQUIRE_FALSE(filter);
         return filter.error().text;
     };
-    CHECK(error({.status = "("}, Matching::Whole) ==
+    CHECK(error({.status = "("}, Matching::Full) ==
           "the regex for the status, '(', is not valid: missing ): (");
     CHECK_THAT(error({.tags = {{"ro\x1b"
                                 "le",
                                 "*"}}},
-                     Matching::Whole),
+                     Matching::Full),
                Contains("tag 'ro\\x1ble', '*', is not valid"));
-    CHECK_THAT(error({.name = "a)(b"}, Matching::Whole), Contains("is not valid"));
+    CHECK_THAT(error({.name = "a)(b"}, Matching::Full), Contains("is not valid"));
     CHECK_THAT(error({.name = "[[:bogus:]]"}, Matching::Serf), Contains("is not valid"));
 }
 
@@ -85,9 +84,9 @@ TEST_CASE("expressions are limited in length, number and complexity") {
           "the regex for the name has 1025 bytes, the limit is 1024");
     CHECK_FALSE(MemberFilter::compile({.name = "((a{100}){100}){100}"}, Matching::Serf));
     CHECK(
-        MemberFilter::compile({.name = "(\\pL{50}){20}"}, Matching::Whole).error().text ==
+        MemberFilter::compile({.name = "(\\pL{50}){20}"}, Matching::Full).error().text ==
         "the regex for the name, '(\\pL{50}){20}', is too complex (avoid large repetition counts)");
-    CHECK(MemberFilter::compile({.name = ".{0,100}\\pL+"}, Matching::Whole));
+    CHECK(MemberFilter::compile({.name = ".{0,100}\\pL+"}, Matching::Full));
     FilterRequest many;
     for (int i = 0; i < 17; ++i)
         many.tags["tag" + std::to_string(i)] = "x";
@@ -96,6 +95,6 @@ TEST_CASE("expressions are limited in length, number and complexity") {
 }
 
 TEST_CASE("an expression that takes others for ever is done at once") {
-    CHECK_FALSE(name_matches("(a*)*b", Bytes(10'000, 'a'), Matching::Whole));
-    CHECK_FALSE(name_matches("(a|a)*b", Bytes(10'000, 'a'), Matching::Whole));
+    CHECK_FALSE(name_matches("(a*)*b", Bytes(10'000, 'a'), Matching::Full));
+    CHECK_FALSE(name_matches("(a|a)*b", Bytes(10'000, 'a'), Matching::Full));
 }

@@ -4,6 +4,9 @@
 
 #include <fstream>
 
+#include "agent/api/handlers/all.h"
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/members.h"
 #include "tests/unit/api/talk.h"
 #include "tests/unit/api/world.h"
 
@@ -45,7 +48,7 @@ TEST_CASE("the socket of a daemon that answers is refused, and left as it is") {
     world.start();
     ServerConfig config;
     config.path = world.config.path;
-    Server second(world.loop, world.backend.interfaces, config);
+    Server second(world.loop, make_application(world.backend.interfaces), config);
     const auto error = second.start();
     REQUIRE(error);
     CHECK(error->text == "cannot listen on " + config.path +
@@ -325,7 +328,7 @@ TEST_CASE("TCP is refused where it would be open to the network, or is taken") {
     world.start();
     ServerConfig config;
     config.rpc = world.server->rpc_endpoint();
-    Server second(world.loop, world.backend.interfaces, config);
+    Server second(world.loop, make_application(world.backend.interfaces), config);
     CHECK(second.start()->text == "cannot serve the RPC on " + config.rpc->to_string() +
                                       ": Address already in use (is another musterd or serf "
                                       "running? see --rpc-addr)");

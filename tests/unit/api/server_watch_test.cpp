@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "agent/api/server/watches.h"
 #include "tests/unit/api/talk.h"
 #include "tests/unit/api/world.h"
 
@@ -14,6 +13,7 @@ using Catch::Matchers::Contains;
 namespace {
 
 constexpr std::uint64_t most = 5000;
+constexpr std::uint64_t page_size = 64;  // of agent/api/handlers/watch.cpp
 
 // A journal of so many user events.
 struct Journal {
@@ -61,7 +61,7 @@ TEST_CASE("a watch that is not read costs a bounded part, and then comes whole a
         world.loop.restart();
         world.loop.poll();
     }
-    CHECK(journal.pages < most / Watches::page_size / 2);
+    CHECK(journal.pages < most / page_size / 2);
     CHECK(world.ask(good, stop_line) == stop_answer);
     world.until([&] { return has_all(slow); });
     CHECK(world.server->stats().records_dropped == 0);

@@ -69,6 +69,11 @@ std::string Talk::heard() {
     return std::exchange(link.sent, {});
 }
 
+void Talk::publish(const events::Event& event, const EventRecord::Context& context) const {
+    EventRecord record(event, context);
+    session->deliver(record);
+}
+
 std::vector<Value> objects_in(BytesView bytes) {
     std::vector<Value> objects;
     Framer splitter(Framing::Msgpack, bytes.size(), {});

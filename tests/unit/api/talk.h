@@ -47,6 +47,8 @@ struct Talk {
     std::string say(BytesView bytes);
     // Returns everything that the server has sent since the last call.
     std::string heard();
+    // Delivers an event to the session's streams, as the server does.
+    void publish(const events::Event& event, const EventRecord::Context& context = {}) const;
 
     ServerConfig config;
     std::shared_ptr<Application> application;

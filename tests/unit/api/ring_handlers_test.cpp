@@ -1,8 +1,7 @@
 // The commands about rings and drain, in both encodings (docs/api.md).
-#include "agent/api/messages/ring_messages.h"
-#include "agent/api/messages/ring_reader.h"
-#include "agent/api/server/inquiry.h"
-#include "agent/api/server/server.h"
+#include "agent/api/handlers/broadcast_query.h"
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/ring.h"
 #include "agent/cluster/muster_tag.h"
 #include "agent/ring/status.h"
 #include "tests/unit/api/talk.h"
@@ -35,16 +34,15 @@ struct World {
         return ring::fingerprint_text(backend.ring_views.all().front().in_use()->fingerprint());
     }
     // The reply's body, in the extended records.
-    template <class Reply, class Request>
-    Reply ask(std::string_view command, const Request& request,
-              Result<Reply> (*read)(const Value&)) {
+    template <class Request, class Reply>
+    Reply ask(const Command<Request, Reply>& command, const Request& request) {
         Talk talk(backend);
         talk.say(handshake(/*extended=*/true));
-        const auto said = objects_in(talk.say(api::request(command, 2, request)));
+        const auto said = objects_in(talk.say(api::request(command.name, 2, request)));
         REQUIRE(said.size() == 2);
         INFO(*said[0].find("Error")->text());
         CHECK(said[0].find("Error")->text()->empty());
-        const Result<Reply> reply = read(said[1]);
+        const Result<Reply> reply = command.decode_reply(said[1]);
         INFO((reply ? "" : reply.error().text));
         REQUIRE(reply);
         return *reply;
@@ -69,17 +67,17 @@ std::vector<Bytes> owners_of(const World& world, BytesView key, std::size_t want
 TEST_CASE("owners are told of every key, in their order, with the fingerprint") {
     World world;
     const Bytes odd("\xff\0k", 3);
-    const auto reply = world.ask<RingOwnersReply>(
-        "ring-owners", RingOwnersRequest{.keys = {"a", odd, "b"}, .owners = 3}, read_ring_owners);
+    const auto reply =
+        world.ask(commands::ring_owners, RingOwnersRequest{.keys = {"a", odd, "b"}, .owners = 3});
     CHECK(reply.ring == "default");
     CHECK(reply.fingerprint == world.fingerprint());
     REQUIRE(reply.owners.size() == 3);
     CHECK(reply.owners[0] == owners_of(world, "a", 3, false));
     CHECK(reply.owners[1] == owners_of(world, odd, 3, false));
     CHECK(reply.owners[2] == owners_of(world, "b", 3, false));
-    const auto zoned = world.ask<RingOwnersReply>(
-        "ring-owners", RingOwnersRequest{.keys = {"a"}, .owners = 2, .distinct_zones = true},
-        read_ring_owners);
+    const auto zoned =
+        world.ask(commands::ring_owners,
+                  RingOwnersRequest{.keys = {"a"}, .owners = 2, .distinct_zones = true});
     CHECK(zoned.owners.at(0) == owners_of(world, "a", 2, true));
 }
 
@@ -119,7 +117,7 @@ TEST_CASE("JSON gives keys that are no text in base64") {
 TEST_CASE("a ring is shown with weight, zone and share of each") {
     World world;
     world.backend.add("n1", "10.0.0.1:7946");
-    const auto shown = world.ask<RingReply>("ring", RingRequest{}, read_ring);
+    const auto shown = world.ask(commands::ring, RingRequest{});
     CHECK(shown.fingerprint == world.fingerprint());
     CHECK(shown.algorithm == "vnodes");
     CHECK(shown.vnodes == 448);
@@ -143,10 +141,10 @@ TEST_CASE("a change that is pending is told with the ring") {
     World world;
     world.backend.ring_views.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {},
                                            false);
-    const auto shown = world.ask<RingReply>("ring", RingRequest{}, read_ring);
+    const auto shown = world.ask(commands::ring, RingRequest{});
     REQUIRE(shown.pending);
-    CHECK(shown.pending->fingerprint != shown.fingerprint);
-    CHECK(shown.pending->in_ns == Duration(2s).count());  // settled 3 s after; it is 100 s now
+    CHECK(*shown.pending != shown.fingerprint);
+    CHECK(shown.pending_in == 2s);  // settled 3 s after; it is 100 s now
     CHECK(shown.members.size() == 3);
 }
 
@@ -156,7 +154,7 @@ TEST_CASE("who is to join and to leave a ring is told, and how much that moves")
     rings.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {}, false);
     rings.update_member(TimePoint(99s), "n2", ring::Eligibility::Unavailable, {}, false);
     rings.update_member(TimePoint(99s), "n5", ring::Eligibility::Eligible, {}, /*drained=*/true);
-    const auto shown = world.ask<RingReply>("ring", RingRequest{}, read_ring);
+    const auto shown = world.ask(commands::ring, RingRequest{});
     CHECK(shown.joining == std::vector<Bytes>{"n4"});
     CHECK(shown.leaving == std::vector<Bytes>{"n2"});
     REQUIRE(shown.moving);
@@ -167,8 +165,7 @@ TEST_CASE("who is to join and to leave a ring is told, and how much that moves")
 
 TEST_CASE("a diff says what would move, from whom to whom") {
     World world;
-    const auto gone =
-        world.ask<RingDiffReply>("ring-diff", RingDiffRequest{.without = "n2"}, read_ring_diff);
+    const auto gone = world.ask(commands::ring_diff, RingDiffRequest{.without = "n2"});
     CHECK(gone.fingerprint == world.fingerprint());
     CHECK(gone.fingerprint_after != gone.fingerprint);
     CHECK(gone.exact);
@@ -179,8 +176,7 @@ TEST_CASE("a diff says what would move, from whom to whom") {
     }
     CHECK(sum == Approx(gone.moved));
     CHECK(gone.moved == Approx(1.0 / 3).margin(0.08));
-    const auto heavier = world.ask<RingDiffReply>(
-        "ring-diff", RingDiffRequest{.with = RingDiffRequest::Joining{"n1", 0}}, read_ring_diff);
+    const auto heavier = world.ask(commands::ring_diff, RingDiffRequest{.with = "n1", .weight = 0});
     for (const RingDiffReply::Move& move : heavier.moves)
         CHECK(move.from == Bytes("n1"));
     const auto last = [&] {
@@ -188,8 +184,7 @@ TEST_CASE("a diff says what would move, from whom to whom") {
         alone.backend.ring_views = ring::Rings({}, TimePoint{});
         alone.put("x", {});
         alone.use();
-        return alone.ask<RingDiffReply>("ring-diff", RingDiffRequest{.without = "x"},
-                                        read_ring_diff);
+        return alone.ask(commands::ring_diff, RingDiffRequest{.without = "x"});
     }();
     REQUIRE(last.moves.size() == 1);
     CHECK_FALSE(last.moves[0].to);
@@ -219,8 +214,7 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
     was("left", history::MemberState::Left, {{"role", "web"}});
     was("db", history::MemberState::Alive, {{"role", "db"}});
     world.backend.past_view = past;
-    const auto moved = world.ask<RingDiffReply>(
-        "ring-diff", RingDiffRequest{.ring = "web", .seq = 9}, read_ring_diff);
+    const auto moved = world.ask(commands::ring_diff, RingDiffRequest{.ring = "web", .seq = 9});
     CHECK(moved.ring == "web");
     const ring::MemberSet then(
         {}, {{"w1", 1, {}, false}, {"old", 1, {}, false}, {"drained", 0, {}, false}});
@@ -231,11 +225,10 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
         CHECK((move.from == Bytes("old") || move.to == Bytes("w2")));
     CHECK(moved.moved > 0.4);
     CHECK(world.backend.calls == std::vector<std::string>{"members-at 9", "ask-ring web"});
-    const auto shown =
-        world.ask<RingReply>("ring", RingRequest{.ring = "web", .seq = 9}, read_ring);
+    const auto shown = world.ask(commands::ring, RingRequest{.ring = "web", .seq = 9});
     CHECK(shown.fingerprint == moved.fingerprint);
     CHECK(shown.members.size() == 3);
-    CHECK(shown.since_ns == 0);
+    CHECK_FALSE(shown.since_ns);
     CHECK_FALSE(shown.pending);
     Talk talk(world.backend);
     CHECK_THAT(talk.say("{\"Command\":\"ring-diff\",\"Ring\":\"web\",\"Time\":7}\n"),
@@ -250,9 +243,8 @@ TEST_CASE("an export in parts is the whole ring") {
     World world;
     RingExportReply whole;
     while (whole.positions.empty() || whole.positions.size() < whole.count) {
-        const auto part = world.ask<RingExportReply>(
-            "ring-export", RingExportRequest{.from = whole.positions.size(), .count = 500},
-            read_ring_export);
+        const auto part = world.ask(
+            commands::ring_export, RingExportRequest{.from = whole.positions.size(), .count = 500});
         CHECK(part.from == whole.positions.size());
         CHECK(part.members.size() == (part.from == 0 ? 3U : 0U));
         whole.count = part.count;
@@ -267,8 +259,7 @@ TEST_CASE("an export in parts is the whole ring") {
 TEST_CASE(
     "who computes the ring itself is told its members at once, and the agent builds nothing") {
     World world;
-    const auto told = world.ask<RingExportReply>(
-        "ring-export", RingExportRequest{.members_only = true}, read_ring_export);
+    const auto told = world.ask(commands::ring_export, RingExportRequest{.members_only = true});
     CHECK(world.backend.calls.empty());
     CHECK(told.members.size() == 3);
     CHECK(told.positions.empty());
@@ -334,7 +325,7 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
                    Contains("\"Agree\":[\"n2\"],\"Differ\":[]") && Contains("\"Silent\":[\"n1\"]"));
     }
     SECTION("the client has gone") {
-        talk.conversation.reset();
+        talk.session.reset();
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
         CHECK(world.backend.queries.size() == 1);
@@ -431,15 +422,20 @@ TEST_CASE("questions to all agents leave room for those who may change things") 
     World world;
     world.backend.add("n1", "10.0.0.1:7946", {{"muster", "1"}});
     Talk talk(world.backend);
+    Access reader = Talk::full_access();
+    reader.may_change = false;
     const std::string ask = "{\"Command\":\"ring-status\"}\n";
-    std::vector<std::shared_ptr<const int>> others(max_inquiries - 1, talk.stats.inquiries);
+    const auto too_many = Contains("too many questions to all agents are under way");
+    // A query keeps its slot after its client has gone.
+    for (int i = 0; i < BroadcastQueries::max_running_for_readers; ++i)
+        REQUIRE(Talk(talk, reader).say(ask).empty());
+    CHECK_THAT(Talk(talk, reader).say(ask), too_many);
+    for (int i = BroadcastQueries::max_running_for_readers; i < BroadcastQueries::max_running; ++i)
+        REQUIRE(Talk(talk, Talk::full_access()).say(ask).empty());
+    CHECK(world.backend.queries.size() == std::size_t{BroadcastQueries::max_running});
+    CHECK_THAT(talk.say(ask), too_many);
+    world.backend.queries.pop_back();
     CHECK(talk.say(ask).empty());
-    CHECK(world.backend.queries.size() == 1);
-    Talk next(world.backend);
-    next.stats.inquiries = talk.stats.inquiries;
-    CHECK_THAT(next.say(ask), Contains("too many questions to all agents are under way"));
-    others.resize(1);
-    CHECK(next.say(ask).empty());
     CHECK_THAT(Talk(world.backend).say("{\"Command\":\"trace\",\"Timeout\":60000000001}\n"),
                Contains("at most 1m"));
 }
@@ -448,9 +444,9 @@ TEST_CASE("only who asks for ring-changed by its name is told, and makes the age
     World world;
     Talk all(world.backend), asks(world.backend), serf(world.backend);
     all.say("{\"Command\":\"stream\",\"Type\":\"*\"}\n");
-    CHECK_FALSE(all.conversation->wants_ring_changes());
+    CHECK_FALSE(all.session->wants_ring_changes());
     asks.say("{\"Command\":\"stream\",\"Seq\":3,\"Type\":\"member-join,ring-changed\"}\n");
-    CHECK(asks.conversation->wants_ring_changes());
+    CHECK(asks.session->wants_ring_changes());
     serf.say(handshake());
     const auto refused =
         objects_in(serf.say(request("stream", 2, StreamRequest{.type = "ring-changed"})));
@@ -463,9 +459,8 @@ TEST_CASE("only who asks for ring-changed by its name is told, and makes the age
     change.after = 2;
     change.members = 3;
     change.moved = 0.25;
-    RingChangeRecord record(change, 77);
-    all.conversation->on_ring_change(record);
-    asks.conversation->on_ring_change(record);
+    all.publish(change, {.wall_ns = 77});
+    asks.publish(change, {.wall_ns = 77});
     CHECK(all.heard().empty());
     CHECK(asks.heard() ==
           "{\"Seq\":3,\"Error\":\"\",\"After\":\"0000000000000002\",\"Before\":"

@@ -1,7 +1,9 @@
 // Who has to give a token first.
 #include <catch2/catch.hpp>
 
-#include "agent/api/server/conversation.h"
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/messaging.h"
+#include "agent/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/talk.h"
 
@@ -43,21 +45,21 @@ TEST_CASE("a token must match wholly") {
 
 TEST_CASE("who has to authenticate and does not is in one wait, whatever it says") {
     Client client;
-    const std::uint64_t wait = client.talk.conversation->requests();
+    const std::uint64_t wait = client.talk.session->requests();
     client.talk.say(request("stats", 2));
-    CHECK(client.talk.conversation->owes_input());
-    CHECK(client.talk.conversation->requests() == wait);
+    CHECK(client.talk.session->owes_input());
+    CHECK(client.talk.session->requests() == wait);
     // Nor by more than is taken in one turn.
     std::string many;
     for (std::uint64_t i = 0; i < 100; ++i)
         many += request("auth", 3 + i, AuthRequest{.key = "x"});
     client.talk.say(many);
-    CHECK(client.talk.conversation->works());
-    CHECK(client.talk.conversation->owes_input());
+    CHECK(client.talk.session->is_busy());
+    CHECK(client.talk.session->owes_input());
     for (int turn = 0; turn < 10; ++turn)
-        client.talk.conversation->resume();
+        client.talk.session->resume();
     client.talk.say(request("auth", 200, AuthRequest{.key = token}));
-    CHECK_FALSE(client.talk.conversation->owes_input());
+    CHECK_FALSE(client.talk.session->owes_input());
 }
 
 TEST_CASE("who has not authenticated may ask little, and then as much as all") {

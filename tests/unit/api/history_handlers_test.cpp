@@ -1,9 +1,7 @@
 // The commands about the past, in both encodings (docs/api.md).
 #include <limits>
 
-#include "agent/api/messages/history_messages.h"
-#include "agent/api/messages/history_reader.h"
-#include "agent/api/messages/reply_reader.h"
+#include "agent/api/protocol/history.h"
 #include "tests/unit/api/talk.h"
 
 using namespace muster;
@@ -93,7 +91,8 @@ std::string refusal_of(FakeBackend& backend, const std::string& asked) {
 TEST_CASE("a change comes with all that is known of it, in msgpack") {
     FakeBackend backend;
     backend.past = page_of({failure(), adoption()});
-    const auto reply = read_history(body_of(backend, request("history", 2, HistoryRequest{})));
+    const auto reply =
+        commands::history.decode_reply(body_of(backend, request("history", 2, HistoryRequest{})));
     REQUIRE(reply);
     CHECK(reply->oldest == 5);
     CHECK(reply->newest == 20);
@@ -173,7 +172,8 @@ TEST_CASE("each kind of change has its word and its number") {
     change.number = 41;
     change.payload = "\xff";
     backend.past = page_of({change});
-    const auto reply = read_history(body_of(backend, request("history", 2, HistoryRequest{})));
+    const auto reply =
+        commands::history.decode_reply(body_of(backend, request("history", 2, HistoryRequest{})));
     REQUIRE(reply);
     CHECK(reply->changes.at(0).event == word);
     CHECK(reply->changes.at(0).number == 41);
@@ -248,7 +248,7 @@ TEST_CASE("the members as they were come as the members do, numbered by the last
     FakeBackend backend;
     backend.past_view = two_members();
     const auto body = body_of(backend, request("members-at", 2, MembersAtRequest{.seq = 9}));
-    const auto reply = read_members(body);
+    const auto reply = commands::members_at.decode_reply(body);
     REQUIRE(reply);
     CHECK(reply->index == 9);
     REQUIRE(reply->members.size() == 2);
@@ -319,10 +319,8 @@ TEST_CASE("a question that makes no sense is refused in words, and never asked")
 TEST_CASE("the same in msgpack, with an empty body") {
     FakeBackend backend;
     const auto map_of = [](const char* key, const std::string& value) {
-        std::string header;
-        encode_header({.command = Bytes("history"), .seq = 2}, header);
-        return header + "\x81" + static_cast<char>(0xa0 + std::string_view(key).size()) + key +
-               value;
+        return request("history", 2) + "\x81" +
+               static_cast<char>(0xa0 + std::string_view(key).size()) + key + value;
     };
     CHECK_THAT(refusal_of(backend, map_of("From", "\xff")), Contains("From"));      // -1
     CHECK_THAT(refusal_of(backend, map_of("Limit", "\xff")), Contains("Limit"));    // -1
@@ -374,7 +372,7 @@ TEST_CASE("while the journal is asked, the next request waits; a client that has
     backend.complete_one();
     CHECK_THAT(talk.heard(), Contains("\"Seq\":1") && !Contains("\"Seq\":2"));
     CHECK(backend.calls == std::vector<std::string>{"history  0", "members-at 0"});
-    talk.conversation.reset();
+    talk.session.reset();
     backend.complete_one();
     CHECK(talk.heard().empty());
 }

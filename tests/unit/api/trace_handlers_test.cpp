@@ -1,4 +1,5 @@
-// `trace` and `traces` of a conversation.
+// The `trace` and `traces` commands.
+#include "agent/api/protocol/trace.h"
 #include "agent/cluster/trace.h"
 #include "tests/unit/api/talk.h"
 
@@ -54,13 +55,10 @@ TEST_CASE("a trace is a query that no agent of Serf takes part in, and its answe
     Access reader = Talk::full_access();
     reader.may_change = false;
     reader.denial = "only root";
-    talk.conversation =
-        std::make_shared<Conversation>(Premises{world.backend.interfaces, talk.members, talk.stats,
-                                                talk.config, talk.pages, talk.traces},
-                                       talk.link, reader);
-    CHECK_THAT(talk.say("{\"Command\":\"traces\"}\n"),
+    Talk other(talk, reader);
+    CHECK_THAT(other.say("{\"Command\":\"traces\"}\n"),
                Contains("\"Traces\":[{\"Members\":[{\"After\":0,") && Contains("\"s1\""));
-    CHECK(talk.say("{\"Command\":\"trace\"}\n") ==
+    CHECK(other.say("{\"Command\":\"trace\"}\n") ==
           "{\"Seq\":0,\"Error\":\"permission denied: only root\"}\n");
 }
 
@@ -103,15 +101,36 @@ TEST_CASE("who is alone asks nobody, and waits for nobody") {
 }
 
 TEST_CASE("a few traces are kept, the newest first, and of large clusters fewer") {
-    KeptTraces traces;
-    for (std::int64_t i = 0; i < 20; ++i)
-        traces.add({i, std::vector<cluster::TraceNode>(10)});
-    CHECK(traces.all().size() == KeptTraces::most);
-    CHECK(traces.all().front().wall_ns == 19);
-    for (std::int64_t i = 0; i < 3; ++i)
-        traces.add({i, std::vector<cluster::TraceNode>(3000)});
-    CHECK(traces.all().size() == 2);
-    traces.add({7, std::vector<cluster::TraceNode>(10000)});
-    traces.add({8, std::vector<cluster::TraceNode>(1)});
-    CHECK(traces.all().size() == 1);
+    FakeBackend backend;
+    Talk talk(backend);
+    talk.say(handshake(/*extended=*/true));
+    // Traces a cluster of this size, in which no other member responds.
+    const auto trace = [&](int members) {
+        backend.clock += 1s;
+        backend.table.clear();
+        backend.add(backend.name, "10.0.0.1:7946", {{"muster", "1"}});
+        for (int i = 1; i < members; ++i)
+            backend.add("m" + std::to_string(i), "10.0.0.2:7946", {{"muster", "1"}});
+        talk.say(request("trace", 2, TraceRequest{}));
+        for (int attempt = 0; members > 1 && attempt < 2; ++attempt)
+            backend.answer(backend.queries.size() - 1, Kind::Done);
+    };
+    const auto kept = [&] {
+        const auto objects = objects_in(talk.say(request("traces", 3)));
+        const Result<TracesReply> reply = commands::traces.decode_reply(objects.at(1));
+        REQUIRE(reply);
+        return reply->traces;
+    };
+    for (int i = 0; i < 20; ++i)
+        trace(10);
+    CHECK(kept().size() == 8);
+    CHECK(kept().at(0).wall_ns == backend.wall_time(backend.clock));
+    CHECK(kept().at(0).members.size() == 10);
+    // All traces but the newest may have 4,096 members in total.
+    for (int i = 0; i < 3; ++i)
+        trace(2100);
+    CHECK(kept().size() == 2);
+    trace(4097);
+    trace(1);
+    CHECK(kept().size() == 1);
 }

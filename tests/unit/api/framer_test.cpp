@@ -17,14 +17,14 @@ Framer msgpack_splitter(ValueLimits limits = {}) {
 }
 
 // Hands in the stream byte by byte, as a slow client would, and gives the objects found.
-std::vector<Bytes> drip(Framer splitter, BytesView stream) {
+std::vector<Bytes> drip(Framer framer, BytesView stream) {
     std::vector<Bytes> found;
     Bytes received;
     for (const char c : stream) {
         received += c;
-        const Outcome outcome = splitter.scan(received);
+        const Outcome outcome = framer.scan(received);
         if (outcome == Outcome::Complete) {
-            CHECK(splitter.size() == received.size());
+            CHECK(framer.size() == received.size());
             found.push_back(std::exchange(received, {}));
         } else {
             REQUIRE(outcome == Outcome::Incomplete);
@@ -74,11 +74,11 @@ TEST_CASE("every form of msgpack ends where it ends") {
 }
 
 TEST_CASE("several objects at once come out one by one") {
-    Framer splitter = msgpack_splitter();
+    Framer framer = msgpack_splitter();
     const Bytes stream = from_hex("81a1610182");
-    REQUIRE(splitter.scan(stream) == Outcome::Complete);
-    CHECK(splitter.size() == 4);
-    CHECK(splitter.scan(BytesView(stream).substr(4)) == Outcome::Incomplete);
+    REQUIRE(framer.scan(stream) == Outcome::Complete);
+    CHECK(framer.size() == 4);
+    CHECK(framer.scan(BytesView(stream).substr(4)) == Outcome::Incomplete);
 }
 
 TEST_CASE("a claim beyond the limit is refused at its header") {
@@ -86,37 +86,36 @@ TEST_CASE("a claim beyond the limit is refused at its header") {
         GENERATE(as<std::string>(), "dfffffffff", "ddffffffff", "dbffffffff", "c6ffffffff",
                  "c9ffffffff", "81a161dbffffffff", "de0200", "dc03e8", "da03e6");
     CAPTURE(hex);
-    CHECK(msgpack_splitter().look(from_hex(hex)) == Outcome::TooLarge);
+    CHECK(msgpack_splitter().scan(from_hex(hex)) == Outcome::TooLarge);
 }
 
 TEST_CASE("the largest object that fits is taken") {
     const Bytes fits = from_hex("da03e5") + Bytes(max_bytes - 3, 'x');
-    CHECK(msgpack_splitter().look(fits) == Outcome::Complete);
+    CHECK(msgpack_splitter().scan(fits) == Outcome::Complete);
 }
 
 TEST_CASE("too deep and too many are refused") {
-    CHECK(msgpack_splitter({.values = 100, .depth = 2}).look(from_hex("919100")) ==
+    CHECK(msgpack_splitter({.values = 100, .depth = 2}).scan(from_hex("919100")) ==
           Outcome::Complete);
-    CHECK(msgpack_splitter({.values = 100, .depth = 2}).look(from_hex("919191")) ==
+    CHECK(msgpack_splitter({.values = 100, .depth = 2}).scan(from_hex("919191")) ==
           Outcome::TooLarge);
-    CHECK(msgpack_splitter({.values = 10, .depth = 2}).look(from_hex("dc0064")) ==
+    CHECK(msgpack_splitter({.values = 10, .depth = 2}).scan(from_hex("dc0064")) ==
           Outcome::TooLarge);
 }
 
 TEST_CASE("an impossible byte is malformed") {
-    CHECK(msgpack_splitter().look("\xc1") == Outcome::Malformed);
-    CHECK(msgpack_splitter().look("\x81\xa1\x61\xc1") == Outcome::Malformed);
+    CHECK(msgpack_splitter().scan("\xc1") == Outcome::Malformed);
+    CHECK(msgpack_splitter().scan("\x81\xa1\x61\xc1") == Outcome::Malformed);
 }
 
 TEST_CASE("JSON is split at the ends of lines") {
-    const Framer splitter(Framing::JsonLines, max_bytes, {});
-    CHECK(drip(splitter, "{\"a\":1}\n{}\r\n\n") ==
-          std::vector<Bytes>{"{\"a\":1}\n", "{}\r\n", "\n"});
+    const Framer framer(Framing::JsonLines, max_bytes, {});
+    CHECK(drip(framer, "{\"a\":1}\n{}\r\n\n") == std::vector<Bytes>{"{\"a\":1}\n", "{}\r\n", "\n"});
 }
 
 TEST_CASE("a line beyond the limit is refused before it ends") {
-    Framer splitter(Framing::JsonLines, 10, {});
-    CHECK(splitter.scan("{123456789") == Outcome::Incomplete);
-    CHECK(splitter.scan("{1234567890") == Outcome::TooLarge);
-    CHECK(Framer(Framing::JsonLines, 10, {}).look("{12345678\n") == Outcome::Complete);
+    Framer framer(Framing::JsonLines, 10, {});
+    CHECK(framer.scan("{123456789") == Outcome::Incomplete);
+    CHECK(framer.scan("{1234567890") == Outcome::TooLarge);
+    CHECK(Framer(Framing::JsonLines, 10, {}).scan("{12345678\n") == Outcome::Complete);
 }

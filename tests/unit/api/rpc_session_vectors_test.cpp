@@ -236,14 +236,13 @@ void query(Replay& replay) {
             replay.backend.answer(0, Kind::Done);
     }
     replay.check_bytes();
-    CHECK_FALSE(replay.talk.conversation->subscribed());
+    CHECK_FALSE(replay.talk.session->is_subscribed());
 }
 
 void stream_user_event(Replay& replay) {
     replay.speak();
     cluster::IncomingEvent event{.ltime = 1, .name = "e2", .payload = {}, .coalesce = false};
-    UserEventRecord record(event, 0);
-    replay.talk.conversation->on_user_event(record);
+    replay.talk.publish(event);
     replay.check_bytes();
 }
 
@@ -282,15 +281,14 @@ void stream_user_query_respond_stop(Replay& replay) {
                                        .name = text_of(user, "Name"),
                                        .payload = text_of(user, "Payload"),
                                        .coalesce = false};
-    UserEventRecord event_record(event, 0);
-    replay.talk.conversation->on_user_event(event_record);
+    replay.talk.publish(event);
     const Value asked = captured_record(conversation, "Event", "query");
     cluster::IncomingQuery heard;
     heard.handle = 4711;
     heard.ltime = number_of(asked, "LTime");
     heard.name = text_of(asked, "Name");
     heard.payload = text_of(asked, "Payload");
-    replay.talk.conversation->on_query({.query = heard});
+    replay.talk.publish(heard);
     say(6);
     CHECK(replay.backend.calls.back() == "respond 4711 world");
     const Value answer = captured_record(conversation, "Type", "response");
@@ -303,7 +301,7 @@ void stream_user_query_respond_stop(Replay& replay) {
     if (conversation.version == "v0.9.4")
         CHECK(to_hex(found) == to_hex(join_all(conversation.server)));
     CHECK(sorted_objects(found) == sorted_objects(join_all(conversation.server)));
-    replay.talk.conversation->on_user_event(event_record);
+    replay.talk.publish(event);
     CHECK(replay.talk.heard().empty());  // stopped
 }
 
@@ -324,8 +322,7 @@ void stream_member(Replay& replay) {
             event.tags = *cluster::encode_tags(tags);
             event.versions = swim::Versions{1, 5, 2, 2, 5, 5};
             event.from = event.to = cluster::Status::Alive;
-            EventRecord record(event, 0, /*self=*/false);
-            replay.talk.conversation->on_event(record);
+            replay.talk.publish(event);
         }
     };
     tell_all();
@@ -389,7 +386,7 @@ void monitor_twice(Replay& replay) {
             continue;
         const FakeBackend::LogLine kept = log_line(line);
         MonitorRecord record({.level = kept.level, .wall_ns = kept.wall_ns, .text = kept.text});
-        replay.talk.conversation->on_log(record);
+        replay.talk.session->deliver(record);
     }
     replay.check_bytes();
 }

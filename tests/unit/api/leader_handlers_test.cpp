@@ -1,9 +1,8 @@
 // The commands about the leader, as clients of both encodings ask them.
 #include <catch2/catch.hpp>
 
-#include "agent/api/messages/messages_leader.h"
-#include "agent/api/messages/reply_reader_leader.h"
-#include "agent/api/server/conversation.h"
+#include "agent/api/protocol/leader.h"
+#include "agent/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/talk.h"
 
@@ -60,7 +59,7 @@ TEST_CASE("who leads is asked in both encodings") {
     msgpack.say(handshake());
     const auto answer = objects_in(msgpack.say(request("leader", 2)));
     REQUIRE(answer.size() == 2);
-    const Result<LeaderReply> read = read_leader(answer[1]);
+    const Result<LeaderReply> read = commands::leader.decode_reply(answer[1]);
     REQUIRE(read);
     CHECK(read->leader == Bytes("n1"));
     CHECK(read->term == 7U);
@@ -109,9 +108,7 @@ TEST_CASE("leadership is held by a connection, under a name") {
     talk.say("{\"Command\":\"leader-hold\",\"Name\":\"other\"}\n");
     CHECK(last<election::Hold>(backend).holder != first.holder);
     // Another connection is another holder, of the same name too.
-    FakeBackend& same = backend;
-    Talk again(same);
-    again.stats = talk.stats;
+    Talk again(talk, Talk::full_access());
     again.say("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
     CHECK(last<election::Hold>(backend).holder != first.holder);
     talk.say("{\"Command\":\"leader-release\",\"Name\":\"job\",\"Resign\":true,\"HoldOff\":5}\n");
@@ -195,8 +192,7 @@ TEST_CASE("changes of the leader are streamed to our own clients, as the filter 
     talk.say(std::string(R"({"Command":"stream","Seq":2,"Type":")") + filter + "\"}\n");
     talk.heard();
     const election::Event event{election::Event::Kind::NewLeader, election::ClusterId{5}, 8, "n2"};
-    LeadershipRecord record(event, 1234);
-    talk.conversation->on_leadership(record);
+    talk.publish(event, {.wall_ns = 1234});
     CHECK(talk.heard() ==
           (hears ? "{\"Seq\":2,\"Error\":\"\",\"ClusterID\":\"0000000000000005\",\"Event\":"
                    "\"new-leader\",\"Leader\":\"n2\",\"Term\":8,\"Time\":1234}\n"
@@ -206,7 +202,7 @@ TEST_CASE("changes of the leader are streamed to our own clients, as the filter 
     serf.say(handshake());
     serf.say(request("stream", 2, StreamRequest{.type = "*"}));
     serf.heard();
-    serf.conversation->on_leadership(record);
+    serf.publish(event, {.wall_ns = 1234});
     CHECK(serf.heard().empty());
 }
 

@@ -1,8 +1,7 @@
 // A change that has been through the API is the change that a hook is given.
 #include "agent/history/change_record.h"
 
-#include "agent/api/messages/history_messages.h"
-#include "agent/api/messages/history_reader.h"
+#include "agent/api/protocol/history.h"
 #include "agent/hooks/invocation.h"
 #include "tests/unit/api/talk.h"
 
@@ -49,7 +48,7 @@ history::ChangeRecord told(const history::Change& change) {
     talk.say(handshake(/*extended=*/true));
     const auto said = objects_in(talk.say(request("history", 2, HistoryRequest{})));
     REQUIRE(said.size() == 2);
-    const auto reply = read_history(said[1]);
+    const auto reply = commands::history.decode_reply(said[1]);
     REQUIRE(reply);
     return reply->changes.at(0);
 }

@@ -1,8 +1,11 @@
-#include "agent/api/messages/messages.h"
+#include "agent/api/protocol/command.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/format/encoder.h"
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/members.h"
+#include "agent/api/protocol/messaging.h"
+#include "tests/unit/api/talk.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;
@@ -17,75 +20,75 @@ Value object(const Bytes& bytes) {
     return *std::move(value);
 }
 
-// The request as the reference's client sent it: header and body, one after the other.
-template <class Request>
-void check_request(std::string_view id, Result<Request> (*decode)(const Value&)) {
+template <class Request, class Reply>
+Result<Request> decode_request(const Command<Request, Reply>& command, const Bytes& body) {
+    return decode<Request>(object(body), command.name);
+}
+
+// Decodes a header and a body that Serf's client sent, and checks that they encode to the same
+// bytes.
+template <class Request, class Reply>
+void check_request(std::string_view id, const Command<Request, Reply>& command) {
     const CapturedConversation& conversation = captured(id);
     CAPTURE(conversation.id);
     const auto header = decode_header(object(conversation.client.at(0)), /*seq_required=*/true);
     REQUIRE(header);
-    std::string encoded;
-    encode_header(*header, encoded);
-    CHECK(to_hex(encoded) == to_hex(conversation.client[0]));
-    const CommandTraits* command = find_command(header->command);
-    REQUIRE(command != nullptr);
-    CHECK(command->has_body);
-    const auto request = decode(object(conversation.client.at(1)));
+    CHECK(to_hex(encode(*header)) == to_hex(conversation.client[0]));
+    CHECK(header->command == command.name);
+    CHECK(command.has_request_body);
+    const auto request = decode_request(command, conversation.client.at(1));
     REQUIRE(request);
-    encoded.clear();
-    encode_body(*request, encoded);
-    CHECK(to_hex(encoded) == to_hex(conversation.client[1]));
+    CHECK(to_hex(command.encode_request(*request)) == to_hex(conversation.client[1]));
 }
 
 }  // namespace
 
 TEST_CASE("requests are read, and written with the bytes of the reference's client") {
-    check_request("handshake_ok", decode_handshake);
-    check_request("join", decode_join);
-    check_request("join_fail", decode_join);
-    check_request("join_empty", decode_join);
-    check_request("members_filtered", decode_filter);
-    check_request("tags", decode_tags_request);
-    check_request("tags_toobig", decode_tags_request);
-    check_request("stream_member", decode_stream);
-    check_request("monitor", decode_monitor);
-    check_request("stop_unknown", decode_stop);
-    check_request("force_leave_unknown", decode_force_leave);
-    check_request("force_leave_prune_unknown", decode_force_leave);
-    check_request("event", decode_event);
-    check_request("event_nopayload", decode_event);
-    check_request("event_toobig", decode_event);
-    check_request("query", decode_query);
-    check_request("query_default", decode_query);
-    check_request("query_toobig", decode_query);
-    check_request("respond_unknown", decode_respond);
-    check_request("install_key", decode_key);
-    check_request("use_key", decode_key);
-    check_request("remove_key", decode_key);
-    check_request("get_coordinate", decode_coordinate);
+    check_request("handshake_ok", commands::handshake);
+    check_request("join", commands::join);
+    check_request("join_fail", commands::join);
+    check_request("join_empty", commands::join);
+    check_request("members_filtered", commands::members_filtered);
+    check_request("tags", commands::tags);
+    check_request("tags_toobig", commands::tags);
+    check_request("stream_member", commands::stream);
+    check_request("monitor", commands::monitor);
+    check_request("stop_unknown", commands::stop);
+    check_request("force_leave_unknown", commands::force_leave);
+    check_request("force_leave_prune_unknown", commands::force_leave);
+    check_request("event", commands::event);
+    check_request("event_nopayload", commands::event);
+    check_request("event_toobig", commands::event);
+    check_request("query", commands::query);
+    check_request("query_default", commands::query);
+    check_request("query_toobig", commands::query);
+    check_request("respond_unknown", commands::respond);
+    check_request("install_key", commands::install_key);
+    check_request("use_key", commands::use_key);
+    check_request("remove_key", commands::remove_key);
+    check_request("get_coordinate", commands::get_coordinate);
 }
 
 TEST_CASE("an auth request is that of the reference's client") {
     const CapturedConversation& conversation = captured("auth_ok");
-    const auto request = decode_auth(object(conversation.client.at(3)));
+    const auto request = decode_request(commands::auth, conversation.client.at(3));
     REQUIRE(request);
     CHECK(request->key == "s3cret");
-    std::string encoded;
-    encode_body(*request, encoded);
-    CHECK(to_hex(encoded) == to_hex(conversation.client[3]));
+    CHECK(to_hex(commands::auth.encode_request(*request)) == to_hex(conversation.client[3]));
 }
 
 TEST_CASE("requests say what they say") {
-    const auto join = decode_join(object(captured("join_fail").client.at(1)));
+    const auto join = decode_request(commands::join, captured("join_fail").client.at(1));
     REQUIRE(join);
     CHECK(join->seeds == std::vector<Bytes>{"127.0.50.99:1"});
     CHECK(join->replay);
-    const auto filter = decode_filter(object(captured("members_filtered").client.at(1)));
+    const auto filter =
+        decode_request(commands::members_filtered, captured("members_filtered").client.at(1));
     REQUIRE(filter);
     CHECK(filter->name == "node-.*");
     CHECK(filter->status == "alive");
     CHECK(filter->tags == format::TextMap{{"role", "web|db"}});
-    const auto tags = decode_tags_request(object(captured("tags").client.at(1)));
+    const auto tags = decode_request(commands::tags, captured("tags").client.at(1));
     REQUIRE(tags);
     CHECK(tags->set == format::TextMap{{"ver", "2"}});
     CHECK(tags->remove == std::vector<Bytes>{"dc"});
@@ -105,8 +108,8 @@ TEST_CASE("a header in msgpack needs Command and Seq, a line of JSON only Comman
 }
 
 TEST_CASE("a read can ask for an index") {
-    std::string encoded;
-    encode_header({.command = "members", .seq = 3, .min_index = 42, .max_wait = 2s}, encoded);
+    const std::string encoded =
+        encode(RequestHeader{.command = "members", .seq = 3, .min_index = 42, .max_wait = 2s});
     const auto header = decode_header(object(encoded), /*seq_required=*/true);
     REQUIRE(header);
     CHECK(header->min_index == 42);
@@ -116,32 +119,34 @@ TEST_CASE("a read can ask for an index") {
 }
 
 TEST_CASE("a client asks for the extended records in its handshake") {
-    std::string encoded;
-    encode_body(HandshakeRequest{.version = 1, .extended = true}, encoded);
-    const auto request = decode_handshake(object(encoded));
+    const std::string encoded = encode(HandshakeRequest{.version = 1, .extended = true});
+    const auto request = decode_request(commands::handshake, encoded);
     REQUIRE(request);
     CHECK(request->extended);
     CHECK(request->version == 1);
 }
 
 TEST_CASE("every command is found by its name, and no other") {
+    FakeBackend backend;
+    const auto is_found = [&](const std::string& name) {
+        const std::string reply = Talk(backend).say(R"({"Command":")" + name + "\"}\n");
+        REQUIRE_FALSE(reply.empty());
+        return reply.find(errors::unsupported_command) == std::string::npos;
+    };
     for (const char* name : {"handshake", "auth", "members", "members-filtered", "join", "leave",
                              "force-leave", "tags", "stats", "stream", "monitor", "stop"}) {
-        const CommandTraits* command = find_command(name);
-        REQUIRE(command != nullptr);
-        CHECK(command->name == name);
-        CHECK(traits(command->command).name == name);
+        CAPTURE(name);
+        CHECK(is_found(name));
     }
-    CHECK(find_command("bogus") == nullptr);
-    CHECK(find_command("") == nullptr);
-    CHECK(find_command("Members") == nullptr);
+    CHECK_FALSE(is_found("bogus"));
+    CHECK_FALSE(is_found(""));
+    CHECK_FALSE(is_found("Members"));
 }
 
 TEST_CASE("a plain header is read as the tree reads it") {
     const Bytes command = GENERATE(Bytes(), Bytes("members"), Bytes(32, 'x'), Bytes(300, 'x'));
     const std::uint64_t seq = GENERATE(as<std::uint64_t>{}, 0, 127, 128, 65536, UINT64_MAX);
-    std::string encoded;
-    encode_header({.command = command, .seq = seq}, encoded);
+    const std::string encoded = encode(RequestHeader{.command = command, .seq = seq});
     const auto header = read_plain_header(encoded);
     REQUIRE(header);
     CHECK(header->command == command);

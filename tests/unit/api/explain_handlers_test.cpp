@@ -1,6 +1,7 @@
 // `explain` and `doctor`, in both encodings (docs/api.md).
-#include "agent/api/messages/history_messages.h"
-#include "agent/api/messages/history_reader.h"
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/history.h"
+#include "agent/api/protocol/status.h"
 #include "tests/unit/api/talk.h"
 
 using namespace muster;
@@ -55,14 +56,14 @@ TEST_CASE("a story comes with its sentences and its rows, in msgpack") {
     backend.lives["n3"] = live_member();
     const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}));
     CHECK(said[0].find("Error")->text()->empty());
-    const auto story = read_story(said[1]);
+    const auto story = commands::explain.decode_reply(said[1]);
     REQUIRE(story);
     CHECK(story->member == "n3");
     CHECK(story->status == "failed");
     CHECK(story->since_ns == 0);
-    REQUIRE(story->sentences.size() == 5);
-    CHECK_THAT(story->sentences[1], Contains("n2 accused it of being silent"));
-    CHECK_THAT(story->sentences[2], Contains("accused by n2, confirmed by nobody else"));
+    REQUIRE(story->sentences.size() == 4);
+    CHECK_THAT(story->sentences[1], Contains("it was suspected by n2"));
+    CHECK_THAT(story->sentences[2], Contains("(suspected by n2, not confirmed)"));
     REQUIRE(story->evidence.size() == 2);
     CHECK(story->evidence[0].seq == 7);
     CHECK(story->evidence[1].event == "member-failed");
@@ -75,11 +76,10 @@ TEST_CASE("a story is one JSON object") {
     backend.lives["n3"] = live_member();
     Talk talk(backend);
     const std::string said = talk.say("{\"Command\":\"explain\",\"Seq\":4,\"Member\":\"n3\"}\n");
-    CHECK_THAT(said,
-               Contains("{\"Seq\":4,\"Error\":\"\",\"Evidence\":[{\"Addr\":\"10.0.0.3\",") &&
-                   Contains("\"Member\":\"n3\",\"Sentences\":[\"n3 at 10.0.0.3:7946 is failed "
-                            "since ") &&
-                   Contains("],\"Since\":0,\"Status\":\"failed\"}\n"));
+    CHECK_THAT(said, Contains("{\"Seq\":4,\"Error\":\"\",\"Evidence\":[{\"Addr\":\"10.0.0.3\",") &&
+                         Contains("\"Member\":\"n3\",\"Sentences\":[\"n3 (10.0.0.3:7946, "
+                                  "incarnation 0) has been listed as failed since ") &&
+                         Contains("],\"Since\":0,\"Status\":\"failed\"}\n"));
 }
 
 TEST_CASE("of a member with many rows the newest are asked for, and told") {
@@ -96,7 +96,7 @@ TEST_CASE("of a member with many rows the newest are asked for, and told") {
         return page;
     };
     const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}));
-    const auto story = read_story(said[1]);
+    const auto story = commands::explain.decode_reply(said[1]);
     REQUIRE(story);
     CHECK(backend.calls.size() == 1);
     CHECK(story->evidence.size() == history::max_evidence);
@@ -119,8 +119,8 @@ TEST_CASE("without its history a member is told from what is known now") {
     FakeBackend backend;
     backend.past = Error{"the journal cannot be opened now"};
     backend.lives["n3"] = live_member();
-    const auto story =
-        read_story(asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}))[1]);
+    const auto story = commands::explain.decode_reply(
+        asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}))[1]);
     REQUIRE(story);
     CHECK(story->status == "failed");
     CHECK(story->sentences.back() ==
@@ -141,12 +141,13 @@ TEST_CASE("what is found wrong comes in both encodings, to whoever may read") {
     CHECK(talk.say("{\"Command\":\"doctor\",\"Seq\":3}\n") ==
           "{\"Seq\":3,\"Error\":\"\",\"Findings\":[{\"Evidence\":\"e\",\"Finding\":\"f\","
           "\"Remedy\":\"r\"},{\"Evidence\":\"\",\"Finding\":\"g\",\"Remedy\":\"\"}]}\n");
-    const auto findings = read_findings(asked(backend, request("doctor", 2))[1]);
-    REQUIRE(findings);
-    REQUIRE(findings->size() == 2);
-    CHECK(findings->at(0).finding == "f");
-    CHECK(findings->at(0).evidence == "e");
-    CHECK(findings->at(0).remedy == "r");
+    const auto reply = commands::doctor.decode_reply(asked(backend, request("doctor", 2))[1]);
+    REQUIRE(reply);
+    const std::vector<Finding>& findings = reply->findings;
+    REQUIRE(findings.size() == 2);
+    CHECK(findings.at(0).finding == "f");
+    CHECK(findings.at(0).evidence == "e");
+    CHECK(findings.at(0).remedy == "r");
 }
 
 TEST_CASE("the missing are streamed to those who ask for them, and counted in the history") {
@@ -154,10 +155,10 @@ TEST_CASE("the missing are streamed to those who ask for them, and counted in th
     Talk talk(backend);
     talk.say("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"members-missing\"}\n");
     talk.heard();
-    TurnoutRecord missing({.alive = 3, .known = 10}, 55);
-    TurnoutRecord back({.alive = 5, .known = 10}, 56);
-    talk.conversation->on_reachability(missing);
-    talk.conversation->on_reachability(back);
+    const events::Reachability missing{.alive = 3, .known = 10};
+    const events::Reachability back{.alive = 5, .known = 10};
+    talk.publish(missing, {.wall_ns = 55});
+    talk.publish(back, {.wall_ns = 56});
     CHECK(talk.heard() ==
           "{\"Seq\":2,\"Error\":\"\",\"Alive\":3,\"Event\":\"members-missing\",\"Known\":10,"
           "\"Time\":55}\n");
@@ -169,7 +170,7 @@ TEST_CASE("the missing are streamed to those who ask for them, and counted in th
                ->text() == errors::invalid_filter);
     serf.say(request("stream", 3, StreamRequest{.type = "*"}));
     serf.heard();
-    serf.conversation->on_reachability(back);
+    serf.publish(back, {.wall_ns = 56});
     CHECK(serf.heard().empty());
     history::Change change;
     change.kind = Kind::MembersMissing;
@@ -178,7 +179,8 @@ TEST_CASE("the missing are streamed to those who ask for them, and counted in th
     history::Page page;
     page.changes = {change};
     backend.past = page;
-    const auto past = read_history(asked(backend, request("history", 2, HistoryRequest{}))[1]);
+    const auto past =
+        commands::history.decode_reply(asked(backend, request("history", 2, HistoryRequest{}))[1]);
     REQUIRE(past);
     CHECK(past->changes.at(0).event == "members-missing");
     CHECK(past->changes.at(0).number == 3);

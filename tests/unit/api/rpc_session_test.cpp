@@ -1,7 +1,8 @@
-#include "agent/api/server/conversation.h"
+#include "agent/api/server/rpc_session.h"
 
 #include <catch2/catch.hpp>
 
+#include "agent/api/protocol/members.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/talk.h"
 
@@ -23,9 +24,8 @@ std::uint64_t refused(const Talk& talk, const char* reason) {
 }
 
 std::string min_index_request(std::uint64_t seq, std::uint64_t index, Duration wait = {}) {
-    std::string bytes;
-    encode_header({.command = "members", .seq = seq, .min_index = index, .max_wait = wait}, bytes);
-    return bytes;
+    return encode(
+        RequestHeader{.command = "members", .seq = seq, .min_index = index, .max_wait = wait});
 }
 
 }  // namespace
@@ -204,10 +204,9 @@ TEST_CASE("the fields of every record are sorted by their bytes") {
     talk.say(request("join", 5, JoinRequest{.seeds = {"h"}}));
     talk.say(request("tags", 6, TagsRequest{.set = {{"a", "b"}}}));
     const MemberEvent event = event_of(MemberEvent::Kind::Suspect);
-    EventRecord record(event, 1, false);
-    talk.conversation->on_event(record);
+    talk.publish(event, {.wall_ns = 1});
     MonitorRecord log({.level = LogLevel::Info, .wall_ns = 1, .text = "t"});
-    talk.conversation->on_log(log);
+    talk.session->deliver(log);
     const auto check_sorted = [](const auto& self, const Value& value) -> void {
         if (const Value::Map* map = value.map()) {
             for (std::size_t i = 0; i < map->size(); ++i) {
@@ -297,7 +296,7 @@ TEST_CASE("while one request waits for the backend, the next ones stay unread") 
                    request("join", 3, JoinRequest{.seeds = {"b"}}) + request("members", 4))
               .empty());
     CHECK(backend.calls == std::vector<std::string>{"join a"});
-    CHECK_FALSE(talk.conversation->owes_input());
+    CHECK_FALSE(talk.session->owes_input());
     backend.complete_one();
     CHECK(backend.calls == std::vector<std::string>{"join a", "join b"});
     backend.complete_one();
@@ -339,10 +338,10 @@ TEST_CASE("one client takes a bounded number of requests in a turn") {
         many += request("stop", seq, StopRequest{});
     CHECK(objects_in(talk.say(many)).size() == 32);
     CHECK(talk.link.calls == 1);
-    CHECK_FALSE(talk.conversation->owes_input());
-    talk.conversation->resume();
-    talk.conversation->resume();
-    talk.conversation->resume();
+    CHECK_FALSE(talk.session->owes_input());
+    talk.session->resume();
+    talk.session->resume();
+    talk.session->resume();
     CHECK(objects_in(talk.heard()).size() == 100);
     CHECK(talk.link.calls == 3);
 }
@@ -356,7 +355,7 @@ TEST_CASE("a filtered list takes the whole turn, and so do statistics") {
     talk.heard();
     CHECK(objects_in(talk.say(costly + costly)).size() == 2);
     CHECK(talk.link.calls == 1);
-    talk.conversation->resume();
+    talk.session->resume();
     CHECK(objects_in(talk.heard()).size() == 4);
 }
 
@@ -372,15 +371,15 @@ TEST_CASE("a costly filter goes on for several turns, on the view of its first")
     const FilterRequest costly{.name = "node-.*", .tags = {{"t", "(a|b)*a(a|b){60}"}}};
     CHECK(talk.say(request("members-filtered", 2, costly) + request("stop", 3, StopRequest{}))
               .empty());
-    CHECK(talk.conversation->works());
-    CHECK_FALSE(talk.conversation->owes_input());
+    CHECK(talk.session->is_busy());
+    CHECK_FALSE(talk.session->owes_input());
     backend.table.clear();
     backend.raise(index + 1);
     unsigned turns = 0;
-    for (; talk.conversation->works() && turns < 100; ++turns) {
+    for (; talk.session->is_busy() && turns < 100; ++turns) {
         CHECK(talk.link.calls == turns + 1);
         CHECK(talk.heard().empty());
-        talk.conversation->resume();
+        talk.session->resume();
     }
     CHECK(turns > 1);
     const std::vector<Value> answers = objects_in(talk.heard());
@@ -397,11 +396,11 @@ TEST_CASE("a client that does not read is asked nothing more of") {
     talk.say(handshake());
     talk.link.full = true;
     CHECK(talk.say(request("members", 2)).empty());
-    CHECK_FALSE(talk.conversation->owes_input());
-    CHECK(talk.conversation->works());
+    CHECK_FALSE(talk.session->owes_input());
+    CHECK(talk.session->is_busy());
     talk.link.full = false;
     talk.heard();
-    talk.conversation->resume();
+    talk.session->resume();
     CHECK(objects_in(talk.heard()).size() == 2);
 }
 
@@ -414,10 +413,10 @@ TEST_CASE("a read waits until the view has the index that was asked for") {
     talk.heard();
     CHECK(talk.say(min_index_request(2, 5)).empty());
     CHECK(talk.link.wake == 60s);
-    talk.conversation->on_view(4);
+    talk.session->on_view(4);
     CHECK(talk.heard().empty());
     backend.view_index = 5;
-    talk.conversation->on_view(5);
+    talk.session->on_view(5);
     const std::vector<Value> answer = objects_in(talk.heard());
     CHECK(answer.at(1).find("Index")->uint() == 5);
     CHECK_FALSE(talk.link.wake);
@@ -438,11 +437,11 @@ TEST_CASE("a read that waited too long is an error with its body") {
     talk.heard();
     talk.say(min_index_request(2, 50, 3s));
     CHECK(talk.link.wake == 3s);
-    talk.conversation->woken();
+    talk.session->on_timer();
     const std::vector<Value> answer = objects_in(talk.heard());
     REQUIRE(answer.size() == 2);
     CHECK(*answer[0].find("Error")->text() == "the view has index 1, it did not reach 50 in time");
-    talk.conversation->woken();  // late: nothing waits
+    talk.session->on_timer();  // late: nothing waits
     CHECK(talk.heard().empty());
 }
 
@@ -469,10 +468,10 @@ TEST_CASE("the log is told again from where it is kept, then as it comes") {
     CHECK(*answer[2].find("Level")->text() == "err");
     talk.heard();
     MonitorRecord quiet({.level = LogLevel::Info, .wall_ns = 0, .text = "quiet"});
-    talk.conversation->on_log(quiet);
+    talk.session->deliver(quiet);
     CHECK(talk.heard().empty());
     MonitorRecord loud({.level = LogLevel::Warn, .wall_ns = 0, .text = "loud"});
-    talk.conversation->on_log(loud);
+    talk.session->deliver(loud);
     CHECK(objects_in(talk.heard()).size() == 2);
 }
 
@@ -496,14 +495,13 @@ TEST_CASE("records beyond the queue are dropped and counted, and our clients are
     talk.say(request("stream", 2, StreamRequest{.type = "*"}));
     talk.heard();
     const MemberEvent event = event_of(MemberEvent::Kind::Join);
-    EventRecord record(event, 1, false);
     talk.link.full = true;
     for (int i = 0; i < 3; ++i)
-        talk.conversation->on_event(record);
+        talk.publish(event, {.wall_ns = 1});
     CHECK(talk.heard().empty());
     CHECK(talk.stats.records_dropped == 3);
     talk.link.full = false;
-    talk.conversation->resume();
+    talk.session->resume();
     const std::vector<Value> told = objects_in(talk.heard());
     REQUIRE(told.size() == 2);
     CHECK(told[0].find("Seq")->uint() == 2);
@@ -514,13 +512,12 @@ TEST_CASE("records beyond the queue are dropped and counted, and our clients are
 TEST_CASE("Serf's clients hear no event that Serf does not have") {
     FakeBackend backend;
     const MemberEvent event = event_of(MemberEvent::Kind::Suspect);
-    EventRecord record(event, 1, false);
     for (const bool extended : {false, true}) {
         Talk talk(backend);
         talk.say(handshake(extended));
         talk.say(request("stream", 2, StreamRequest{.type = ""}));
         talk.heard();
-        talk.conversation->on_event(record);
+        talk.publish(event, {.wall_ns = 1});
         CHECK(talk.heard().empty() == !extended);
     }
 }
@@ -534,8 +531,7 @@ TEST_CASE("several streams each get their record, once") {
              request("stream", 4, StreamRequest{.type = "member-failed"}));
     talk.heard();
     const MemberEvent event = event_of(MemberEvent::Kind::Join);
-    EventRecord record(event, 1, false);
-    talk.conversation->on_event(record);
+    talk.publish(event, {.wall_ns = 1});
     const std::vector<Value> records = objects_in(talk.heard());
     REQUIRE(records.size() == 4);
     CHECK(records[0].find("Seq")->uint() == 2);
@@ -548,18 +544,8 @@ TEST_CASE("the number of streams on a connection is limited") {
     talk.say("{\"Command\":\"handshake\",\"Version\":1}\n");
     std::string last;
     for (int seq = 1; seq <= 65; ++seq) {
-        talk.conversation->resume();
+        talk.session->resume();
         last = talk.say(R"({"Command":"stream","Seq":)" + std::to_string(seq) + "}\n");
     }
     CHECK(last == "{\"Seq\":65,\"Error\":\"Too many streams on this connection\"}\n");
-}
-
-TEST_CASE("tags: a new set is the old one without the deleted ones, with the set ones") {
-    FakeBackend backend;
-    backend.own_tags = {{"a", "1"}, {"b", "2"}, {"c", "3"}};
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.say(
-        request("tags", 2, TagsRequest{.set = {{"b", "20"}, {"d", "4"}}, .remove = {"a", "b"}}));
-    CHECK(backend.own_tags == cluster::Tags{{"b", "20"}, {"c", "3"}, {"d", "4"}});
 }

@@ -1,8 +1,7 @@
 // `watch`, in both encodings (docs/api.md): every change once and in order, gaps, and clients that
 // do not read.
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/watch_messages.h"
-#include "agent/api/server/watches.h"
+#include "agent/api/handlers/read_limiter.h"
+#include "agent/api/protocol/watch.h"
 #include "tests/unit/api/talk.h"
 
 using namespace muster;
@@ -13,6 +12,11 @@ using Catch::Matchers::StartsWith;
 using history::Kind;
 
 namespace {
+
+// The limits of agent/api/handlers/watch.cpp.
+constexpr std::uint64_t page_size = 64;
+constexpr std::uint64_t report_interval = 256;
+constexpr std::uint64_t max_watches = 8;
 
 // A journal of user events and, for each tenth number, a failure.
 struct Kept {
@@ -51,26 +55,26 @@ struct Watched {
     }
     void write(std::uint64_t newest) {
         kept.newest = newest;
-        talk.conversation->on_written(newest);
+        talk.session->on_written(newest);
     }
     // What came since it was last asked, each as a word.
     std::vector<std::string> heard() {
         std::vector<std::string> words;
         const auto objects = objects_in(talk.heard());
         for (std::size_t i = 0; i + 1 < objects.size(); i += 2) {
-            const auto header = read_header(objects[i]);
+            const auto header = decode<ResponseHeader>(objects[i], "reply");
             REQUIRE(header);
             if (!header->error.empty()) {
                 words.push_back("error: " + header->error);
                 continue;
             }
             if (objects[i + 1].find("Journal") != nullptr) {
-                const auto reply = read_watch(objects[i + 1]);
+                const auto reply = commands::watch.decode_reply(objects[i + 1]);
                 REQUIRE(reply);
                 words.push_back(reply->journal + " from " + std::to_string(reply->from));
                 continue;
             }
-            const auto record = read_watched(objects[i + 1]);
+            const auto record = decode<WatchRecord>(objects[i + 1], "record");
             REQUIRE(record);
             if (record->change)
                 words.push_back(std::to_string(record->change->seq));
@@ -78,13 +82,13 @@ struct Watched {
                 words.push_back("gap " + std::to_string(record->gap->from) + "-" +
                                 std::to_string(record->gap->to));
             else
-                words.push_back((record->done ? "done, next " : "next ") +
+                words.push_back((record->is_done() ? "done, next " : "next ") +
                                 std::to_string(record->next));
         }
         return words;
     }
     std::vector<std::string> watch(const WatchRequest& wanted, std::uint64_t seq = 2) {
-        talk.conversation->receive(request("watch", seq, wanted));
+        talk.session->receive(request("watch", seq, wanted));
         return heard();
     }
 
@@ -114,7 +118,7 @@ TEST_CASE("a watch tells what is there from a number on, and then what comes") {
     Watched watched;
     watched.kept.newest = 5;
     CHECK(watched.watch({.from = 3, .on = {}}) == Words{"j1 from 3", "3", "4", "5"});
-    CHECK(watched.talk.conversation->subscribed());
+    CHECK(watched.talk.session->is_subscribed());
     CHECK(watched.heard().empty());
     watched.write(6);
     watched.write(8);
@@ -132,7 +136,7 @@ TEST_CASE("without a number a watch begins now, and with 0 at the oldest") {
 
 TEST_CASE("a history of many pages comes whole and in order") {
     Watched watched;
-    watched.kept.newest = 5 * Watches::page_size + 3;
+    watched.kept.newest = 5 * page_size + 3;
     CHECK(watched.watch({.from = 1, .on = {}}) ==
           Words{"j1 from 1"} + numbers(1, watched.kept.newest));
 }
@@ -161,11 +165,11 @@ TEST_CASE("only the events that were asked for are told, and gaps whatever they 
 TEST_CASE("who is told nothing for long is told how far that is") {
     Watched watched;
     watched.watch({.from = 1, .on = "leader-lost"});
-    watched.write(Watches::tell_after - 1);
+    watched.write(report_interval - 1);
     CHECK(watched.heard().empty());
-    watched.write(Watches::tell_after);
-    CHECK(watched.heard() == Words{"next " + std::to_string(Watches::tell_after + 1)});
-    watched.write(Watches::tell_after + 1);
+    watched.write(report_interval);
+    CHECK(watched.heard() == Words{"next " + std::to_string(report_interval + 1)});
+    watched.write(report_interval + 1);
     CHECK(watched.heard().empty());
 }
 
@@ -177,7 +181,7 @@ TEST_CASE("a watch with a limit ends with the number to go on with") {
     CHECK(watched.heard() == Words{"3", "done, next 4"});
     watched.write(10);
     CHECK(watched.heard().empty());
-    CHECK_FALSE(watched.talk.conversation->subscribed());
+    CHECK_FALSE(watched.talk.session->is_subscribed());
     // Its Seq is free again.
     CHECK(watched.watch({.from = 4, .on = {}, .limit = 1}) ==
           Words{"j1 from 4", "4", "done, next 5"});
@@ -185,25 +189,25 @@ TEST_CASE("a watch with a limit ends with the number to go on with") {
 
 TEST_CASE("for a client that does not read nothing is asked and nothing is kept") {
     Watched watched;
-    watched.kept.newest = 10 * Watches::page_size;
+    watched.kept.newest = 10 * page_size;
     watched.backend.answers_at_once = false;
-    watched.talk.conversation->receive(request("watch", 2, WatchRequest{.from = 1, .on = {}}));
+    watched.talk.session->receive(request("watch", 2, WatchRequest{.from = 1, .on = {}}));
     watched.backend.complete_one();  // of the reply
     watched.backend.complete_one();  // the first page
-    CHECK(watched.heard().size() == 1 + Watches::page_size);
+    CHECK(watched.heard().size() == 1 + page_size);
     watched.talk.link.full = true;
     watched.backend.complete_one();  // one was asked for before
-    CHECK(watched.heard().size() == Watches::page_size);
+    CHECK(watched.heard().size() == page_size);
     CHECK(watched.backend.pending.empty());
     watched.write(watched.kept.newest + 1000);
     watched.write(watched.kept.newest + 1000);
     CHECK(watched.backend.pending.empty());
     CHECK(watched.talk.link.sent.empty());
     watched.talk.link.full = false;
-    watched.talk.conversation->resume();
+    watched.talk.session->resume();
     CHECK(watched.backend.pending.size() == 1);
     watched.backend.complete_one();
-    CHECK(watched.heard().front() == std::to_string(2 * Watches::page_size + 1));
+    CHECK(watched.heard().front() == std::to_string(2 * page_size + 1));
 }
 
 TEST_CASE("what is written while a page is read is in the next one") {
@@ -227,13 +231,11 @@ TEST_CASE("many who watch are answered in turn, and none is refused") {
     Kept kept;
     backend.when_past = [&](const history::Query& question) { return kept.read(question); };
     Talk first(backend);
-    Talk second(backend);
-    std::vector<std::shared_ptr<Conversation>> all;
+    std::vector<std::shared_ptr<RpcSession>> all;
     for (int i = 0; i < 10; ++i) {
-        all.push_back(
-            std::make_shared<Conversation>(Premises{backend.interfaces, first.members, first.stats,
-                                                    first.config, first.pages, first.traces},
-                                           first.link, Talk::full_access()));
+        all.push_back(std::make_shared<RpcSession>(
+            ServerContext{*first.application, first.config, first.stats}, first.link,
+            Talk::full_access()));
         all.back()->receive("{\"Command\":\"watch\",\"From\":1}\n");
     }
     first.heard();
@@ -241,7 +243,7 @@ TEST_CASE("many who watch are answered in turn, and none is refused") {
     kept.newest = 1;
     for (const auto& each : all)
         each->on_written(1);
-    CHECK(backend.pending.size() == ReadLimiter::at_once);
+    CHECK(backend.pending.size() == ReadLimiter::max_reads);
     all[0].reset();  // a client that has gone takes nobody's turn
     std::size_t answered = 0;
     for (; !backend.pending.empty(); ++answered)
@@ -258,11 +260,11 @@ TEST_CASE("a watch is stopped, also while a page is read for it") {
     watched.watch({.from = 1, .on = {}});
     watched.backend.answers_at_once = false;
     watched.write(3);
-    watched.talk.conversation->receive(request("stop", 3, StopRequest{.stop = 2}));
+    watched.talk.session->receive(request("stop", 3, StopRequest{.stop = 2}));
     watched.talk.heard();
     watched.backend.complete_one();
     CHECK(watched.heard().empty());
-    CHECK_FALSE(watched.talk.conversation->subscribed());
+    CHECK_FALSE(watched.talk.session->is_subscribed());
 }
 
 TEST_CASE("a journal that cannot be read, or is another one, ends the watch in words") {
@@ -271,7 +273,7 @@ TEST_CASE("a journal that cannot be read, or is another one, ends the watch in w
     watched.trouble = "cannot read journal.db: disk I/O error";
     watched.write(1);
     CHECK(watched.heard() == Words{"error: cannot read journal.db: disk I/O error"});
-    CHECK_FALSE(watched.talk.conversation->subscribed());
+    CHECK_FALSE(watched.talk.session->is_subscribed());
     CHECK(watched.watch({.from = 1, .on = {}}) ==
           Words{"error: cannot read journal.db: disk I/O error"});
     watched.trouble.clear();
@@ -306,7 +308,7 @@ TEST_CASE("what cannot be watched is refused in words") {
     CHECK_THAT(large[0], Contains("it has 5005 bytes, at most 4096 are possible"));
     CHECK(watched.watch({.from = {}, .on = "*"}) == Words{"j1 from 1"});
     CHECK(watched.watch({}) == Words{"error: Stream with given sequence exists"});
-    for (std::uint64_t seq = 3; seq < 2 + Watches::most; ++seq)
+    for (std::uint64_t seq = 3; seq < 2 + max_watches; ++seq)
         CHECK(watched.watch({}, seq) == Words{"j1 from 1"});
     const Words many = watched.watch({}, 99);
     REQUIRE(many.size() == 1);
@@ -337,6 +339,6 @@ TEST_CASE("who may only read may watch, and Serf's clients too") {
     talk.say(handshake());
     const auto said = objects_in(talk.say(request("watch", 2, WatchRequest{.from = 1, .on = {}})));
     REQUIRE(said.size() == 4);
-    CHECK(read_watch(said[1])->journal == "j1");
-    CHECK(read_watched(said[3])->change->subject == "e1");
+    CHECK(commands::watch.decode_reply(said[1])->journal == "j1");
+    CHECK(decode<WatchRecord>(said[3], "record")->change->subject == "e1");
 }

@@ -1,7 +1,6 @@
 // The commands about hooks and the configuration, in both encodings (docs/api.md).
-#include "agent/api/messages/hook_messages.h"
-#include "agent/api/messages/hook_reader.h"
-#include "agent/api/messages/reply_reader.h"
+#include "agent/api/protocol/hooks.h"
+#include "agent/api/protocol/status.h"
 #include "tests/unit/api/talk.h"
 
 using namespace muster;
@@ -95,10 +94,11 @@ TEST_CASE("hooks come as they are configured and as they fare, in msgpack") {
     arrange(agent);
     agent.fake_hooks.specs[1].shell = true;
     agent.fake_hooks.specs[1].serf = true;
-    const auto hooks = read_hooks(body_of(agent, request("hooks", 2)));
-    REQUIRE(hooks);
-    REQUIRE(hooks->size() == 2);
-    const HookInfo& page = hooks->front();
+    const auto reply = commands::hooks.decode_reply(body_of(agent, request("hooks", 2)));
+    REQUIRE(reply);
+    const std::vector<HookInfo>& listed = reply->hooks;
+    REQUIRE(listed.size() == 2);
+    const HookInfo& page = listed.front();
     CHECK(page.name == "page");
     CHECK(page.on == "member-failed");
     CHECK(page.run == std::vector<Bytes>{"/bin/page", "--team", "ops"});
@@ -121,10 +121,10 @@ TEST_CASE("hooks come as they are configured and as they fare, in msgpack") {
     CHECK(page.oldest_ms == 61'000);
     CHECK(page.last_status == 3);
     CHECK(page.last_why == "exit status 3");
-    CHECK(hooks->back().shell);
-    CHECK(hooks->back().serf);
-    CHECK(hooks->back().breaker == "closed");
-    CHECK(hooks->back().last_why.empty());
+    CHECK(listed.back().shell);
+    CHECK(listed.back().serf);
+    CHECK(listed.back().breaker == "closed");
+    CHECK(listed.back().last_why.empty());
 }
 
 TEST_CASE("a hook is one JSON object") {
@@ -145,8 +145,8 @@ TEST_CASE("a hook is one JSON object") {
 TEST_CASE("a dead letter comes with all that is known of it, in both encodings") {
     FakeBackend agent;
     arrange(agent, {7});
-    const auto reply =
-        read_letters(body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.hook = "page"})));
+    const auto reply = commands::hooks_dead.decode_reply(
+        body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.hook = "page"})));
     REQUIRE(reply);
     REQUIRE(reply->letters.size() == 1);
     const DeadLetterInfo& dead = reply->letters.front();
@@ -179,7 +179,8 @@ TEST_CASE("dead letters come page by page, those of one change on one page") {
     std::vector<std::size_t> sizes;
     DeadLettersRequest wanted{.limit = 2};
     for (bool more = true; more;) {
-        const auto page = read_letters(body_of(agent, request("hooks-dead", 2, wanted)));
+        const auto page =
+            commands::hooks_dead.decode_reply(body_of(agent, request("hooks-dead", 2, wanted)));
         REQUIRE(page);
         REQUIRE(sizes.size() < 4);
         sizes.push_back(page->letters.size());
@@ -191,8 +192,8 @@ TEST_CASE("dead letters come page by page, those of one change on one page") {
     CHECK(seqs == std::vector<std::uint64_t>{3, 5, 5, 9});
     CHECK(sizes == std::vector<std::size_t>{3, 1});
     // None is left.
-    const auto none =
-        read_letters(body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.from = 10})));
+    const auto none = commands::hooks_dead.decode_reply(
+        body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.from = 10})));
     REQUIRE(none);
     CHECK(none->letters.empty());
     CHECK_FALSE(none->more);
@@ -201,15 +202,15 @@ TEST_CASE("dead letters come page by page, those of one change on one page") {
 
 TEST_CASE("one reply has no more letters than its limit, whatever is asked") {
     std::vector<std::uint64_t> many;
-    for (std::uint64_t seq = 1; seq <= most_letters + 1; ++seq)
+    for (std::uint64_t seq = 1; seq <= max_letters_per_page + 1; ++seq)
         many.push_back(seq);
     FakeBackend agent;
     arrange(agent, many);
-    const std::uint64_t asked = GENERATE(std::uint64_t{0}, most_letters + 1);
-    const auto page =
-        read_letters(body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.limit = asked})));
+    const std::uint64_t asked = GENERATE(std::uint64_t{0}, max_letters_per_page + 1);
+    const auto page = commands::hooks_dead.decode_reply(
+        body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.limit = asked})));
     REQUIRE(page);
-    CHECK(page->letters.size() == most_letters);
+    CHECK(page->letters.size() == max_letters_per_page);
     CHECK(page->more);
 }
 
@@ -217,7 +218,7 @@ TEST_CASE("what is dead is replayed: the numbers that are asked for, or all") {
     FakeBackend agent;
     arrange(agent, {3, 5, 9});
     std::vector<std::string>& calls = agent.fake_hooks.calls;
-    const auto some = read_changed_letters(body_of(
+    const auto some = commands::hooks_replay.decode_reply(body_of(
         agent,
         request("hooks-replay", 2, ChangeLettersRequest{.hook = "page", .seqs = {9, 4, 3, 9}})));
     REQUIRE(some);
@@ -239,7 +240,7 @@ TEST_CASE("what is dead is dropped, and what waits") {
           "{\"Seq\":0,\"Error\":\"\",\"Count\":1,\"NotDead\":[4]}\n");
     CHECK(calls == std::vector<std::string>{"dead page", "drop page 3", "drop page 4"});
     calls.clear();
-    const auto all = read_changed_letters(body_of(
+    const auto all = commands::hooks_drop.decode_reply(body_of(
         agent, request("hooks-drop", 2, ChangeLettersRequest{.hook = "page", .all = true})));
     REQUIRE(all);
     CHECK(all->count == 2);
@@ -250,8 +251,8 @@ TEST_CASE("a hook is tested, and how that went is told") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.tested = hooks::HookTest{3, "exit status 3", "no route\n"};
-    const auto test =
-        read_hook_test(body_of(agent, request("hooks-test", 2, HookTestRequest{.hook = "page"})));
+    const auto test = commands::hooks_test.decode_reply(
+        body_of(agent, request("hooks-test", 2, HookTestRequest{.hook = "page"})));
     REQUIRE(test);
     CHECK(test->status == 3);
     CHECK(test->why == "exit status 3");
@@ -265,8 +266,8 @@ TEST_CASE("a hook is tested, and how that went is told") {
 TEST_CASE("the configuration is read again, and what that led to is told") {
     FakeBackend agent;
     arrange(agent);
-    agent.fake_hooks.reloaded = Reloaded{{"hook page is new"}, {"bind", "node"}};
-    const auto reloaded = read_reloaded(body_of(agent, request("reload", 2)));
+    agent.fake_hooks.reloaded = ReloadReply{{"hook page is new"}, {"bind", "node"}};
+    const auto reloaded = commands::reload.decode_reply(body_of(agent, request("reload", 2)));
     REQUIRE(reloaded);
     CHECK(reloaded->changed == std::vector<Bytes>{"hook page is new"});
     CHECK(reloaded->needs_restart == std::vector<Bytes>{"bind", "node"});
@@ -321,7 +322,7 @@ TEST_CASE("a request about hooks that makes no sense is refused in words") {
     FakeBackend agent;
     arrange(agent, {3});
     std::string long_list = "1";
-    for (std::size_t i = 0; i < most_seqs; ++i)
+    for (std::size_t i = 0; i < max_seqs_per_request; ++i)
         long_list += ",1";
     const auto row = GENERATE_COPY(table<std::string, std::string>({
         {R"("hooks-dead","Hook":7)", "hooks-dead: field Hook: expected text, found a number"},
@@ -374,7 +375,7 @@ TEST_CASE("hooks are told to clients of Serf's records too, which know how to as
     talk.say(handshake());
     const auto said = objects_in(talk.say(request("hooks", 2)));
     REQUIRE(said.size() == 2);
-    CHECK(read_hooks(said[1])->size() == 2);
+    CHECK(commands::hooks.decode_reply(said[1])->hooks.size() == 2);
 }
 
 TEST_CASE("the configuration in effect is told, an entry an option") {
@@ -382,11 +383,11 @@ TEST_CASE("the configuration in effect is told, an entry an option") {
     arrange(agent);
     agent.fake_hooks.entries = {{"bind", "0.0.0.0:7946", "file", "/e/m.toml:3"},
                                 {"rpc_auth", "(secret)", "environment", "MUSTER_RPC_AUTH"}};
-    const auto entries = read_configuration(body_of(agent, request("config", 2)));
-    REQUIRE(entries);
-    REQUIRE(entries->size() == 2);
-    CHECK(entries->at(1).key == "rpc_auth");
-    CHECK(entries->at(1).where == "MUSTER_RPC_AUTH");
+    const auto config = commands::config.decode_reply(body_of(agent, request("config", 2)));
+    REQUIRE(config);
+    REQUIRE(config->entries.size() == 2);
+    CHECK(config->entries.at(1).key == "rpc_auth");
+    CHECK(config->entries.at(1).where == "MUSTER_RPC_AUTH");
     agent.fake_hooks.entries.pop_back();
     CHECK(answer(agent, R"({"Command":"config"})") ==
           "{\"Seq\":0,\"Error\":\"\",\"Entries\":[{\"Key\":\"bind\",\"Source\":\"file\","

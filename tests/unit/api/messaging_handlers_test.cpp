@@ -1,11 +1,9 @@
-// Events, queries, keys and coordinates, as clients of both encodings ask and hear of them.
+// User events, queries and keys, in both encodings (docs/api.md).
 #include <catch2/catch.hpp>
-#include <limits>
 
-#include "agent/api/messages/reply_reader.h"
-#include "agent/api/messages/shapes.h"
-#include "agent/api/server/conversation.h"
-#include "agent/api/server/replies.h"
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/messaging.h"
+#include "agent/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/talk.h"
 
@@ -16,6 +14,8 @@ using Catch::Matchers::Contains;
 using Kind = cluster::QueryReply::Kind;
 
 namespace {
+
+constexpr std::size_t max_queries = 512;  // per connection
 
 constexpr char query_line[] =
     R"({"Command":"query","Seq":4,"Name":"load","Payload":"15m","Timeout":2000000000,)"
@@ -33,15 +33,12 @@ cluster::IncomingQuery heard_query(cluster::QueryHandle handle) {
     return query;
 }
 
-cluster::QueryRequest named(const char* name) {
-    cluster::QueryRequest query;
-    query.name = name;
-    return query;
+QueryRequest named(const char* name) {
+    return {.name = name};
 }
 
 void tell(Talk& talk, const cluster::IncomingEvent& event) {
-    UserEventRecord record(event, 1234);
-    talk.conversation->on_user_event(record);
+    talk.publish(event, {.wall_ns = 1234});
 }
 
 std::uint64_t refused(const Talk& talk, const char* reason) {
@@ -50,30 +47,6 @@ std::uint64_t refused(const Talk& talk, const char* reason) {
 }
 
 }  // namespace
-
-// ---- members ----
-
-TEST_CASE("who is there is not forced to leave, but by a client of Serf's") {
-    FakeBackend backend;
-    backend.stays = "x is alive";
-    Talk talk(backend);
-    CHECK(talk.say(R"({"Command":"force-leave","Node":"x"})"
-                   "\n") == R"({"Seq":0,"Error":"x is alive"})"
-                            "\n");
-    CHECK(backend.calls.empty());
-    Talk serf(backend);
-    serf.say(handshake());
-    const auto answer =
-        objects_in(serf.say(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
-    CHECK(answer.at(0).find("Error")->text()->empty());
-    CHECK(backend.calls == std::vector<std::string>{"force-leave x"});
-    // It was listed as failed here, as by no serf; and serfs would erase it.
-    backend.held_out = "x";
-    const auto refused = objects_in(
-        serf.say(request("force-leave", 3, ForceLeaveRequest{.node = "x", .prune = true})));
-    CHECK(*refused.at(0).find("Error")->text() == "x is alive");
-    CHECK(backend.calls.size() == 1);
-}
 
 // ---- user events ----
 
@@ -121,7 +94,7 @@ TEST_CASE("user events and queries are streamed as the filter says") {
     talk.heard();
     tell(talk, {.ltime = 1, .name = "deploy", .payload = {}, .coalesce = false});
     tell(talk, {.ltime = 2, .name = "other", .payload = {}, .coalesce = false});
-    talk.conversation->on_query({.query = heard_query(1)});
+    talk.publish(heard_query(1));
     std::string names;
     const std::string lines = talk.heard();
     for (const char* name : {"deploy", "other", "load"}) {
@@ -142,7 +115,7 @@ TEST_CASE("records of events and queries say in JSON what there is to say") {
           "{\"Seq\":3,\"Error\":\"\",\"Coalesce\":true,\"Event\":\"user\",\"LTime\":9,"
           "\"Name\":\"deploy\",\"Payload\":\"a\xef\xbf\xbd\",\"PayloadBase64\":\"Yf8=\","
           "\"Time\":1234}\n");
-    talk.conversation->on_query({.query = heard_query(1), .deadline_ns = 77, .wall_ns = 55});
+    talk.publish(heard_query(1), {.wall_ns = 55, .now = TimePoint(7s) - 22ns});
     CHECK(talk.heard() ==
           "{\"Seq\":3,\"Error\":\"\",\"Deadline\":77,\"Event\":\"query\",\"ID\":1,\"LTime\":12,"
           "\"Name\":\"load\",\"Payload\":\"15m\",\"Source\":\"n7\",\"Time\":55}\n");
@@ -157,13 +130,13 @@ TEST_CASE("a stream that is not read loses events and queries, and is told how m
     talk.link.full = true;
     for (int i = 0; i < 3; ++i)
         tell(talk, {.ltime = 1, .name = "deploy", .payload = {}, .coalesce = false});
-    talk.conversation->on_query({.query = heard_query(1)});
+    talk.publish(heard_query(1));
     CHECK(talk.heard().empty());
     CHECK(talk.stats.records_dropped == 4);
     talk.link.full = false;
-    talk.conversation->resume();
+    talk.session->resume();
     CHECK(talk.heard() == "{\"Seq\":3,\"Error\":\"\",\"Event\":\"lost\",\"Lost\":4}\n");
-    talk.conversation->on_query({.query = heard_query(2)});
+    talk.publish(heard_query(2));
     CHECK_THAT(talk.heard(), Contains("\"ID\":1,"));  // none was lost to a number
 }
 
@@ -187,7 +160,7 @@ TEST_CASE("a query is asked as it was meant, and its answers come to who asked")
     CHECK(wanted.relay_factor == 2);
     CHECK(wanted.wants_acks);
     CHECK(wanted.timeout == 2s);
-    CHECK(asker.conversation->subscribed());
+    CHECK(asker.session->is_subscribed());
     asker.heard();
     backend.answer(0, Kind::Ack, "n1");
     backend.answer(0, Kind::Response, "n1", "0.5\n");
@@ -199,7 +172,7 @@ TEST_CASE("a query is asked as it was meant, and its answers come to who asked")
         "{\"Seq\":4,\"Error\":\"\",\"Acks\":1,\"From\":\"\",\"Lost\":0,\"Payload\":null,"
         "\"Responses\":1,\"Type\":\"done\"}\n");
     CHECK(other.heard().empty());
-    CHECK_FALSE(asker.conversation->subscribed());
+    CHECK_FALSE(asker.session->is_subscribed());
 }
 
 TEST_CASE("queries that run at the same time do not mix") {
@@ -263,7 +236,7 @@ TEST_CASE("a query that nobody could answer is refused before it is asked") {
     CHECK(talk.say("{\"Command\":\"query\"," + fields + "}\n") ==
           "{\"Seq\":0,\"Error\":\"" + error + "\",\"LTime\":0}\n");
     CHECK(backend.calls.empty());
-    CHECK_FALSE(talk.conversation->subscribed());
+    CHECK_FALSE(talk.session->is_subscribed());
 }
 
 TEST_CASE("the ping is the one internal query that may be asked") {
@@ -279,9 +252,9 @@ TEST_CASE("one client has a bounded number of queries running") {
     talk.say(handshake());
     for (std::size_t i = 0; i <= max_queries; ++i)
         talk.say(request("query", 10 + i, named("q")));
-    talk.conversation->resume();
-    talk.conversation->resume();
-    talk.conversation->resume();
+    talk.session->resume();
+    talk.session->resume();
+    talk.session->resume();
     CHECK(backend.queries.size() == max_queries);
     CHECK_THAT(talk.heard(), Contains("Too many queries on this connection"));
     backend.answer(0, Kind::Done);
@@ -296,10 +269,10 @@ TEST_CASE("a query is answered by the number that its record has on this connect
     Talk talk(backend);
     talk.say("{\"Command\":\"stream\",\"Seq\":1,\"Type\":\"query\"}\n");
     talk.say("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"query:load\"}\n");
-    talk.conversation->on_query({.query = heard_query(900)});
+    talk.publish(heard_query(900));
     CHECK_THAT(talk.heard(), Contains("\"Seq\":1") && Contains("\"ID\":1,") &&
                                  Contains("\"Seq\":2") && Contains("\"ID\":2,"));
-    talk.conversation->on_query({.query = heard_query(901)});
+    talk.publish(heard_query(901));
     CHECK_THAT(talk.heard(), Contains("\"ID\":3,") && Contains("\"ID\":4,"));
     CHECK(talk.say("{\"Command\":\"respond\",\"ID\":2,\"Payload\":\"1.5\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\"}\n");
@@ -314,18 +287,20 @@ TEST_CASE("a query is answered by the number that its record has on this connect
 
 TEST_CASE("an answer that is late is told so in ours, and as Serf tells it in Serf's") {
     FakeBackend backend;
-    backend.refusal = Error{std::string(errors::past_deadline)};
+    constexpr std::string_view too_late =
+        "failed to respond to key query: response is past the deadline";
+    backend.refusal = Error{std::string(too_late), ErrorCode::PastDeadline};
     const bool extended = GENERATE(false, true);
     Talk talk(backend);
     talk.say(handshake(extended));
     talk.say(request("stream", 2, StreamRequest{.type = "query"}));
-    talk.conversation->on_query({.query = heard_query(900)});
+    talk.publish(heard_query(900));
     const auto respond = [&] {
         const auto answer =
             objects_in(talk.say(request("respond", 3, RespondRequest{.id = 1, .payload = "x"})));
         return *answer.at(0).find("Error")->text();
     };
-    CHECK(respond() == (extended ? errors::past_deadline : errors::no_pending_query));
+    CHECK(respond() == (extended ? too_late : errors::no_pending_query));
     CHECK(respond() == errors::no_pending_query);  // forgotten
     CHECK(backend.calls.size() == 1);
 }
@@ -335,13 +310,13 @@ TEST_CASE("a client that answers nothing has a bounded number of queries kept") 
     Talk talk(backend);
     talk.say("{\"Command\":\"stream\",\"Type\":\"query\"}\n");
     for (std::size_t i = 0; i <= PendingQueries::max_kept; ++i)
-        talk.conversation->on_query({.query = heard_query(i)});
+        talk.publish(heard_query(i));
     talk.heard();
     CHECK_THAT(talk.say("{\"Command\":\"respond\",\"ID\":1}\n"), Contains("No pending queries"));
     CHECK_THAT(talk.say("{\"Command\":\"respond\",\"ID\":2}\n"), Contains("\"Error\":\"\""));
 }
 
-// ---- keys and coordinates ----
+// ---- keys ----
 
 TEST_CASE("a list of keys tells our own clients who has which") {
     FakeBackend backend;
@@ -395,79 +370,6 @@ TEST_CASE("a key report for a client that is gone is nobody's") {
     CHECK_NOTHROW(backend.complete_one());
 }
 
-TEST_CASE("where a member stands is told, if anybody knows") {
-    FakeBackend backend;
-    cluster::Coordinate there;
-    there.vec[0] = 0.25;
-    backend.places["n1"] = there;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n1\"}\n") ==
-          "{\"Seq\":0,\"Error\":\"\",\"Coord\":{\"Adjustment\":0,\"Error\":1.5,\"Height\":1e-05,"
-          "\"Vec\":[0.25,0,0,0,0,0,0,0]},\"Ok\":true}\n");
-    CHECK(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n9\"}\n") ==
-          "{\"Seq\":0,\"Error\":\"\",\"Coord\":{\"Adjustment\":0,\"Error\":0,\"Height\":0,"
-          "\"Vec\":null},\"Ok\":false}\n");
-}
-
-TEST_CASE("all coordinates are given at once, with the name of the agent that they are seen from") {
-    FakeBackend backend;
-    backend.places["n\xff"].vec[0] = 0.25;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"coordinates\"}\n") ==
-          "{\"Seq\":0,\"Error\":\"\",\"Coordinates\":[{\"Adjustment\":0,\"Error\":1.5,"
-          "\"Height\":1e-05,\"Name\":\"n\xef\xbf\xbd\",\"NameBase64\":\"bv8=\","
-          "\"Vec\":[0.25,0,0,0,0,0,0,0]}],\"Node\":\"node-a\"}\n");
-}
-
-TEST_CASE("programs are shown how far each member is from the agent that answers") {
-    cluster::Coordinate here;
-    cluster::Coordinate there;
-    there.vec[0] = 0.25;
-    const auto self = GENERATE(as<Bytes>(), "n1", "n9");
-    std::string bytes;
-    format::MsgpackEncoder encoder(bytes, /*extended=*/true);
-    write_coordinates(encoder, self, {{"n1", here}, {"n2", there}});
-    const Result<Value> value = parse_msgpack(bytes, {});
-    REQUIRE(value);
-    const Result<CoordinatesReply> read = read_coordinates(*value);
-    REQUIRE(read);
-    const bool known = self == "n1";
-    CHECK(coordinates_json(*read) ==
-          "{\"node\":\"" + self +
-              "\",\"members\":[{\"name\":\"n1\",\"vec\":[0,0,0,0,0,0,0,0],\"height\":1e-05,"
-              "\"adjustment\":0,\"error\":1.5,\"place_ms\":[-125,0],\"rtt_ms\":" +
-              (known ? "0" : "null") +
-              "},{\"name\":\"n2\",\"vec\":[0.25,0,0,0,0,0,0,0],\"height\":1e-05,"
-              "\"adjustment\":0,\"error\":1.5,\"place_ms\":[125,0],\"rtt_ms\":" +
-              (known ? "250.02" : "null") + "}]}\n");
-}
-
-TEST_CASE("coordinates that are none are refused, with the field") {
-    const auto [vec, expected] = GENERATE(table<std::vector<double>, std::string>({
-        {{1, 2}, "coordinate: field Vec: expected 8 numbers, found 2"},
-        {{0, 0, 0, 0, 0, 0, 0, std::numeric_limits<double>::infinity()},
-         "coordinate: expected finite numbers"},
-    }));
-    std::string bytes;
-    format::MsgpackEncoder encoder(bytes, /*extended=*/true);
-    encoder.begin_map(2);
-    encoder.key("Coordinates");
-    encoder.begin_list(1);
-    encoder.begin_map(5);
-    encoder.float64_field("Adjustment", 0);
-    encoder.float64_field("Error", 1);
-    encoder.float64_field("Height", 1);
-    encoder.text_field("Name", "n2");
-    encoder.key("Vec");
-    encoder.begin_list(vec.size());
-    for (const double part : vec)
-        encoder.float64(part);
-    encoder.text_field("Node", "n1");
-    const Result<CoordinatesReply> read = read_coordinates(*parse_msgpack(bytes, {}));
-    REQUIRE_FALSE(read);
-    CHECK(read.error().text == expected);
-}
-
 TEST_CASE("who may only read can neither act on the cluster nor see its keys") {
     const auto line = GENERATE(
         as<std::string>(), R"({"Command":"event","Name":"e"})", R"({"Command":"query","Name":"q"})",
@@ -497,21 +399,10 @@ TEST_CASE("requests of wrong types end Serf's conversations, and none of ours") 
     CHECK(backend.calls.empty());
     Talk serf(backend);
     serf.say(handshake());
-    std::string bytes;
-    encode_header({.command = "query", .seq = 2}, bytes);
+    std::string bytes = request("query", 2);
     format::MsgpackEncoder encoder(bytes, /*extended=*/false);
     encoder.begin_map(1);
     encoder.uint_field("Name", 1);
     CHECK(serf.say(bytes).empty());
     CHECK(serf.link.finished);
-}
-
-TEST_CASE("tags that do not fit are refused, with how much is over in ours") {
-    FakeBackend backend;
-    Talk talk(backend);
-    const std::string value(520, 'x');
-    CHECK(talk.say("{\"Command\":\"tags\",\"Tags\":{\"big\":\"" + value + "\"}}\n") ==
-          "{\"Seq\":0,\"Error\":\"Encoded length of tags exceeds limit of 512 bytes by 17: shorten "
-          "or delete some\",\"Index\":1,\"Tags\":{}}\n");
-    CHECK(backend.calls.empty());
 }

@@ -1,0 +1,77 @@
+// The Code field of a reply's header, which a client requests in its handshake.
+#include <catch2/catch.hpp>
+
+#include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/history.h"
+#include "agent/api/protocol/leader.h"
+#include "tests/unit/api/talk.h"
+
+using namespace muster;
+using namespace muster::api;
+using Catch::Matchers::Contains;
+
+namespace {
+
+// Makes `history` and `leader-hold` fail with errors that have codes.
+void arrange_failures(FakeBackend& backend) {
+    backend.past = Error{"disk I/O error"};
+    backend.led.error = "another client holds it";
+    backend.led.code = ErrorCode::LeadershipHeld;
+}
+
+}  // namespace
+
+TEST_CASE("error codes: msgpack has a Code only if the handshake requested it") {
+    const bool requested = GENERATE(false, true);
+    const bool extended = GENERATE(false, true);
+    CAPTURE(requested, extended);
+    FakeBackend backend;
+    arrange_failures(backend);
+    Talk talk(backend);
+    talk.say(
+        request("handshake", 1,
+                HandshakeRequest{.version = 1, .extended = extended, .error_codes = requested}));
+    const auto code_of = [&](const std::string& bytes) {
+        const Value header = objects_in(talk.say(bytes)).at(0);
+        const Value* code = header.find("Code");
+        CHECK(header.map()->size() == (code != nullptr ? 3U : 2U));
+        return code != nullptr ? *code->text() : "absent";
+    };
+    CHECK(code_of(request("history", 2, HistoryRequest{})) ==
+          (requested ? "history-unreadable" : "absent"));
+    CHECK(code_of(request("leader-hold", 3, HoldRequest{.name = "job"})) ==
+          (requested ? "leadership-held" : "absent"));
+    CHECK(code_of(request("leader-transfer", 4, TransferRequest{})) == "absent");  // has no code
+    CHECK(code_of(request("members", 5)) == "absent");                             // succeeds
+}
+
+TEST_CASE("error codes: JSON has a Code only after a handshake that requested it") {
+    FakeBackend backend;
+    arrange_failures(backend);
+    const std::string read_history = "{\"Command\":\"history\"}\n";
+    const std::string hold = "{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n";
+    Talk talk(backend);
+    CHECK_THAT(talk.say(read_history), Contains("disk I/O error") && !Contains("\"Code\""));
+    SECTION("requested") {
+        talk.say("{\"Command\":\"handshake\",\"Version\":1,\"ErrorCodes\":true}\n");
+        CHECK_THAT(talk.say(read_history), Contains(R"(","Code":"history-unreadable"})"));
+        CHECK_THAT(talk.say(hold), Contains(R"(","Code":"leadership-held","ClusterID":)"));
+        CHECK(talk.say("{\"Command\":\"stop\"}\n") == "{\"Seq\":0,\"Error\":\"\"}\n");
+    }
+    SECTION("not requested") {
+        talk.say("{\"Command\":\"handshake\",\"Version\":1}\n");
+        CHECK_THAT(talk.say(read_history), Contains("disk I/O error") && !Contains("\"Code\""));
+        CHECK_THAT(talk.say(hold), Contains("another client") && !Contains("\"Code\""));
+    }
+}
+
+TEST_CASE("error codes: a client ignores an unknown code, and recognises Serf's fixed texts") {
+    const auto code_of = [](std::string_view error, const char* code) {
+        return ResponseHeader{.error = Bytes(error), .code = code}.to_error().value().code;
+    };
+    CHECK_FALSE(ResponseHeader{}.to_error());
+    CHECK(code_of("failed", "") == ErrorCode::Other);
+    CHECK(code_of("failed", "from-a-later-version") == ErrorCode::Other);
+    CHECK(code_of(errors::auth_required, "") == ErrorCode::AuthRequired);
+    CHECK(code_of(errors::unsupported_command, "") == ErrorCode::UnknownCommand);
+}

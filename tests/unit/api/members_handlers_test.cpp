@@ -1,0 +1,140 @@
+// Membership changes, tags and coordinates, in both encodings (docs/api.md).
+#include <catch2/catch.hpp>
+#include <limits>
+
+#include "agent/api/protocol/members.h"
+#include "tests/unit/api/talk.h"
+
+using namespace muster;
+using namespace muster::api;
+using Catch::Matchers::Contains;
+
+TEST_CASE("who is there is not forced to leave, but by a client of Serf's") {
+    FakeBackend backend;
+    backend.stays = "x is alive";
+    Talk talk(backend);
+    CHECK(talk.say(R"({"Command":"force-leave","Node":"x"})"
+                   "\n") == R"({"Seq":0,"Error":"x is alive"})"
+                            "\n");
+    CHECK(backend.calls.empty());
+    Talk serf(backend);
+    serf.say(handshake());
+    const auto answer =
+        objects_in(serf.say(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
+    CHECK(answer.at(0).find("Error")->text()->empty());
+    CHECK(backend.calls == std::vector<std::string>{"force-leave x"});
+    // It was listed as failed here, as by no serf; and serfs would erase it.
+    backend.held_out = "x";
+    const auto refused = objects_in(
+        serf.say(request("force-leave", 3, ForceLeaveRequest{.node = "x", .prune = true})));
+    CHECK(*refused.at(0).find("Error")->text() == "x is alive");
+    CHECK(backend.calls.size() == 1);
+}
+
+TEST_CASE("tags: a new set is the old one without the deleted ones, with the set ones") {
+    FakeBackend backend;
+    backend.own_tags = {{"a", "1"}, {"b", "2"}, {"c", "3"}};
+    Talk talk(backend);
+    talk.say(handshake());
+    talk.say(
+        request("tags", 2, TagsRequest{.set = {{"b", "20"}, {"d", "4"}}, .remove = {"a", "b"}}));
+    CHECK(backend.own_tags == cluster::Tags{{"b", "20"}, {"c", "3"}, {"d", "4"}});
+}
+
+TEST_CASE("tags that do not fit are refused, with how much is over in ours") {
+    FakeBackend backend;
+    Talk talk(backend);
+    const std::string value(520, 'x');
+    CHECK(talk.say("{\"Command\":\"tags\",\"Tags\":{\"big\":\"" + value + "\"}}\n") ==
+          "{\"Seq\":0,\"Error\":\"Encoded length of tags exceeds limit of 512 bytes by 17: shorten "
+          "or delete some tags\",\"Index\":1,\"Tags\":{}}\n");
+    CHECK(backend.calls.empty());
+}
+
+TEST_CASE("where a member stands is told, if anybody knows") {
+    FakeBackend backend;
+    cluster::Coordinate there;
+    there.vec[0] = 0.25;
+    backend.places["n1"] = there;
+    Talk talk(backend);
+    CHECK(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n1\"}\n") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Coord\":{\"Adjustment\":0,\"Error\":1.5,\"Height\":1e-05,"
+          "\"Vec\":[0.25,0,0,0,0,0,0,0]},\"Ok\":true}\n");
+    CHECK(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n9\"}\n") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Coord\":{\"Adjustment\":0,\"Error\":0,\"Height\":0,"
+          "\"Vec\":null},\"Ok\":false}\n");
+}
+
+TEST_CASE("all coordinates are given at once, with the name of the agent that they are seen from") {
+    FakeBackend backend;
+    backend.places["n\xff"].vec[0] = 0.25;
+    Talk talk(backend);
+    CHECK(talk.say("{\"Command\":\"coordinates\"}\n") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Coordinates\":[{\"Adjustment\":0,\"Error\":1.5,"
+          "\"Height\":1e-05,\"Name\":\"n\xef\xbf\xbd\",\"NameBase64\":\"bv8=\","
+          "\"Vec\":[0.25,0,0,0,0,0,0,0]}],\"Node\":\"node-a\"}\n");
+}
+
+TEST_CASE("programs are shown how far each member is from the agent that answers") {
+    cluster::Coordinate here;
+    cluster::Coordinate there;
+    there.vec[0] = 0.25;
+    const auto self = GENERATE(as<Bytes>(), "n1", "n9");
+    const std::string bytes = encode(CoordinatesReply{self, {{"n1", here}, {"n2", there}}});
+    const Result<Value> value = parse_msgpack(bytes, {});
+    REQUIRE(value);
+    const Result<CoordinatesReply> read = commands::coordinates.decode_reply(*value);
+    REQUIRE(read);
+    const bool known = self == "n1";
+    CHECK(to_json(*read) ==
+          "{\"node\":\"" + self +
+              "\",\"members\":[{\"name\":\"n1\",\"vec\":[0,0,0,0,0,0,0,0],\"height\":1e-05,"
+              "\"adjustment\":0,\"error\":1.5,\"place_ms\":[-125,0],\"rtt_ms\":" +
+              (known ? "0" : "null") +
+              "},{\"name\":\"n2\",\"vec\":[0.25,0,0,0,0,0,0,0],\"height\":1e-05,"
+              "\"adjustment\":0,\"error\":1.5,\"place_ms\":[125,0],\"rtt_ms\":" +
+              (known ? "250.02" : "null") + "}]}\n");
+}
+
+TEST_CASE("coordinates that are none are refused, with the field") {
+    const auto [vec, expected] = GENERATE(table<std::vector<double>, std::string>({
+        {{1, 2}, "coordinates reply: Coordinates: field Vec: expected 8 numbers, found 2"},
+        {{0, 0, 0, 0, 0, 0, 0, std::numeric_limits<double>::infinity()},
+         "coordinates reply: coordinate: expected finite numbers"},
+    }));
+    std::string bytes;
+    format::MsgpackEncoder encoder(bytes, /*extended=*/true);
+    encoder.begin_map(2);
+    encoder.key("Coordinates");
+    encoder.begin_list(1);
+    encoder.begin_map(5);
+    encoder.float64_field("Adjustment", 0);
+    encoder.float64_field("Error", 1);
+    encoder.float64_field("Height", 1);
+    encoder.text_field("Name", "n2");
+    encoder.key("Vec");
+    encoder.begin_list(vec.size());
+    for (const double part : vec)
+        encoder.float64(part);
+    encoder.text_field("Node", "n1");
+    const Result<CoordinatesReply> read =
+        commands::coordinates.decode_reply(*parse_msgpack(bytes, {}));
+    REQUIRE_FALSE(read);
+    CHECK(read.error().text == expected);
+}
+
+TEST_CASE("get-coordinate: the error for a malformed request is followed by a body") {
+    FakeBackend backend;
+    Talk talk(backend);
+    talk.say(handshake(/*extended=*/true));
+    const std::string node_is_a_number = "\x81\xa4Node\x07";
+    const auto objects = objects_in(talk.say(request("get-coordinate", 2) + node_is_a_number +
+                                             request("stop", 3, StopRequest{})));
+    REQUIRE(objects.size() == 3);
+    CHECK_THAT(*objects[0].find("Error")->text(), Contains("Node"));
+    const Result<CoordinateReply> body = commands::get_coordinate.decode_reply(objects[1]);
+    REQUIRE(body);
+    CHECK_FALSE(body->ok);
+    CHECK(objects[2].find("Seq")->uint() == 3U);
+    CHECK_FALSE(talk.link.finished);
+}
