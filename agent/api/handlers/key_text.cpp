@@ -12,16 +12,16 @@ bool is_line_break(char c) {
     return c == '\r' || c == '\n';
 }
 
-bool is_digit(char c) {
+bool is_base64_digit(char c) {
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' ||
            c == '/';
 }
 
-// Where the reference finds the fault: the first byte that cannot stand where it stands, the
-// padding that is not doubled, or the beginning of a last group that is incomplete. REQUIRES: the
-// text does not decode.
-std::size_t first_fault(std::string_view text) {
-    std::size_t digits = 0, padding = 0;  // of one group of four
+// Returns the offset that Serf reports for invalid base64. That is the first misplaced byte, a
+// padding byte that lacks its second `=`, or the start of an incomplete last group.
+// REQUIRES: `text` is not valid base64.
+std::size_t base64_error_offset(std::string_view text) {
+    std::size_t digits = 0, padding = 0;  // in the current group of four
     for (std::size_t at = 0; at < text.size(); ++at) {
         const char c = text[at];
         if (is_line_break(c))
@@ -33,7 +33,7 @@ std::size_t first_fault(std::string_view text) {
         }
         if (padding > 0 && c != '=')
             return at - 1;
-        if (c == '=' ? digits < 2 : !is_digit(c))
+        if (c == '=' ? digits < 2 : !is_base64_digit(c))
             return at;
         ++(c == '=' ? padding : digits);
     }
@@ -47,7 +47,8 @@ Result<Bytes> decode_key_text(std::string_view text) {
     std::erase_if(joined, is_line_break);
     std::optional<Bytes> decoded = format::decode_base64(joined);
     if (!decoded)
-        return Error{"illegal base64 data at input byte " + std::to_string(first_fault(text))};
+        return Error{"illegal base64 data at input byte " +
+                     std::to_string(base64_error_offset(text))};
     return *std::move(decoded);
 }
 

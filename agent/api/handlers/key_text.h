@@ -1,4 +1,4 @@
-// A key as Serf's clients send it: base64, with errors in the words that their users know. Pure.
+// Decodes the base64 keys that clients send, with Serf's error messages. Pure.
 #pragma once
 
 #include <string_view>
@@ -8,9 +8,8 @@
 
 namespace muster::api {
 
-// Standard alphabet, padded; line breaks are ignored, as by the reference. The error: "illegal
-// base64 data at input byte N", N counted as the reference counts. Says nothing about the key's
-// size.
+// Decodes padded base64 with the standard alphabet. Like Serf, it ignores line breaks, and fails
+// with "illegal base64 data at input byte N" for the same N. It does not check the key's size.
 Result<Bytes> decode_key_text(std::string_view text);
 
 }  // namespace muster::api

@@ -8,7 +8,7 @@
 namespace muster::api {
 
 struct MemberFilter::Expressions {
-    std::optional<format::Utf8Regex> name;  // none: any
+    std::optional<format::Utf8Regex> name;  // nullopt matches everything
     std::optional<format::Utf8Regex> status;
     std::vector<std::pair<Bytes, format::Utf8Regex>> tags;
 };
@@ -23,13 +23,13 @@ Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matchin
     if (request.tags.size() > format::max_tag_regexes)
         return Error{"the filter has " + std::to_string(request.tags.size()) +
                      " tags, and the limit is " + std::to_string(format::max_tag_regexes)};
-    const auto how = matching == Matching::Full ? format::Utf8Regex::Matching::FullMatch
-                                                : format::Utf8Regex::Matching::Anchored;
+    const auto mode = matching == Matching::Full ? format::Utf8Regex::Matching::FullMatch
+                                                 : format::Utf8Regex::Matching::Anchored;
     auto expressions = std::make_unique<Expressions>();
     std::optional<Error> error;
     const auto compiled = [&](const std::string& what,
                               const Bytes& text) -> std::optional<format::Utf8Regex> {
-        Result<format::Utf8Regex> result = format::Utf8Regex::compile(what, text, how);
+        Result<format::Utf8Regex> result = format::Utf8Regex::compile(what, text, mode);
         if (result)
             return *std::move(result);
         if (!error)
@@ -50,13 +50,13 @@ Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matchin
 }
 
 std::uint64_t MemberFilter::cost(BytesView name, const cluster::Tags& tags) const {
-    const Expressions& wanted = *expressions_;
+    const Expressions& regexes = *expressions_;
     std::uint64_t sum = 1;
-    if (wanted.name)
-        sum += wanted.name->cost(name.size());
-    if (wanted.status)
-        sum += wanted.status->cost(8);
-    for (const auto& [key, expression] : wanted.tags) {
+    if (regexes.name)
+        sum += regexes.name->cost(name.size());
+    if (regexes.status)
+        sum += regexes.status->cost(8);
+    for (const auto& [key, expression] : regexes.tags) {
         const auto tag = tags.find(key);
         sum += expression.cost(tag != tags.end() ? tag->second.size() : 0);
     }
@@ -64,12 +64,12 @@ std::uint64_t MemberFilter::cost(BytesView name, const cluster::Tags& tags) cons
 }
 
 bool MemberFilter::matches(BytesView name, BytesView status, const cluster::Tags& tags) const {
-    const Expressions& wanted = *expressions_;
-    if (wanted.name && !wanted.name->matches(name))
+    const Expressions& regexes = *expressions_;
+    if (regexes.name && !regexes.name->matches(name))
         return false;
-    if (wanted.status && !wanted.status->matches(status))
+    if (regexes.status && !regexes.status->matches(status))
         return false;
-    for (const auto& [key, expression] : wanted.tags) {
+    for (const auto& [key, expression] : regexes.tags) {
         const auto tag = tags.find(key);
         if (!expression.matches(tag != tags.end() ? BytesView(tag->second) : BytesView()))
             return false;

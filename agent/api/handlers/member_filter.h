@@ -1,9 +1,9 @@
-// Which members a `members-filtered` asks for. Expressions come from outside: they run on RE2, with
-// limits on their length, their number and their size when compiled. Pure.
+// MemberFilter selects the members for a `members-filtered` request. The regexes are untrusted, so
+// they run on RE2, with limits on their length, their number and their compiled size. Pure.
 //
-// Serf puts an expression between `^` and `$` without grouping it, so that `alive|left` means
-// "begins with alive, or ends with left" (docs/protocol/rpc.md section 4.4). Its clients get that;
-// for ours an expression matches as a whole.
+// Serf puts a regex between `^` and `$` without grouping it, so `alive|left` means "starts with
+// alive, or ends with left" (docs/protocol/rpc.md section 4.4). Serf's clients get that behaviour.
+// For all other clients, a regex must match the full string.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ class MemberFilter {
 public:
     enum class Matching : std::uint8_t { Serf, Full };
 
-    // The error names the expression and what is wrong with it.
+    // An error names the regex and what is wrong with it.
     static Result<MemberFilter> compile(const FilterRequest& request, Matching matching);
     MemberFilter(MemberFilter&&) noexcept;
     MemberFilter& operator=(MemberFilter&&) noexcept;
     ~MemberFilter();
 
-    // `status` is a word for how it stands. An absent tag counts as an empty one.
+    // `status` is the name of the member's status. An absent tag counts as an empty one.
     bool matches(BytesView name, BytesView status, const cluster::Tags& tags) const;
-    // What such a question costs at most, in steps of an automaton: some nanoseconds each.
+    // Returns an upper bound on the cost of matches(), in automaton steps of a few nanoseconds.
     std::uint64_t cost(BytesView name, const cluster::Tags& tags) const;
 
 private:

@@ -1,4 +1,4 @@
-// Where the daemon's socket is, when nobody says: one rule for `musterd` and `muster`.
+// The default path of the API socket. `musterd` and `muster` share this rule.
 #pragma once
 
 #include <string>
@@ -8,19 +8,19 @@ namespace muster::api {
 
 inline constexpr char system_socket[] = "/run/muster/muster.sock";
 
-// The environment that decides. Null or empty: not set.
+// The inputs of the rule. A null or empty variable counts as unset.
 struct SocketEnvironment {
     const char* muster_api = nullptr;       // $MUSTER_API
     const char* xdg_runtime_dir = nullptr;  // $XDG_RUNTIME_DIR
     bool is_root = false;
 };
 
-// Where a daemon listens: $MUSTER_API, else $XDG_RUNTIME_DIR/muster.sock for an ordinary user, else
-// system_socket.
+// Returns the path on which a daemon listens. That is $MUSTER_API if it is set, or else
+// $XDG_RUNTIME_DIR/muster.sock for a user other than root, or else system_socket.
 std::string default_socket(const SocketEnvironment& environment);
 
-// Where a client looks, in order. As above; and an ordinary user who runs no daemon finds the
-// system's.
+// Returns the paths that a client tries, in order. The first is default_socket(). Unless
+// $MUSTER_API is set, a user who runs no daemon falls back to system_socket.
 std::vector<std::string> sockets_to_try(const SocketEnvironment& environment);
 
 }  // namespace muster::api

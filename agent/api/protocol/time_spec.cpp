@@ -14,12 +14,12 @@ namespace {
 
 constexpr std::int64_t second = 1'000'000'000;
 
-// Takes fixed pieces from the front of a text.
-class Pieces {
+// Consumes tokens from the front of a text. Each reading method returns false on a mismatch.
+class Scanner {
 public:
-    explicit Pieces(std::string_view text) : rest_(text) {}
+    explicit Scanner(std::string_view text) : rest_(text) {}
 
-    // `digits` of them.
+    // Reads a number with exactly this many digits.
     bool number(std::size_t digits, int& out) {
         const std::string_view part = rest_.substr(0, digits);
         const bool all = part.size() == digits && std::all_of(part.begin(), part.end(), [](char c) {
@@ -33,13 +33,13 @@ public:
     bool one_of(std::string_view any) {
         if (rest_.empty() || any.find(rest_.front()) == std::string_view::npos)
             return false;
-        taken_ = rest_.front();
+        last_char_ = rest_.front();
         rest_.remove_prefix(1);
         return true;
     }
-    char taken() const { return taken_; }
+    char last_char() const { return last_char_; }
     bool done() const { return rest_.empty(); }
-    // Of a second, in nanoseconds.
+    // Reads the fraction of a second and adds it to `out`, in nanoseconds.
     bool fraction(std::int64_t& out) {
         std::int64_t unit = second;
         bool any = false;
@@ -54,25 +54,25 @@ public:
 
 private:
     std::string_view rest_;
-    char taken_ = 0;
+    char last_char_ = 0;
 };
 
-bool read_zone(Pieces& pieces, int& minutes_east) {
-    if (pieces.done() || pieces.one_of("Zz"))
-        return pieces.done();
+bool read_zone(Scanner& scanner, int& minutes_east) {
+    if (scanner.done() || scanner.one_of("Zz"))
+        return scanner.done();
     int hours = 0;
     int minutes = 0;
-    if (!pieces.one_of("+-"))
+    if (!scanner.one_of("+-"))
         return false;
-    const int sign = pieces.taken() == '-' ? -1 : 1;
-    if (!pieces.number(2, hours) || !pieces.one_of(":") || !pieces.number(2, minutes))
+    const int sign = scanner.last_char() == '-' ? -1 : 1;
+    if (!scanner.number(2, hours) || !scanner.one_of(":") || !scanner.number(2, minutes))
         return false;
     minutes_east = sign * (60 * hours + minutes);
-    return pieces.done() && hours < 24 && minutes < 60;
+    return scanner.done() && hours < 24 && minutes < 60;
 }
 
-std::optional<std::int64_t> calendar_time(std::string_view text) {
-    Pieces pieces(text);
+std::optional<std::int64_t> parse_timestamp(std::string_view text) {
+    Scanner scanner(text);
     int year = 0;
     int month = 0;
     int day = 0;
@@ -81,17 +81,17 @@ std::optional<std::int64_t> calendar_time(std::string_view text) {
     int seconds = 0;
     std::int64_t fraction = 0;
     int zone = 0;
-    if (!pieces.number(4, year) || !pieces.one_of("-") || !pieces.number(2, month) ||
-        !pieces.one_of("-") || !pieces.number(2, day) || !pieces.one_of("Tt ") ||
-        !pieces.number(2, hour) || !pieces.one_of(":") || !pieces.number(2, minute))
+    if (!scanner.number(4, year) || !scanner.one_of("-") || !scanner.number(2, month) ||
+        !scanner.one_of("-") || !scanner.number(2, day) || !scanner.one_of("Tt ") ||
+        !scanner.number(2, hour) || !scanner.one_of(":") || !scanner.number(2, minute))
         return std::nullopt;
-    if (pieces.one_of(":") &&
-        (!pieces.number(2, seconds) || (pieces.one_of(".") && !pieces.fraction(fraction))))
+    if (scanner.one_of(":") &&
+        (!scanner.number(2, seconds) || (scanner.one_of(".") && !scanner.fraction(fraction))))
         return std::nullopt;
     const std::chrono::year_month_day date{std::chrono::year(year),
                                            std::chrono::month(static_cast<unsigned>(month)),
                                            std::chrono::day(static_cast<unsigned>(day))};
-    if (!read_zone(pieces, zone) || !date.ok() || hour > 23 || minute > 59 || seconds > 60 ||
+    if (!read_zone(scanner, zone) || !date.ok() || hour > 23 || minute > 59 || seconds > 60 ||
         year < 1970 || year > 2200)
         return std::nullopt;
     const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
@@ -105,8 +105,8 @@ Result<TimeSpec> parse_time_spec(std::string_view text, std::int64_t now_ns) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seq);
     if (!text.empty() && error == std::errc{} && end == text.data() + text.size())
         return TimeSpec{.seq = seq, .wall_ns = 0};
-    if (const std::optional<std::int64_t> time = calendar_time(text)) {
-        // Whoever asks may have a clock that is a little ahead.
+    if (const std::optional<std::int64_t> time = parse_timestamp(text)) {
+        // The clock that the timestamp came from may be slightly ahead.
         constexpr std::int64_t tolerance = 60 * second;
         if (*time > now_ns + tolerance)
             return Error{"'" + std::string(text) + "' is in the future: it is now " +

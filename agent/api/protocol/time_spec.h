@@ -1,4 +1,4 @@
-// Moments of the past as people write them. Pure.
+// Parses a point in the past, as the operator writes it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,21 +10,24 @@
 namespace muster::api {
 
 struct TimeSpec {
-    std::optional<std::uint64_t> seq;  // the number of a change; none: it is a time
-    std::int64_t wall_ns = 0;          // since 1970
+    std::optional<std::uint64_t> seq;  // a change's number, or nullopt if this is a time
+    std::int64_t wall_ns = 0;          // Unix time
 };
 
-// "1234": after this change. "10m": so long before now. RFC 3339, also with a space for the T,
-// without seconds, or without a zone, which is UTC then: "2026-01-31T03:12:07Z", "2026-01-31
-// 03:12". The error names the text and the forms, or says that it is a time yet to come.
+// Accepts these forms:
+// - A change's number, such as "1234", which selects the state after that change.
+// - A duration before `now_ns`, such as "10m".
+// - An RFC 3339 timestamp, such as "2026-01-31T03:12:07Z" or "2026-01-31 03:12". A space may
+//   replace the T, the seconds are optional, and the zone defaults to UTC.
+// Returns an error that quotes `text` if it has none of these forms or is in the future.
 Result<TimeSpec> parse_time_spec(std::string_view text, std::int64_t now_ns);
 
-// Into a request about the past, which takes one of the two.
+// Sets either `seq` or `time_ns` of a request about the past.
 template <class Request>
-void set_time(const TimeSpec& moment, Request& request) {
-    request.seq = moment.seq;
-    if (!moment.seq)
-        request.time_ns = moment.wall_ns;
+void set_time(const TimeSpec& spec, Request& request) {
+    request.seq = spec.seq;
+    if (!spec.seq)
+        request.time_ns = spec.wall_ns;
 }
 
 }  // namespace muster::api

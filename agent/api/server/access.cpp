@@ -10,10 +10,10 @@ Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
     access.may_change = peer == 0 || peer == owner ||
                         std::find(writers.begin(), writers.end(), peer) != writers.end();
     if (!access.may_change) {
-        std::string who =
+        std::string allowed =
             owner == 0 ? "only root, which runs musterd,"
                        : "only root and uid " + std::to_string(owner) + ", which runs musterd,";
-        access.denial = std::move(who) + " may change the cluster, not uid " +
+        access.denial = std::move(allowed) + " may change the cluster, not uid " +
                         std::to_string(peer) + " (use sudo)";
     }
     return access;

@@ -1,4 +1,4 @@
-// What a client of the API may do, by who it is. A value and a rule; pure.
+// Decides what a client of the API may do. Pure.
 #pragma once
 
 #include <sys/types.h>
@@ -10,19 +10,20 @@
 
 namespace muster::api {
 
-// Who is on the other side, and what that allows.
+// The permissions of one client.
 struct Access {
     bool may_change = false;
-    std::string denial;       // why it may not, and who may: after "permission denied: "
-    bool needs_auth = false;  // and has not done so yet
-    bool json = false;        // JSON lines are spoken here
+    std::string denial;       // the reason that follows "permission denied: "
+    bool needs_auth = false;  // the client has yet to authenticate
+    bool json = false;        // the client may use JSON lines
 };
 
-// Of a peer on the Unix socket: root, the daemon's own user and `writers` may change things.
+// Returns the access of a client on the Unix socket. Root, the daemon's own user and `writers` may
+// make changes.
 Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers);
 
-// Whether it is the one. Takes as long for every wrong token of one length, so that nothing of it
-// can be measured.
+// Returns true if `given` equals `token`. It takes the same time for all wrong tokens of one
+// length, so that timing reveals nothing about the token.
 bool is_token(BytesView given, BytesView token);
 
 }  // namespace muster::api

@@ -47,11 +47,11 @@ const sockaddr* generic(const Address& address) {
     return reinterpret_cast<const sockaddr*>(&address);
 }
 
-// Makes way for our own socket at `path`, or says why it cannot be there.
-std::optional<Error> make_way(const std::string& path) {
+// Removes a stale socket file at `path`. Returns an error if the path is in use or cannot be freed.
+std::optional<Error> remove_stale_socket(const std::string& path) {
     struct stat found {};
     if (::lstat(path.c_str(), &found) != 0)
-        return std::nullopt;  // nothing there, or bind() will say what is wrong
+        return std::nullopt;  // the path is free, or bind() will report the error
     if (!S_ISSOCK(found.st_mode))
         return Error{"cannot listen on " + path +
                      ": the file exists and is not a socket (move it, or change --api)"};
@@ -91,20 +91,20 @@ Result<UnixListener> listen_unix(const std::string& path, unsigned mode) {
     if (path.size() >= sizeof(sockaddr_un::sun_path))
         return Error{"cannot listen on " + path + ": the path has " + std::to_string(path.size()) +
                      " bytes, and the limit for a socket is 107 (see --api)"};
-    if (auto error = make_way(path))
+    if (auto error = remove_stale_socket(path))
         return *error;
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
-    struct stat made {};
+    struct stat created {};
     if (socket.get() < 0 || ::bind(socket.get(), generic(address), sizeof address) != 0)
         return Error{"cannot listen on " + path + ": " + errno_text(errno) +
                      " (does its directory exist, and may this user write to it? see --api)"};
-    // Until listen(), nobody can connect: the mode comes first.
-    if (::chmod(path.c_str(), static_cast<mode_t>(mode)) != 0 || ::stat(path.c_str(), &made) != 0 ||
-        ::listen(socket.get(), backlog) != 0)
+    // Set the mode first, because no client can connect before listen().
+    if (::chmod(path.c_str(), static_cast<mode_t>(mode)) != 0 ||
+        ::stat(path.c_str(), &created) != 0 || ::listen(socket.get(), backlog) != 0)
         return Error{"cannot listen on " + path + ": " + errno_text(errno) + " (see --api)"};
     return UnixListener{
-        .descriptor = socket.release(), .device = made.st_dev, .inode = made.st_ino};
+        .descriptor = socket.release(), .device = created.st_dev, .inode = created.st_ino};
 }
 
 void remove_socket_file(const std::string& path, const UnixListener& listener) {

@@ -1,5 +1,5 @@
-// The sockets that clients connect to: made, checked and opened, with errors that a person can act
-// on. Plain system calls, before anything is asynchronous.
+// Opens the API's listening sockets with plain system calls, before any asynchronous I/O starts.
+// Errors tell the operator what to do.
 #pragma once
 
 #include <sys/types.h>
@@ -12,24 +12,25 @@
 
 namespace muster::api {
 
-// A listening Unix socket, and the identity of its file: only our own is removed at the end.
+// A listening Unix socket. The device and inode identify its file, so that the daemon never removes
+// the socket of another process.
 struct UnixListener {
     int descriptor = -1;
     dev_t device = 0;
     ino_t inode = 0;
 };
 
-// Replaces the socket file of a daemon that is gone, refuses one that answers. The file has `mode`
-// before anybody can connect.
+// Listens on `path`. Replaces the socket file of a daemon that has exited, but fails if a daemon
+// still accepts connections there. The file has `mode` before any client can connect.
 Result<UnixListener> listen_unix(const std::string& path, unsigned mode);
 void remove_socket_file(const std::string& path, const UnixListener& listener);
 
-// An open TCP socket's descriptor. Another address than loopback is refused unless clients must
-// authenticate.
+// Returns the descriptor of a listening TCP socket. Rejects an address other than loopback unless
+// clients must authenticate.
 Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate);
 Endpoint local_endpoint(int descriptor);
 
-// The uid of the process that connected. None: the kernel does not say.
+// Returns the uid of the process that connected, or nullopt if the kernel does not report it.
 std::optional<uid_t> peer_uid(int descriptor);
 
 }  // namespace muster::api

@@ -7,14 +7,14 @@ namespace muster::api {
 
 namespace {
 
-// What a msgpack value begins with: its head (the type byte and what follows of fixed size),
-// then either `payload` bytes or `values` more values.
+// The start of a msgpack value: its type byte and its length field, if any. Either `payload` bytes
+// or `values` nested values follow.
 struct Head {
     std::size_t size = 1;
     std::uint64_t payload = 0;
     std::uint64_t values = 0;
     bool is_container = false;
-    bool is_legal = true;
+    bool is_valid = true;
 };
 
 std::uint64_t big_endian(BytesView bytes) {
@@ -24,7 +24,7 @@ std::uint64_t big_endian(BytesView bytes) {
     return value;
 }
 
-// The number of bytes in the length field that follows type byte `type`; 0: it has none.
+// Returns the size of the length field that follows the type byte, or 0 if there is none.
 std::size_t length_bytes(std::uint8_t type) {
     switch (type) {
         case 0xc4:
@@ -48,7 +48,7 @@ std::size_t length_bytes(std::uint8_t type) {
     }
 }
 
-// The payload of the types whose type byte says it all.
+// Returns the payload size of a type that has no length field.
 std::uint64_t fixed_payload(std::uint8_t type) {
     switch (type) {
         case 0xcc:
@@ -79,7 +79,7 @@ std::uint64_t fixed_payload(std::uint8_t type) {
     }
 }
 
-// The head of the value at the front of `bytes`; none if it is not all there.
+// Returns the head of the first value in `bytes`, or nullopt if that head is incomplete.
 std::optional<Head> read_head(BytesView bytes) {
     const std::uint8_t type = octet(bytes.front());
     Head head;
@@ -97,7 +97,7 @@ std::optional<Head> read_head(BytesView bytes) {
         head.payload = type & 0x1fU;
         return head;
     }
-    head.is_legal = type != 0xc1;
+    head.is_valid = type != 0xc1;
     const std::size_t length_size = length_bytes(type);
     if (length_size == 0) {
         head.payload = fixed_payload(type);
@@ -112,7 +112,7 @@ std::optional<Head> read_head(BytesView bytes) {
         head.values = type >= 0xde ? 2 * length : length;
     } else {
         head.payload =
-            type >= 0xc7 && type <= 0xc9 ? length + 1 : length;  // extensions: their type
+            type >= 0xc7 && type <= 0xc9 ? length + 1 : length;  // an extension has a type byte
     }
     return head;
 }
@@ -135,7 +135,7 @@ Framer::Outcome Framer::scan(BytesView bytes) {
     const Outcome outcome = framing_ == Framing::JsonLines ? scan_line(bytes) : scan_msgpack(bytes);
     if (outcome == Outcome::Complete) {
         size_ = std::exchange(position_, 0);
-        claimed_ = 0;
+        declared_ = 0;
     }
     return outcome;
 }
@@ -153,17 +153,17 @@ Framer::Outcome Framer::scan_msgpack(BytesView bytes) {
         const std::optional<Head> head = read_head(bytes.substr(position_));
         if (!head)
             return Outcome::Incomplete;
-        if (!head->is_legal)
+        if (!head->is_valid)
             return Outcome::Malformed;
-        // Every value to come takes a byte at least.
+        // Each nested value takes at least one byte.
         const std::uint64_t room = max_bytes_ - std::min(max_bytes_, position_ + head->size);
         if (head->payload > room || head->values > room ||
-            claimed_ + head->values > 2 * limits_.values || position_ + head->size > max_bytes_)
+            declared_ + head->values > 2 * limits_.values || position_ + head->size > max_bytes_)
             return Outcome::TooLarge;
         if (bytes.size() - position_ < head->size + head->payload)
             return Outcome::Incomplete;
         position_ += head->size + static_cast<std::size_t>(head->payload);
-        claimed_ += static_cast<std::size_t>(head->values);
+        declared_ += static_cast<std::size_t>(head->values);
         if (head->is_container && head->values > 0) {
             if (open_.size() >= limits_.depth)
                 return Outcome::TooLarge;

@@ -1,9 +1,8 @@
-// Finds the end of the next object in a stream of bytes that has no framing: one msgpack object
-// after the other, or one line of JSON after the other.
+// Framer finds the end of the next object in a stream of msgpack objects or of JSON lines.
 //
-// Not a parser: it only counts. Incremental: each byte is looked at once, however slowly it comes.
-// Nothing is allocated for what a header claims, and what cannot fit its limits is refused at the
-// header.
+// It only counts bytes and values, and parses nothing. It is incremental, so it does not rescan an
+// object that arrives in pieces. It allocates nothing for a size that a header declares, and it
+// rejects an object as soon as a header shows that it cannot fit the limits.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +16,8 @@ namespace muster::api {
 
 enum class Framing : std::uint8_t { Msgpack, JsonLines };
 
-// What the first byte that a client sends chooses: `{` or a msgpack map; none for all others.
+// Returns the framing that a client's first byte selects, or nullopt if that byte is neither `{`
+// nor the start of a msgpack map.
 std::optional<Framing> framing_of(char first);
 
 class Framer {
@@ -28,25 +28,28 @@ public:
 
     void set_max_bytes(std::size_t max_bytes) { max_bytes_ = max_bytes; }
 
-    // `bytes` begins where the last object ended, and has at least what it had in the last call.
-    // After Whole, size() bytes of it are the object; the next call begins the next one. After
-    // TooLarge and Malformed the stream cannot be used any more.
+    // Scans for the end of the current object. After Complete, the first size() bytes are the
+    // object, and the next call starts a new one. After TooLarge or Malformed, the stream is
+    // unusable.
+    //
+    // REQUIRES: `bytes` starts where the last object ended, and includes all bytes of this object
+    // that earlier calls were given.
     Outcome scan(BytesView bytes);
-    // REQUIRES: the last call answered Whole.
+    // REQUIRES: the last call to scan() returned Complete.
     std::size_t size() const { return size_; }
 
 private:
     Outcome scan_line(BytesView bytes);
     Outcome scan_msgpack(BytesView bytes);
-    bool value_ended();  // true: it was the outermost one
+    bool value_ended();  // returns true if it was the outermost value
 
     Framing framing_;
     std::size_t max_bytes_;
     ValueLimits limits_;
-    std::size_t position_ = 0;  // everything before it was looked at
+    std::size_t position_ = 0;  // the bytes before it have been scanned
     std::size_t size_ = 0;
-    std::size_t claimed_ = 0;          // values seen, and still to come in the open containers
-    std::vector<std::uint64_t> open_;  // values still to come in each open container
+    std::size_t declared_ = 0;         // values that the containers so far have declared
+    std::vector<std::uint64_t> open_;  // values remaining in each open container
 };
 
 }  // namespace muster::api

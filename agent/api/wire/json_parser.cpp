@@ -9,7 +9,8 @@ namespace {
 
 using Json = nlohmann::json;
 
-// nlohmann's events. Its parser keeps its own stack, so that depth costs no recursion.
+// Receives the events of nlohmann's parser. That parser keeps its own stack, so deep nesting causes
+// no recursion.
 class Sax {
 public:
     explicit Sax(const ValueLimits& limits) : builder(limits) {}

@@ -7,8 +7,8 @@ namespace muster::api {
 
 namespace {
 
-// msgpack-c's events. A false answer stops its parser at once, so that a header's count is never
-// trusted with memory.
+// Receives the events of msgpack-c's parser. Returning false stops it at once, so a count in a
+// header never determines how much memory is allocated.
 class Visitor : public msgpack::null_visitor {
 public:
     explicit Visitor(const ValueLimits& limits) : builder(limits) {}

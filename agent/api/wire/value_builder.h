@@ -1,5 +1,5 @@
-// Grows a Value from a parser's events, within limits. Shared by the two parsers; no parser itself.
-// Each member function answers false when a limit is passed; the parser then stops.
+// ValueBuilder builds a Value from the events of the msgpack or JSON parser. A method returns false
+// if a limit is exceeded, and the parser must then stop.
 #pragma once
 
 #include <utility>
@@ -20,7 +20,7 @@ public:
         open_.pop_back();
         return true;
     }
-    // The next field's key. REQUIRES: inside a map.
+    // Sets the key of the next field. REQUIRES: inside a map.
     void key(BytesView text) { open_.back()->map()->push_back({Bytes(text), Value()}); }
     bool put(Value value) { return place(std::move(value)) != nullptr; }
 
@@ -28,7 +28,8 @@ public:
     Value take() { return std::move(root_); }
 
 private:
-    // Where the value now stands. Stable while it is open: its parent does not grow meanwhile.
+    // Stores the value and returns its address, or null if there are too many values. The address
+    // of a container is stable while it is open, because its parent does not grow until it ends.
     Value* place(Value value) {
         if (++count_ > limits_.values) {
             exceeded_ = true;
