@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "agent/api/handlers/all.h"
+#include "agent/api/server/server.h"
 #include "agent/controllers/config_reloader.h"
 #include "agent/controllers/history_controller.h"
 #include "agent/controllers/hook_controller.h"

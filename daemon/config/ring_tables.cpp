@@ -9,7 +9,7 @@ namespace muster {
 
 namespace {
 
-std::string location_prefix(const Origin& origin) {
+std::string origin_prefix(const Origin& origin) {
     return origin.file + ":" + std::to_string(origin.line) + ": ";
 }
 
@@ -79,22 +79,21 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         const std::size_t before = errors.size();
         for (const ConfigValue& setting : table.values) {
             if (const auto error = store_ring_value(setting, text))
-                errors.push_back(location_prefix(setting.origin) + "ring." + *error);
+                errors.push_back(origin_prefix(setting.origin) + "ring." + *error);
         }
         if (errors.size() > before)
             continue;
         std::string_view invalid_key;
         const Result<ring::RingSettings> ring = ring::settings_of(text, &invalid_key);
         if (!ring) {
-            errors.push_back(location_prefix(origin_of_key(invalid_key, table)) +
-                             ring.error().text);
+            errors.push_back(origin_prefix(origin_of_key(invalid_key, table)) + ring.error().text);
             continue;
         }
         const auto other = std::find_if(rings.begin(), rings.end(),
                                         [&](const auto& each) { return each.name == ring->name; });
         if (other != rings.end()) {
             const ConfigTable& first = *accepted[static_cast<std::size_t>(other - rings.begin())];
-            errors.push_back(location_prefix(table.origin) + "ring '" + ring->name +
+            errors.push_back(origin_prefix(table.origin) + "ring '" + ring->name +
                              "': duplicate name (first defined at " +
                              first.origin.relative_to(table.origin) + ")");
             continue;
@@ -103,7 +102,7 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         accepted.push_back(&table);
     }
     if (rings.size() > ring::max_rings)
-        errors.push_back(location_prefix(accepted[ring::max_rings]->origin) + "at most " +
+        errors.push_back(origin_prefix(accepted[ring::max_rings]->origin) + "at most " +
                          std::to_string(ring::max_rings) + " rings are allowed, got " +
                          std::to_string(rings.size()));
     return rings;

@@ -10,7 +10,7 @@ namespace muster::api {
 
 namespace {
 
-constexpr char not_finite[] = "coordinate: expected finite numbers";
+constexpr char not_finite[] = "expected finite numbers";
 
 void write_member_json(format::JsonEncoder& json, const MemberInfo& member) {
     json.begin_map(0);

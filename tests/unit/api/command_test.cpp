@@ -104,7 +104,7 @@ TEST_CASE("a header in msgpack needs Command and Seq, a line of JSON only Comman
     CHECK(header(R"({"Command":7})", false).error().text ==
           "request: field Command: expected text, found a number");
     CHECK(header(R"({"Command":"x","Seq":-1})", true).error().text ==
-          "request: field Seq: expected a number that is not negative, found a number");
+          "request: field Seq: expected a whole number of at least 0, found a number");
 }
 
 TEST_CASE("a read can ask for an index") {

@@ -111,7 +111,7 @@ TEST_CASE("a name that nobody has had is an error in words") {
           "members)");
     Talk talk(backend);
     CHECK(talk.say("{\"Command\":\"explain\"}\n") ==
-          "{\"Seq\":0,\"Error\":\"explain: field Member is missing: the name of a member\"}\n");
+          "{\"Seq\":0,\"Error\":\"explain: field Member is missing\"}\n");
     CHECK_THAT(talk.say("{\"Command\":\"explain\",\"Member\":7}\n"), Contains("Member"));
 }
 
@@ -124,7 +124,8 @@ TEST_CASE("without its history a member is told from what is known now") {
     REQUIRE(story);
     CHECK(story->status == "failed");
     CHECK(story->sentences.back() ==
-          "How that came is not known: the journal cannot be opened now.");
+          "The cause is unknown because the history cannot be read: the journal cannot be opened "
+          "now.");
     Talk talk(backend);
     CHECK_THAT(
         talk.say("{\"Command\":\"explain\",\"Member\":\"n4\"}\n"),

@@ -303,8 +303,7 @@ TEST_CASE("a question that makes no sense is refused in words, and never asked")
         {"{\"Command\":\"members-at\",\"At\":\"10m\"}", "At"},
         {"{\"Command\":\"members-at\",\"Time\":\"10m\"}", "Time"},
         {"{\"Command\":\"members-at\"}",
-         "members-at: give one of the fields At, with a change's number, and Time, in nanoseconds "
-         "since 1970"},
+         "members-at: exactly one of the fields At and Time is required"},
         {"{\"Command\":\"members-at\",\"At\":1,\"Time\":1}", "give one of the fields At"},
     }));
     CAPTURE(line);

@@ -152,12 +152,14 @@ TEST_CASE("what makes no sense is refused, and nobody is asked") {
     const auto [line, error] = GENERATE(table<const char*, const char*>({
         {R"("leader-hold","Name":"")", "leader-hold: field Name: expected 1 to 255 bytes"},
         {R"("leader-hold","Name":7)", "leader-hold: field Name"},
-        {R"("leader-transfer")", "say to whom: field Node is empty"},
-        {R"("leader-resign","HoldOff":-1)", "leader-resign: field HoldOff: expected at most a day"},
-        {R"("leader-once","Key":"")", "leader-once: field Key: expected some bytes"},
+        {R"("leader-transfer")", "field Node must name the new leader"},
+        {R"("leader-resign","HoldOff":-1)",
+         "leader-resign: field HoldOff: expected 0 to 24 hours, in nanoseconds"},
+        {R"("leader-once","Key":"")", "leader-once: field Key must not be empty"},
         {R"("leader-check-token","Term":"x")", "leader-check-token: field Term"},
-        {R"("voters-change","Action":"grow")", "Action is add, remove, replace or target"},
-        {R"("voters-change","Action":"target","Target":12)", "Target is a number from 1 to 9"},
+        {R"("voters-change","Action":"grow")",
+         "field Action must be add, remove, replace or target"},
+        {R"("voters-change","Action":"target","Target":12)", "field Target must be from 1 to 9"},
     }));
     FakeBackend backend;
     Talk talk(backend);

@@ -100,7 +100,7 @@ TEST_CASE("coordinates that are none are refused, with the field") {
     const auto [vec, expected] = GENERATE(table<std::vector<double>, std::string>({
         {{1, 2}, "coordinates reply: Coordinates: field Vec: expected 8 numbers, found 2"},
         {{0, 0, 0, 0, 0, 0, 0, std::numeric_limits<double>::infinity()},
-         "coordinates reply: coordinate: expected finite numbers"},
+         "coordinates reply: expected finite numbers"},
     }));
     std::string bytes;
     format::MsgpackEncoder encoder(bytes, /*extended=*/true);

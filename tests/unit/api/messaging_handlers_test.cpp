@@ -221,8 +221,8 @@ TEST_CASE("a query that nobody could answer is refused before it is asked") {
     const auto [fields, error] = GENERATE(table<std::string, std::string>({
         {R"("Name":"_serf_list-keys")", "Queries cannot contain the '_serf_' prefix"},
         {R"("Name":"_serf_ping","Payload":"x")", "Queries cannot contain the '_serf_' prefix"},
-        {R"("Name":"q","Timeout":-1)", "the timeout of a query is at most 24h"},
-        {R"("Name":"q","Timeout":86400000000001)", "the timeout of a query is at most 24h"},
+        {R"("Name":"q","Timeout":-1)", "a query's timeout must be from 0 to 24h"},
+        {R"("Name":"q","Timeout":86400000000001)", "a query's timeout must be from 0 to 24h"},
         {R"("Name":"q","FilterTags":{"role":"("})",
          "the regex for tag 'role', '(', is not valid: missing ): ("},
         {R"("Name":"q","RelayFactor":256)",

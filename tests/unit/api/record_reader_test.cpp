@@ -54,21 +54,21 @@ TEST_CASE("a field of the wrong kind is named") {
     const auto [take, expected] = GENERATE(table<void (*)(RecordReader&), std::string>({
         {[](RecordReader& r) { field<Bytes>(r, "A"); }, "field A: expected text, found a list"},
         {[](RecordReader& r) { field<std::uint64_t>(r, "B"); },
-         "field B: expected a number that is not negative, found text"},
+         "field B: expected a whole number of at least 0, found text"},
         {[](RecordReader& r) { field<std::uint64_t>(r, "C"); },
-         "field C: expected a number that is not negative, found a number"},
+         "field C: expected a whole number of at least 0, found a number"},
         {[](RecordReader& r) { field<std::int64_t>(r, "E"); },
          "field E: expected a whole number, found a fraction"},
         {[](RecordReader& r) { field<bool>(r, "B"); },
          "field B: expected true or false, found text"},
         {[](RecordReader& r) { field<std::vector<Bytes>>(r, "A"); },
-         "field A: expected a list of texts, found a number"},
+         "field A: expected a list of strings, found a number"},
         {[](RecordReader& r) { field<std::vector<Bytes>>(r, "B"); },
          "field B: expected a list, found text"},
         {[](RecordReader& r) { field<format::TextMap>(r, "D"); },
-         "field D: expected a map of texts, found a number"},
+         "field D: expected a map of strings, found a number"},
         {[](RecordReader& r) { field<format::TextMap>(r, "F"); },
-         "field F: expected a map of texts, found true or false"},
+         "field F: expected a map of strings, found true or false"},
     }));
     RecordReader reader(value, "join");
     take(reader);

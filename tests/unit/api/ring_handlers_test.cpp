@@ -363,8 +363,7 @@ TEST_CASE("what cannot be answered is refused in words, with an empty body") {
     Talk talk(world.backend);
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"{\"Command\":\"ring\",\"Ring\":\"c\"}",
-         "there is no ring 'c' in this agent's "
-         "configuration (there is: a, b)"},
+         "there is no ring 'c' in this agent's configuration (rings: a, b)"},
         {"{\"Command\":\"ring-owners\",\"Keys\":7}", "Keys"},
         {"{\"Command\":\"ring-owners\",\"Keys\":[7]}", "Keys"},
         {"{\"Command\":\"ring-owners\",\"Keys\":[],\"N\":-1}", "N"},

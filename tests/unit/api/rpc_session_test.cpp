@@ -74,7 +74,7 @@ TEST_CASE("a wrong line of JSON is answered, and the next one is carried out") {
     FakeBackend backend;
     Talk talk(backend);
     const auto [line, answer] = GENERATE(table<std::string, std::string>({
-        {R"({"Command":)", R"({"Seq":0,"Error":"not JSON in UTF-8: see byte 13"})"},
+        {R"({"Command":)", R"({"Seq":0,"Error":"invalid JSON or UTF-8 at byte 13"})"},
         {R"([])", ""},  // the first byte must be a brace
         {R"({"Seq":4})", R"({"Seq":4,"Error":"request: field Command is missing"})"},
         {R"({"Command":"bogus","Seq":4})", R"({"Seq":4,"Error":"Unsupported command"})"},
@@ -166,7 +166,7 @@ TEST_CASE("a body of the wrong kind closes a Serf client's connection, and is an
     ours.say(handshake(/*extended=*/true));
     const std::vector<Value> answer = objects_in(ours.say(wrong));
     CHECK(*answer.at(0).find("Error")->text() ==
-          "stop: field Stop: expected a number that is not negative, found text");
+          "stop: field Stop: expected a whole number of at least 0, found text");
     CHECK_FALSE(ours.link.finished);
     CHECK(refused(ours, "undecodable") == 1);
 }

@@ -52,7 +52,7 @@ TEST_CASE("the socket of a daemon that answers is refused, and left as it is") {
     const auto error = second.start();
     REQUIRE(error);
     CHECK(error->text == "cannot listen on " + config.path +
-                             ": another musterd answers there (stop it, or see --api)");
+                             ": another musterd is listening there (stop it, or change --api)");
     second.stop();
     Peer peer(world.config.path);
     CHECK(world.ask(peer, stop_line) == stop_answer);
@@ -61,9 +61,9 @@ TEST_CASE("the socket of a daemon that answers is refused, and left as it is") {
 TEST_CASE("what cannot be a socket is refused, with what to do") {
     World world;
     std::ofstream(world.config.path) << "precious";
-    CHECK(world.start_error() == "cannot listen on " + world.config.path +
-                                     ": there is a file that is no socket (move it away, or see "
-                                     "--api)");
+    CHECK(world.start_error() ==
+          "cannot listen on " + world.config.path +
+              ": the file exists and is not a socket (move it, or change --api)");
     CHECK(std::filesystem::exists(world.config.path));
     world.config.path = world.directory / "no/such/directory.sock";
     CHECK_THAT(world.start_error(), EndsWith("No such file or directory (does its directory "
@@ -321,8 +321,8 @@ TEST_CASE("TCP is refused where it would be open to the network, or is taken") {
     World world;
     world.config.rpc = *Endpoint::parse("0.0.0.0:0", 0);
     CHECK(world.start_error() ==
-          "refusing to serve the RPC on 0.0.0.0:0 without a token: whoever reaches it could change "
-          "the cluster (listen on 127.0.0.1, or set rpc_auth)");
+          "refusing to serve the RPC on 0.0.0.0:0 without a token: anyone who can connect could "
+          "change the cluster (listen on 127.0.0.1, or set rpc_auth)");
     CHECK_FALSE(std::filesystem::exists(world.config.path));
     world.config.rpc = *Endpoint::parse("127.0.0.1:0", 0);
     world.start();

@@ -80,8 +80,8 @@ TEST_CASE("a time that is yet to come is refused: it was meant in another zone")
     const auto moment = parse_time_spec("2026-01-31 04:12", now);
     REQUIRE_FALSE(moment);
     CHECK(moment.error().text ==
-          "'2026-01-31 04:12' is yet to come: it is now 2026-01-31T03:28:47.000Z (times are UTC "
-          "unless they say otherwise)");
+          "'2026-01-31 04:12' is in the future: it is now 2026-01-31T03:28:47.000Z (times without "
+          "a zone are UTC)");
 }
 
 TEST_CASE("what is no moment is refused with its text and the forms") {
@@ -133,7 +133,7 @@ TEST_CASE("what is no moment is refused with its text and the forms") {
     CAPTURE(text);
     const auto moment = parse_time_spec(text, now);
     REQUIRE_FALSE(moment);
-    CHECK(moment.error().text == "'" + std::string(text) +
-                                     "' is no moment (a change's number; so long ago, as 10m; or "
-                                     "a time, as 2026-01-31T03:12:07Z)");
+    CHECK(moment.error().text ==
+          "invalid time '" + std::string(text) +
+              "': use a change number, a duration (10m) or a timestamp (2026-01-31T03:12:07Z)");
 }

@@ -131,7 +131,7 @@ TEST_CASE("a line that is not JSON is refused, with the place") {
     CAPTURE(text);
     const Result<Value> value = json(text);
     REQUIRE_FALSE(value);
-    CHECK(value.error().text == "not JSON in UTF-8: see byte " + place);
+    CHECK(value.error().text == "invalid JSON or UTF-8 at byte " + place);
 }
 
 TEST_CASE("every captured message is read") {

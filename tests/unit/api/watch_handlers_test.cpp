@@ -295,11 +295,9 @@ TEST_CASE("who knows more than is there begins at the end") {
 
 TEST_CASE("what cannot be watched is refused in words") {
     Watched watched;
-    CHECK(
-        watched.watch({.from = {}, .on = "member-failed, query:load"}) ==
-        Words{"error: watch: field On: 'query:load' cannot be watched: queries are no part of the "
-              "history (give the agent a hook for them, which can also answer them: "
-              "docs/hooks.md)"});
+    CHECK(watched.watch({.from = {}, .on = "member-failed, query:load"}) ==
+          Words{"error: watch: field On: 'query:load' cannot be watched: queries are not recorded "
+                "in the history (use a hook, see muster-hooks(7))"});
     const Words odd = watched.watch({.from = {}, .on = "member-faild"});
     REQUIRE(odd.size() == 1);
     CHECK_THAT(odd[0], Contains("did you mean 'member-failed'?"));

@@ -107,9 +107,9 @@ TEST_CASE("replies: a decoding error names the field") {
     CHECK(commands::members.decode_reply(json(R"({"Members":[{"Name":7}]})")).error().text ==
           "members reply: Members: field Name: expected text, found a number");
     CHECK(commands::join.decode_reply(json(R"({"Num":"x"})")).error().text ==
-          "join reply: field Num: expected a number that is not negative, found text");
+          "join reply: field Num: expected a whole number of at least 0, found text");
     CHECK(commands::stats.decode_reply(json(R"({"serf":{"members":3}})")).error().text ==
-          "stats reply: field serf: expected a map of texts, found a number");
+          "stats reply: field serf: expected a map of strings, found a number");
     CHECK(commands::members.decode_reply(json(R"({"Members":[{"Port":99999,"Addr":"x"}]})")));
 }
 
