@@ -183,8 +183,9 @@ std::optional<Error> Connection::send(BytesView bytes, Deadline deadline) {
 
 // An agent at its client limit closes the connection without sending anything.
 Error Connection::closed_error(const std::string& detail) const {
-    return Error{"the agent at " + peer_ + " has closed the connection" +
-                 (received_any_ ? detail : " at once (check its log for the connection limit)")};
+    return Error{
+        "the agent at " + peer_ + " has closed the connection" +
+        (received_any_ ? detail : " at once (its log says whether it has too many clients)")};
 }
 
 // Reads more bytes into the buffer. Returns false if the deadline passes.

@@ -107,8 +107,7 @@ TEST_CASE("a name that nobody has had is an error in words") {
     FakeBackend backend;
     const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n\x1b"}));
     CHECK(*said[0].find("Error")->text() ==
-          "no member 'n\\x1b' is known, nor does the history know one of that name (see muster "
-          "members)");
+          "no member 'n\\x1b' in the member list or the history (see `muster members`)");
     Talk talk(backend);
     CHECK(talk.say("{\"Command\":\"explain\"}\n") ==
           "{\"Seq\":0,\"Error\":\"explain: field Member is missing\"}\n");

@@ -304,7 +304,7 @@ TEST_CASE("a question that makes no sense is refused in words, and never asked")
         {"{\"Command\":\"members-at\",\"Time\":\"10m\"}", "Time"},
         {"{\"Command\":\"members-at\"}",
          "members-at: exactly one of the fields At and Time is required"},
-        {"{\"Command\":\"members-at\",\"At\":1,\"Time\":1}", "give one of the fields At"},
+        {"{\"Command\":\"members-at\",\"At\":1,\"Time\":1}", "exactly one of the fields At"},
     }));
     CAPTURE(line);
     const std::string said = talk.say(std::string(line) + "\n");

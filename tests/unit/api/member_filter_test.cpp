@@ -91,7 +91,7 @@ TEST_CASE("expressions are limited in length, number and complexity") {
     for (int i = 0; i < 17; ++i)
         many.tags["tag" + std::to_string(i)] = "x";
     CHECK(MemberFilter::compile(many, Matching::Serf).error().text ==
-          "expressions for 17 tags, the limit is 16");
+          "the filter has 17 tags, and the limit is 16");
 }
 
 TEST_CASE("an expression that takes others for ever is done at once") {

@@ -368,16 +368,17 @@ TEST_CASE("what cannot be answered is refused in words, with an empty body") {
         {"{\"Command\":\"ring-owners\",\"Keys\":[7]}", "Keys"},
         {"{\"Command\":\"ring-owners\",\"Keys\":[],\"N\":-1}", "N"},
         {"{\"Command\":\"ring-owners\",\"Keys\":[],\"N\":65536}", "at most 65535 owners"},
-        {"{\"Command\":\"ring-diff\"}", "give one of the fields Without and With"},
-        {"{\"Command\":\"ring-diff\",\"With\":\"x\",\"Without\":\"y\"}", "give one of the fields"},
-        {"{\"Command\":\"ring-diff\",\"With\":\"x\",\"At\":1}", "give one of the fields"},
-        {"{\"Command\":\"ring-diff\",\"Time\":1,\"At\":1}", "give one of the fields"},
+        {"{\"Command\":\"ring-diff\"}", "exactly one of the fields Without, With"},
+        {"{\"Command\":\"ring-diff\",\"With\":\"x\",\"Without\":\"y\"}",
+         "exactly one of the fields"},
+        {"{\"Command\":\"ring-diff\",\"With\":\"x\",\"At\":1}", "exactly one of the fields"},
+        {"{\"Command\":\"ring-diff\",\"Time\":1,\"At\":1}", "exactly one of the fields"},
         {"{\"Command\":\"ring-diff\",\"At\":-1}", "At"},
-        {"{\"Command\":\"ring-diff\",\"With\":\"x\",\"Weight\":101}", "from 0 to 100, not 101"},
+        {"{\"Command\":\"ring-diff\",\"With\":\"x\",\"Weight\":101}", "expected 0 to 100, got 101"},
         {"{\"Command\":\"ring-diff\",\"Without\":\"x\"}", "the ring has no member x"},
         {"{\"Command\":\"ring-status\",\"Timeout\":-1}", "timeout"},
         {"{\"Command\":\"drain\"}", "field On is missing"},
-        {"{\"Command\":\"drain\",\"On\":true,\"For\":-1}", "at most a year"},
+        {"{\"Command\":\"drain\",\"On\":true,\"For\":-1}", "expected 0 to 365 days"},
     }));
     CAPTURE(line);
     CHECK_THAT(talk.say(std::string(line) + "\n"), Contains(words));
@@ -411,7 +412,7 @@ TEST_CASE("more owners than fit an answer are refused before anybody looks for t
             "ring-owners", 2,
             RingOwnersRequest{.keys = std::vector<Bytes>(keys, "a"), .owners = max_owners}));
     };
-    CHECK_THAT(ask(1'273), Contains("103 owners of 1273 keys are too many for one answer"));
+    CHECK_THAT(ask(1'273), Contains("103 owners of 1273 keys do not fit into one reply"));
     CHECK(world.backend.calls.empty());
     ask(1'272);
     CHECK(world.backend.calls == std::vector<std::string>{"ask-ring default"});
@@ -424,7 +425,7 @@ TEST_CASE("questions to all agents leave room for those who may change things") 
     Access reader = Talk::full_access();
     reader.may_change = false;
     const std::string ask = "{\"Command\":\"ring-status\"}\n";
-    const auto too_many = Contains("too many questions to all agents are under way");
+    const auto too_many = Contains("too many ring-status and trace requests are running");
     // A query keeps its slot after its client has gone.
     for (int i = 0; i < BroadcastQueries::max_running_for_readers; ++i)
         REQUIRE(Talk(talk, reader).say(ask).empty());

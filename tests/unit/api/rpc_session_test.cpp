@@ -440,7 +440,8 @@ TEST_CASE("a read that waited too long is an error with its body") {
     talk.session->on_timer();
     const std::vector<Value> answer = objects_in(talk.heard());
     REQUIRE(answer.size() == 2);
-    CHECK(*answer[0].find("Error")->text() == "the view has index 1, it did not reach 50 in time");
+    CHECK(*answer[0].find("Error")->text() ==
+          "timed out waiting for index 50; the member list has index 1");
     talk.session->on_timer();  // late: nothing waits
     CHECK(talk.heard().empty());
 }

@@ -47,7 +47,7 @@ TEST_CASE("a client that begins a request and falls silent is dropped, others go
     world.until([&] { return silent.is_closed(); });
     CHECK(world.refused("half-request") == 1);
     CHECK(world.notices ==
-          std::vector<std::string>{"dropped a client of the API: it did not finish its request"});
+          std::vector<std::string>{"dropped an API client: it did not finish its request in time"});
     // One that has finished its requests may be silent as long as it likes.
     CHECK_FALSE(listener.is_closed());
     CHECK(world.ask(listener, stop_line) == stop_answer);
@@ -255,8 +255,9 @@ TEST_CASE("the number of connections is limited") {
     Peer third(world.config.path);
     world.until([&] { return third.is_closed(); });
     CHECK(world.refused("too-many-connections") == 1);
-    CHECK(world.notices == std::vector<std::string>{
-                               "refused a client of the API: 2 are connected, which is the limit"});
+    CHECK(world.notices ==
+          std::vector<std::string>{
+              "rejected an API client: 2 clients are connected, which is the limit"});
     second.reset();
     world.until([&] { return world.server->stats().connections == 1; });
     Peer fourth(world.config.path);

@@ -69,7 +69,7 @@ TEST_CASE("what cannot be a socket is refused, with what to do") {
     CHECK_THAT(world.start_error(), EndsWith("No such file or directory (does its directory "
                                              "exist, and may this user write to it? see --api)"));
     world.config.path = world.directory / std::string(120, 'x').c_str();
-    CHECK_THAT(world.start_error(), EndsWith("a socket's may have 107 (see --api)"));
+    CHECK_THAT(world.start_error(), EndsWith("the limit for a socket is 107 (see --api)"));
 }
 
 TEST_CASE("the socket file goes with the server, unless it is another's by then") {
@@ -190,7 +190,7 @@ TEST_CASE("a read that waits for its index in vain is told so") {
     world.start();
     Peer peer(world.config.path);
     CHECK_THAT(world.ask(peer, R"({"Command":"members","MinIndex":9,"MaxWait":1000000})"),
-               Contains("the view has index 1, it did not reach 9 in time"));
+               Contains("timed out waiting for index 9; the member list has index 1"));
 }
 
 TEST_CASE("a client that sends no more still gets its answers") {

@@ -282,7 +282,7 @@ TEST_CASE("a journal that cannot be read, or is another one, ends the watch in w
     watched.write(2);
     const Words words = watched.heard();
     REQUIRE(words.size() == 1);
-    CHECK_THAT(words[0], StartsWith("error: the journal was set aside"));
+    CHECK_THAT(words[0], StartsWith("error: the journal was replaced"));
 }
 
 TEST_CASE("who knows more than is there begins at the end") {

@@ -60,8 +60,7 @@ TEST_CASE("explain: an unknown member is an error") {
     const Outcome unknown = muster_at(agent, {"explain", "n9"});
     CHECK(unknown.status == ExitStatus::Error);
     CHECK(unknown.errors ==
-          "muster: no member 'n9' is known, nor does the history know one of that name (see muster "
-          "members)\n");
+          "muster: no member 'n9' in the member list or the history (see `muster members`)\n");
     CHECK(muster_at(agent, {"explain"}).status == ExitStatus::Usage);
     CHECK(muster_at(agent, {"explain", "a", "b"}).status == ExitStatus::Usage);
 }

@@ -116,7 +116,7 @@ TEST_CASE("ring diff, ring show: --at selects a past ring") {
     CHECK(asked.back().seq == 7U);
     const Outcome odd = muster_at(agent, {"ring", "diff", "--at", "yesterday"});
     CHECK(odd.status == ExitStatus::Usage);
-    CHECK_THAT(odd.errors, StartsWith("muster: --at: 'yesterday' is no moment"));
+    CHECK_THAT(odd.errors, StartsWith("muster: --at: invalid time 'yesterday'"));
 }
 
 TEST_CASE("ring status: the exit code says whether all agents agree") {

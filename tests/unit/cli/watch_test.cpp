@@ -384,7 +384,7 @@ TEST_CASE("watch: invalid arguments are usage errors that explain themselves") {
         const char* says;
     };
     const auto row = GENERATE(values<Row>({
-        {{"watch", "--on", "query"}, "queries are no part of the history (give the agent a hook"},
+        {{"watch", "--on", "query"}, "queries are not recorded in the history (use a hook"},
         {{"watch", "--on", "user,query:load"}, "'query:load' cannot be watched"},
         {{"watch", "--on", "member-faild"}, "did you mean 'member-failed'?"},
         {{"watch", "--from", "x"}, "--from"},
