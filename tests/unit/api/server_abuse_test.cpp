@@ -113,7 +113,7 @@ TEST_CASE("clients that do not read fill no memory: who has the most unread is d
     }
     world.until([&] { return world.refused("unread") >= 3; });
     CHECK(world.refused("unread") == 3);
-    CHECK_THAT(world.notices.front(), EndsWith("it does not read what it asked for"));
+    CHECK_THAT(world.notices.front(), EndsWith("it did not read its replies in time"));
     Peer good(world.config.path);
     CHECK(world.ask(good, stop_line) == stop_answer);
     // One alone may have as much as it asks for, and so may all who are given the same.
