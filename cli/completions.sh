@@ -1,97 +1,86 @@
 #!/bin/bash
-# completions.sh PROGRAM FILE FOLDER: writes what completes the command line of PROGRAM (muster,
-# musterd; the built program is FILE) into FOLDER: PROGRAM.bash, _PROGRAM for zsh, PROGRAM.fish. All
-# of it comes from the program's own --help, at each build: it cannot say anything else.
+# Usage: completions.sh PROGRAM FILE FOLDER
+#
+# Generates the shell completions for PROGRAM (muster or musterd) from the --help output of the
+# executable FILE. Writes PROGRAM.bash, _PROGRAM (zsh) and PROGRAM.fish into FOLDER. The build runs
+# this after linking, so the completions always match the program.
+#
+# A "place" is the path of commands typed so far, such as "", "ring" or "ring owners".
 set -euo pipefail
 program=$1 file=$2 folder=$3
 mkdir -p "$folder"
 table=$(mktemp "${TMPDIR:-/tmp}/completions.XXXXXX")
 trap 'rm -f "$table"' EXIT
 
-# read_help PLACE < HELP: a line for each command, option and argument: PLACE, kind (command, option,
-# argument), name, other name, what its value is (-: none), description; separated by tabs.
+# read_help PLACE < HELP: prints one row for each command, option and argument. The tab-separated
+# columns are place, kind, name, short name, value type ("-" if it takes no value) and description.
+#
+# A section starts with a title that ends in a colon. Its entries are indented by two spaces, and
+# two more spaces separate a term from its description. Continuation lines are indented further.
 read_help() {
     awk -v place="$1" '
-    function put(where, kind, name, other, value, description) {
-        gsub(/[\t`$"\\]/, "", description)
-        gsub("\047", "\342\200\231", description)      # no quote within quotes
-        print where "\t" kind "\t" name "\t" other "\t" value "\t" description
-    }
-    # What stands for a value: words, files, directories, members, or text.
-    function value_of(text, description) {
-        if (text == "") return "-"
-        sub(/ (Excludes|Needs):.*/, "", text); sub(/ REQUIRED.*/, "", text); sub(/ \(Env:.*/, "", text)
-        sub(/ \.\.\.$/, "", text); sub(/:.*/, "", text)
-        if (text ~ /^(Excludes|Needs|REQUIRED|\()/ || text == "") return "-"
-        if (text ~ /^[a-z]+(\|[a-z]+)+$/) { gsub(/\|/, " ", text); return "words " text }
-        if (text ~ /^(PATH|FILE)/) return "files"
-        if (text == "DIR") return "directories"
-        if (text == "CMD") return "commands"
-        if (description ~ /^(a member|another one|the voter|the spare)/) return "members"
-        if (text == "NAME" && description ~ /member/ && description !~ /^the name of this member/) return "members"
+    function value_type(placeholder) {
+        sub(/\.\.\.$/, "", placeholder)
+        if (placeholder == "") return "-"
+        if (gsub(/\|/, " ", placeholder)) return "words " placeholder
+        if (placeholder ~ /^(PATH|FILE)$/) return "files"
+        if (placeholder == "DIR") return "directories"
+        if (placeholder == "CMD") return "commands"
+        if (placeholder == "COMMAND") return "topics"
+        if (placeholder ~ /^(MEMBER|OLD|NEW)$/) return "members"
         return "text"
     }
-    function flush_entry(   body, name, other, value, first) {
-        if (entry == "") return
-        body = entry; sub(/^ +/, "", body)
-        if (kind == "option") {
-            first = body; sub(/ .*/, "", first)
-            value = (index(body, " ") ? substr(body, index(body, " ") + 1) : "")
-            name = first; other = ""
-            if (index(first, ",")) { other = substr(first, 1, index(first, ",") - 1); name = substr(first, index(first, ",") + 1) }
-            put(where, "option", name, other, value_of(value, description), description)
-        } else if (kind == "argument") {
-            first = body; sub(/ .*/, "", first)
-            value = substr(body, index(body, " ") + 1)
-            put(where, "argument", first, "", value_of(value, description), description)
-        } else if (kind == "command") {
-            put(where, "command", body, "", "-", description)
-        }
-        entry = ""
+    function flush(   word, count, short) {
+        if (term == "") return
+        if (match(term, /^-[a-z], ?/)) { short = substr(term, 1, 2); term = substr(term, RLENGTH + 1) }
+        count = split(term, word, " ")
+        sub(/^ +/, "", description)
+        gsub(/[\t`$"\\]/, "", description)
+        gsub("\047", "\342\200\231", description)  # descriptions end up in single quotes
+        printf "%s\t%s\t%s\t%s\t%s\t%s\n", place, kind, word[1], short,
+            value_type(kind == "argument" ? word[count] : word[2]), description
+        term = ""
     }
-    BEGIN { where = place }
-    /^Options:/ { flush_entry(); kind = "option"; deep = 0; width = 0; next }
-    /^Positionals:/ { flush_entry(); kind = "argument"; deep = 0; next }
-    /^Subcommands:/ { flush_entry(); kind = "command"; deep = 1; next }
-    /^  Options:/ && deep { flush_entry(); kind = "option"; next }
-    /^  Positionals:/ && deep { flush_entry(); kind = "argument"; next }
-    /^[a-z][a-z-]*$/ && deep { flush_entry(); kind = "command"; where = place; named = $0; next }
-    /^  [^ ]/ && named != "" { put(place, "command", named, "", "-", substr($0, 3)); where = place " " named; named = ""; kind = ""; next }
-    /^$/ { flush_entry(); next }
-    /^[^ ]/ { flush_entry(); kind = ""; next }
-    # The description of the line before, which was too long for it.
-    match($0, /^ +/) && RLENGTH >= 30 { description = substr($0, RLENGTH + 1); sub(/  +.*/, "", entry); flush_entry(); next }
-    kind != "" {
-        flush_entry()
-        # Where the description begins: after two spaces, or in the column that all share.
-        entry = $0; description = ""
-        body = substr($0, 3 + (where != place ? 2 : 0))
-        if (match(body, /  +[^ ]/)) {
-            description = substr(body, RSTART + RLENGTH - 1)
-            entry = substr(body, 1, RSTART - 1)
-        } else {
-            entry = body
-        }
+    /^   / { sub(/^ +/, " "); description = description $0; next }
+    { flush() }
+    /^  / && kind != "" {
+        term = substr($0, 3); description = ""
+        if (match(term, /  +/)) { description = substr(term, RSTART); term = substr(term, 1, RSTART - 1) }
         next
     }
-    END { flush_entry() }'
+    !/^[A-Z].*:$/ || /^Examples:/ { kind = ""; next }
+    { kind = /[Oo]ptions:$/ ? "option" : /^(Arguments|Positionals):/ ? "argument" : "command" }
+    END { flush() }'
+}
+
+# commands_at PLACE: prints the commands of PLACE that are in the table.
+commands_at() {
+    awk -F '\t' -v place="$1" '$1 == place && $2 == "command" { print $3 }' "$table"
 }
 
 "$file" --help | read_help "" >"$table"
-for command in $(awk -F '\t' '$2 == "command" { print $3 }' "$table"); do
+for command in $(commands_at ""); do
     "$file" "$command" --help | read_help "$command" >>"$table"
+    for subcommand in $(commands_at "$command"); do
+        "$file" "$command" "$subcommand" --help | read_help "$command $subcommand" >>"$table"
+    done
 done
-[ "$(wc -l <"$table")" -gt 5 ] || { echo "$program --help was not understood" >&2; exit 1; }
+if [ -z "$(commands_at "")" ] || ! grep -q $'\toption\t' "$table"; then
+    echo "cannot parse the output of $program --help" >&2
+    exit 1
+fi
+# The argument of `help` is the name of a command.
+sed -i "s/\ttopics\t/\twords $(commands_at "" | paste -sd ' ')\t/" "$table"
 
-# The parts that a shell asks for: cases over a place, or over a place and an option.
-names() { # names KIND: per place
+# These three print the branches of a shell `case` statement.
+names() { # names KIND: the commands or options of each place
     awk -F '\t' -v kind="$1" '$2 == kind {
             if (!($1 in all)) order[++count] = $1
             all[$1] = all[$1] " " $3 ($4 == "" ? "" : " " $4)
         }
         END { for (i = 1; i <= count; i++) printf "        \"%s\") echo \"%s\" ;;\n", order[i], substr(all[order[i]], 2) }' "$table"
 }
-described() { # described KIND: the same for zsh, with descriptions
+described() { # described KIND: like names, with descriptions for zsh
     awk -F '\t' -v kind="$1" '$2 == kind {
             name = $3; gsub(/:/, "\\:", name)
             if (!($1 in all)) order[++count] = $1
@@ -99,16 +88,16 @@ described() { # described KIND: the same for zsh, with descriptions
         }
         END { for (i = 1; i <= count; i++) printf "        \"%s\") found=(%s) ;;\n", order[i], substr(all[order[i]], 2) }' "$table"
 }
-values() { # of options: "PLACE OPTION"; of arguments: "PLACE "
+values() { # the value type for "PLACE OPTION", and for "PLACE " that of the first argument
     awk -F '\t' '$2 == "option" && $5 != "-" {
             printf "        \"%s %s\"%s) echo \"%s\" ;;\n", $1, $3, ($4 == "" ? "" : " | \"" $1 " " $4 "\""), $5 }
         $2 == "argument" && !($1 in seen) { seen[$1] = 1; printf "        \"%s \") echo \"%s\" ;;\n", $1, $5 }' "$table"
 }
 name=${program//-/_}
-# Plain names alone: a peer chooses its own, and a shell would run what is in it.
+# Offer only plain names. Members choose their own names, and a shell could execute code in one.
 members='muster members 2>/dev/null | awk "NR > 1 && \$1 ~ /^[A-Za-z0-9._-]+\$/ { print \$1 }"'
 
-# What bash and zsh share: where a command line has come to.
+# Prints the functions that bash and zsh share.
 shared() {
     cat <<EOF
 _${name}_commands() {
@@ -121,14 +110,14 @@ _${name}_options() {
 $(names option)
     esac
 }
-# _${name}_value PLACE OPTION: what its value is. A place takes the options of those around it.
+# _${name}_value PLACE OPTION: prints the value type. A place inherits its parents' options.
 _${name}_value() {
     case "\$1 \$2" in
 $(values)
         *) [ -z "\$1" ] || [ -z "\$2" ] || _${name}_value "\$([[ \$1 == *' '* ]] && echo "\${1% *}")" "\$2" ;;
     esac
 }
-# _${name}_place WORD...: the commands among them, with their options and values left out.
+# _${name}_place WORD...: prints the commands among the words, skipping options and values.
 _${name}_place() {
     local place= word skip=
     for word in "\$@"; do
@@ -146,7 +135,7 @@ EOF
 }
 
 cat >"$folder/$program.bash" <<EOF
-# Completes $program in bash. Made from its --help.
+# Completes $program in bash. Generated from its --help.
 $(shared)
 _${name}() {
     local word=\${COMP_WORDS[COMP_CWORD]} before=\${COMP_WORDS[COMP_CWORD - 1]} place value=
@@ -175,7 +164,7 @@ EOF
 
 cat >"$folder/_$program" <<EOF
 #compdef $program
-# Completes $program in zsh. Made from its --help.
+# Completes $program in zsh. Generated from its --help.
 $(shared)
 _${name}_describe() {
     local -a found
@@ -217,10 +206,10 @@ fi
 EOF
 
 {
-    echo "# Completes $program in fish. Made from its --help."
+    echo "# Completes $program in fish. Generated from its --help."
     echo "complete -c $program -f"
     members=$members awk -F '\t' -v program="$program" '
-        # Whether a command line has come to a place.
+        # Returns a fish condition that holds if the command line has reached the place.
         function at(place,   part, count, text) {
             if (place == "") return ""
             count = split(place, part, " ")

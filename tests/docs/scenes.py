@@ -143,15 +143,14 @@ class Commands:
         if words not in self._known:
             done = subprocess.run([BINARIES[words[0]], *words[1:], "--help"], capture_output=True, text=True,
                                   env=ENVIRONMENT)
-            commands, inside = set(), False
+            commands, options, inside = set(), set(), False
             for line in done.stdout.splitlines():
-                if re.match(r"(Subc|C)ommands:", line):
-                    inside = True
-                elif line and not line.startswith(" "):
-                    inside = False
+                if line and not line.startswith(" "):
+                    inside = line.endswith(":") and line not in ("Arguments:", "Positionals:", "Examples:")
                 elif inside and (found := re.match(r"  ([a-z][a-z-]*)\b", line)):
                     commands.add(found[1])
-            options = set(re.findall(r"(?<![\w-])--?[a-z][a-z-]*", done.stdout))
+                elif inside and (found := re.match(r"  (?:(-[a-z]), ?)?(--?[a-z][a-z-]*)", line)):
+                    options.update(filter(None, found.groups()))
             self._known[words] = (commands, options)
         return self._known[words]
 
@@ -171,7 +170,7 @@ class Commands:
                 options |= self.known(path)[1]
             elif before.startswith("--") and "=" not in before:
                 pass            # its value
-            elif commands and re.fullmatch(r"[a-z][a-z-]*", word) and len(path) == 1:
+            elif commands and re.fullmatch(r"[a-z][a-z-]*", word):
                 return f"{' '.join(path)} has no command {word}"
         return None
 

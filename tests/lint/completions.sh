@@ -1,39 +1,29 @@
 #!/bin/bash
-# completions.sh MUSTERD MUSTER: what completes the command lines knows each command and each option
-# that the programs' --help shows, and no other; for each of the three shells.
+# completions.sh MUSTERD MUSTER: checks that the completions for bash, zsh and fish have exactly the
+# commands, subcommands and options that --help lists.
 musterd=$1
 muster=$2
+source "$(dirname "$0")/help.sh"
 source "$(dirname "$0")/lint.sh" "$(dirname "$0")/../.."
 
 script=cli/completions.sh
 work=$(mktemp -d "${TMPDIR:-/tmp}/muster-completions.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 for program in musterd muster; do
-    if ! bash "$script" "$program" "${!program}" "$work" >"$work/said" 2>&1; then
-        complain completions "$script" 1 "$(cat "$work/said")" "correct it"
+    if ! bash "$script" "$program" "${!program}" "$work" >"$work/output" 2>&1; then
+        complain completions "$script" 1 "$(cat "$work/output")" "correct it"
     fi
-    bash -n "$work/$program.bash" || complain completions "$script" 1 "bash refuses $program.bash" "correct it"
+    bash -n "$work/$program.bash" || complain completions "$script" 1 "$program.bash has a syntax error" "correct it"
 done
 
-# "PLACE OPTION" of each option that begins a line of a program's help; and "PLACE COMMAND".
-told() { # told PROGRAM
-    local file=${!1} command
-    { "$file" --help | sed 's/^/,/'
-      for command in $("$file" --help | sed -n '/^Subcommands:/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p'); do
-          echo ",  $command  a command"
-          "$file" "$command" --help | sed "s/^/$command,/"
-      done; } | awk -F ',' '
-        { text = $0; sub(/^[^,]*,/, "", text) }
-        $1 != before { inner = ""; before = $1 }
-        text ~ /^[a-z][a-z-]*$/ { inner = text; print $1 " " inner; next }
-        text ~ /^  [a-z][a-z-]*  a command$/ { print " " $2; sub(/  a command/, ""); next }
-        match(text, /^ +(-[a-z],)?--?[a-z][a-z-]*/) && text ~ /^ +-/ {
-            name = substr(text, RSTART, RLENGTH); sub(/^ +/, "", name); sub(/^-[a-z],/, "", name)
-            print $1 (inner == "" ? "" : " " inner) " " name
-        }' | sed -E 's/  +/ /g; s/^ //; s/ a command$//' | sort -u
+# in_help PROGRAM: prints each command's full name, and that name followed by each of its options.
+in_help() {
+    { commands_of "${!1}"
+      each_help "${!1}" | sed -nE 's/^([^\t]*)\t  (-[a-z], ?)?(--?[a-z][a-z-]*).*/\1 \3/p'
+    } | sed 's/^ //' | sort -u
 }
-# The same, from what bash is given.
-completed() { # completed PROGRAM
+# completed PROGRAM: prints the same list from the bash completions.
+completed() {
     bash -c '
         source "$1"
         each() {
@@ -49,27 +39,27 @@ completed() { # completed PROGRAM
         each "" "$2"' - "$work/$1.bash" "$1" | sort -u
 }
 for program in musterd muster; do
-    told "$program" >"$work/told"
+    in_help "$program" >"$work/help"
     completed "$program" >"$work/completed"
-    [ -s "$work/told" ] || complain completions "$script" 1 "$program --help says nothing" "is it built?"
+    [ -s "$work/help" ] || complain completions "$script" 1 "$program --help lists nothing" "check that it is built"
     while read -r line; do
-        complain completions "$script" 1 "$program: '${line# }' is in only one of --help and the completions" "see how the help is read"
-    done < <(comm -3 "$work/told" "$work/completed" | tr -d '\t')
-    # The other two shells are given the same names, in their own form.
-    for name in $(sed 's/.* //' "$work/told" | sort -u); do
+        complain completions "$script" 1 "$program: '${line# }' is in only one of --help and the completions" "check read_help in that script"
+    done < <(comm -3 "$work/help" "$work/completed" | tr -d '\t')
+    # zsh and fish must have the same names in their own syntax.
+    for name in $(sed 's/.* //' "$work/help" | sort -u); do
         grep -qF -e "'$name:" "$work/_$program" ||
-            complain completions "$script" 1 "$program: zsh does not know $name" "see how the help is read"
+            complain completions "$script" 1 "$program: the zsh completions lack $name" "check read_help in that script"
         case $name in
             --*) form="-l ${name#--} " ;;
             -*) form="-s ${name#-} " ;;
             *) form="-a '$name'" ;;
         esac
         grep -qF -e "$form" "$work/$program.fish" ||
-            complain completions "$script" 1 "$program: fish does not know $name" "see how the help is read"
+            complain completions "$script" 1 "$program: the fish completions lack $name" "check read_help in that script"
     done
 done
 
-# A member's name is anything that a peer says: none is run, nor put where the shell would run it.
+# Members choose their own names. A name with shell syntax must be neither executed nor offered.
 mkdir "$work/bin"
 cat >"$work/bin/muster" <<'EOF'
 #!/bin/sh
@@ -88,5 +78,5 @@ offered=$(cd "$work" && PATH="$work/bin:$PATH" bash -c '
     _muster
     printf "%s\n" "${COMPREPLY[@]}"')
 [ "$offered" = node-1.a ] && [ ! -e "$work/ran" ] ||
-    complain completions "$script" 1 "of members' names these are offered: $offered" "offer plain names alone, and run none"
-verdict "$(wc -l <"$work/told") commands and options of muster"
+    complain completions "$script" 1 "the member names offered are: $offered" "offer only plain names, and execute none"
+verdict "$(wc -l <"$work/help") commands and options of muster"

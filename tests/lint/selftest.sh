@@ -183,6 +183,29 @@ archive gives 'namespace muster { int g() { return 1; } } extern "C" void* memcp
 expect "what a sister defines is pure" 'of 2 archives, all pure' \
     "$(bash "$lints/purity.sh" "$tree/libneeds.a" "$tree/libgives.a")"
 
+# ---- flags and completions: both must descend into subcommands ----
+clean
+cat >"$tree/program" <<'PLANTED'
+#!/bin/sh
+case $* in
+    --help) printf 'Topic:\n  ring  A group\n\nOptions:\n  -h, --help  print this help\n' ;;
+    "ring --help") printf 'Commands:\n  spin  A subcommand\n' ;;
+    *) printf 'Options:\n  --planted N  an option\n\nNo title\n  --misplaced  an option\n' ;;
+esac
+PLANTED
+chmod +x "$tree/program"
+said=$(bash "$lints/flags.sh" "$tree/program" "$tree/program")
+expect "an undocumented subcommand" 'muster has ring spin, but the page does not' "$said"
+expect "an undocumented option of a subcommand" 'muster has --planted, but the page does not' "$said"
+expect "an undocumented option of musterd" 'musterd has --planted, but the page does not' "$said"
+expect "a documented subcommand that does not exist" 'the page has ring owners, but muster does not' "$said"
+expect "a documented option that does not exist" 'the page has --prune, but muster does not' "$said"
+said=$(bash "$lints/completions.sh" "$tree/program" "$tree/program")
+expect "an option that bash does not complete" "muster: 'ring spin --misplaced' is in only one" "$said"
+expect "an option that zsh does not complete" 'muster: the zsh completions lack --misplaced' "$said"
+expect "an option that fish does not complete" 'muster: the fish completions lack --misplaced' "$said"
+expect "no complaint about a completed option" '^0$' "$(grep -c -e --planted <<<"$said")"
+
 # ---- exceptions that are no longer needed ----
 said=$(for lint in words layers toplevel links; do bash "$lints/$lint.sh" "$repository"; done)
 while IFS=$'\t' read -r rule file reason; do
