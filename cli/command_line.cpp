@@ -60,7 +60,8 @@ std::string apply_values(const Flag& flag, const std::vector<std::string>& value
     if (values.size() > 1 && !flag.is_repeatable)
         return label + " can be given only once";
     // CLI11 takes whatever follows an option as its value, even another option.
-    if (std::string error = format::missing_value_error(arguments, label, values); !error.empty())
+    if (std::string error = format::missing_value_error(arguments, label, values);
+        !error.empty() && !flag.name.empty())
         return error;
     for (const std::string& value : values) {
         const std::string text = unmarked(value);
@@ -115,6 +116,8 @@ std::string with_suggestion(std::string error, const std::string& word,
 std::string unknown_command(const CommandTable& table, std::string_view parent,
                             const std::string& word) {
     std::vector<std::string> known;
+    if (parent.empty())
+        known.emplace_back("help");
     for (const CommandSpec& spec : table.all()) {
         if (spec.parent() == parent)
             known.emplace_back(spec.word());
@@ -153,6 +156,7 @@ private:
     bool is_mentioned(std::string_view word) const {
         return std::find(arguments_.begin(), arguments_.end(), word) != arguments_.end();
     }
+    bool is_help_command() const { return is_mentioned("help") && app_.got_subcommand("help"); }
     void declare(const CommandSpec& spec);
     // Returns the innermost level that the arguments have reached.
     Level& selected();
@@ -196,7 +200,7 @@ Level& Parser::selected() {
 
 std::string Parser::unexpected(const Level& level, const std::string& argument) const {
     if (argument.size() > 1 && argument.starts_with('-')) {
-        std::vector<std::string> known;
+        std::vector<std::string> known{"--help", "--version"};
         for (const Level* each : {&level, &levels_.front()}) {
             for (const Flag& flag : each->flags.all())
                 known.emplace_back(flag.name);
@@ -215,6 +219,8 @@ Usage Parser::help(ExitStatus status, std::string_view command) const {
 }
 
 Usage Parser::help_command() const {
+    if (help_words_.size() == 1 && help_words_.front() == "help")
+        return help(ExitStatus::Done, "help");
     std::string name;
     for (const std::string& word : help_words_) {
         const auto is_named = [&](const CommandSpec& spec) {
@@ -237,7 +243,7 @@ std::variant<Invocation, Usage> Parser::parse() {
     try {
         app_.parse(std::move(reversed));
     } catch (const CLI::CallForHelp&) {
-        return help(ExitStatus::Done, selected().name());
+        return help(ExitStatus::Done, is_help_command() ? "help" : selected().name());
     } catch (const CLI::ExtrasError&) {
         std::vector<std::string> rest = app_.remaining(/*recurse=*/true);
         std::erase(rest, "--");
@@ -248,7 +254,7 @@ std::variant<Invocation, Usage> Parser::parse() {
     } catch (const CLI::ParseError& error) {
         return usage_error(selected().name(), error.what());
     }
-    if (is_mentioned("help") && app_.got_subcommand("help"))
+    if (is_help_command())
         return help_command();
     Level& level = selected();
     for (const Level& each : levels_) {
@@ -264,7 +270,7 @@ std::variant<Invocation, Usage> Parser::parse() {
         return usage_error(level.name(), error);
     // Everyone on the host can see a token on a command line.
     const char* const token = std::getenv("MUSTER_RPC_AUTH");  // NOLINT(concurrency-mt-unsafe)
-    if (options_.rpc_auth.empty() && token != nullptr && !is_mentioned("--rpc-auth"))
+    if (token != nullptr && app_.count("--rpc-auth") == 0)
         options_.rpc_auth = token;
     return Invocation{options_, std::move(level.command)};
 }

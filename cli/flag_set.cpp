@@ -1,8 +1,8 @@
 #include "cli/flag_set.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
+#include <cstdlib>
 #include <utility>
 
 #include "agent/format/duration.h"
@@ -31,15 +31,10 @@ std::string parse_value(const std::string& text, std::string& target) {
 }
 
 std::string parse_value(const std::string& text, std::uint64_t& target) {
-    std::string_view digits = text;
-    digits.remove_prefix(std::min(digits.find_first_not_of(" +"), digits.size()));
-    const bool is_hex = digits.starts_with("0x");
-    const char* const end = digits.data() + digits.size();
-    const auto parsed =
-        std::from_chars(digits.data() + (is_hex ? 2 : 0), end, target, is_hex ? 16 : 10);
-    if (parsed.ec == std::errc::result_out_of_range)
-        return "'" + text + "' is too large";
-    if (parsed.ec != std::errc() || parsed.ptr != end)
+    // Scripts may rely on the C syntax, in which 0x10 is 16 and 010 is 8, and on "" being 0.
+    char* end = nullptr;
+    target = std::strtoull(text.c_str(), &end, 0);
+    if (end != text.c_str() + text.size())
         return "expected a whole number of at least 0, got '" + text + "'";
     return {};
 }
@@ -94,7 +89,7 @@ Flag& Flag::not_empty() {
 Flag& Flag::range(std::uint64_t min, std::uint64_t max) {
     return check([min, max](const std::string& text) -> std::string {
         std::uint64_t number = 0;
-        if (parse_value(text, number).empty() && number >= min && number <= max)
+        if (!text.empty() && parse_value(text, number).empty() && number >= min && number <= max)
             return {};
         return "expected a number from " + std::to_string(min) + " to " + std::to_string(max) +
                ", got '" + text + "'";

@@ -15,6 +15,8 @@ constexpr std::string_view topic_titles[] = {
     "Membership",  "Events and queries",  "Sharding", "Leader election", "Hooks",
     "Diagnostics", "Agent and encryption"};
 
+constexpr std::string_view help_summary = "Show a command's options and examples";
+
 // Wraps each line of `text` at word boundaries. The first line is assumed to start at `indent`.
 std::string wrapped(std::string_view text, std::size_t indent = 0) {
     std::string result;
@@ -100,6 +102,7 @@ std::string overview(const CommandTable& table, const FlagSet& global_flags) {
         }
         text += help_section(topic_titles[topic], entries);
     }
+    text += help_section("Help", help_entry("help", help_summary));
     text += help_section("Options", flag_entries(global_flags, /*arguments=*/false) +
                                         help_entry("-v, --version", "print the version") +
                                         help_entry("-h, --help", "print this help"));
@@ -109,10 +112,21 @@ std::string overview(const CommandTable& table, const FlagSet& global_flags) {
            "Run 'muster help COMMAND' for a command's options, or see muster(1).\n";
 }
 
+// The parser handles `help` itself, so that command is not in the table.
+std::string help_about_help() {
+    return "Usage: muster help [COMMAND...]\n\n" + std::string(help_summary) + ".\n" +
+           help_section("Arguments",
+                        help_entry("COMMAND...",
+                                   "a command and its subcommand (default: list all commands)")) +
+           help_section("Examples", example_entries("help members\nhelp ring owners"));
+}
+
 }  // namespace
 
 std::string help_text(const CommandTable& table, const FlagSet& global_flags,
                       std::string_view command) {
+    if (command == "help")
+        return help_about_help();
     const auto spec = std::find_if(table.all().begin(), table.all().end(),
                                    [&](const CommandSpec& each) { return each.name == command; });
     if (spec == table.all().end())
