@@ -146,7 +146,8 @@ void show_ring(Backend& backend, const RingRequest& request, const Call<RingRepl
                                [reply](const BuiltRings& rings, format::Encoding encoding) {
                                    return encode(with_shares(reply, *rings[0], nullptr), encoding);
                                });
-    reply.since_ns = backend.status.wall_time(tracker->since());
+    if (const std::int64_t since_ns = backend.status.wall_time(tracker->since()); since_ns != 0)
+        reply.since_ns = since_ns;
     std::vector<MemberView> members;
     backend.members.list(members);
     for (const MemberView& member : members) {

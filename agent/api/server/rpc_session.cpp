@@ -167,6 +167,7 @@ void RpcSession::continue_later(std::function<void()> step) {
 
 void RpcSession::end() {
     ended_ = true;
+    busy_ = false;
     states_.clear();
     sink_->cancel_wake();
     sink_->finish();
@@ -350,7 +351,6 @@ void RpcSession::reject(const char* reason, std::string_view error) {
 
 // A JSON client gets one last line. In msgpack, there is no way to report the error.
 void RpcSession::reject_input(const char* reason, std::string_view error) {
-    busy_ = false;
     count(reason);
     if (encoding_ == format::Encoding::Json)
         sink_->send(encode_header(0, {std::string(error)}, /*body_follows=*/false));
