@@ -1,8 +1,10 @@
 #!/bin/bash
-# demo.sh: builds musterd and muster, and shows the main job on this host: three agents form a
-# cluster, one is killed and found out, one leaves and is not mistaken for dead. Everything is below
-# a temporary folder and on loopback; nothing is installed but Debian packages that the build needs.
-# With --stay it waits for Enter while there is something to see. Its last line is `demo: ok`.
+# Builds musterd and muster, then runs a three-agent cluster on this host. One agent is killed and
+# reported as failed. Another leaves gracefully and is reported as left.
+#
+# The agents use loopback and a temporary directory. Only the Debian packages that the build needs
+# are installed. With --stay, the demo pauses so that you can inspect the cluster. On success, the
+# last line is `demo: ok`.
 set -u
 stays=false
 case "${1-}" in
@@ -12,7 +14,7 @@ esac
 cd "$(dirname "$0")/.." || exit 1
 source tests/support/packages.sh
 
-# Nobody's daemon, settings or runtime folder is touched.
+# Ignore the user's settings, which may point to a real agent or its files.
 for name in ${!MUSTER_@}; do
     unset "$name"
 done
@@ -36,13 +38,13 @@ fail() {
     local log
     printf '\ndemo: %s\n' "$*" >&2
     for log in "$work"/*.log; do
-        [ ! -s "$log" ] || { echo "--- the end of $(basename "$log"):"; tail -n 15 "$log"; } >&2
+        [ ! -s "$log" ] || { echo "--- last lines of $(basename "$log"):"; tail -n 15 "$log"; } >&2
     done
     echo "demo: failed"
     exit 1
 }
 
-# show COMMAND...: runs it, as a person would type it.
+# show COMMAND...: prints the command with shortened paths, then runs it.
 show() {
     local typed=${*/#build\/release\/cli\/}
     echo "\$ ${typed//$work/\$work}"
@@ -51,17 +53,17 @@ show() {
 
 # ---- build ----
 
-say "Debian packages that the build needs: only what is missing is installed"
+say "Install any missing Debian packages for the build"
 install_packages build || { echo "demo: failed"; exit 1; }
-echo "all there"
+echo "all packages are installed"
 
-say "build musterd and muster (the first time takes a minute or two)"
+say "Build musterd and muster (the first build takes 6 to 8 CPU-minutes)"
 work=$(mktemp -d "${TMPDIR:-/tmp}/muster-demo.XXXXXX")
 started=$SECONDS
 if [ ! -f build/release/build.ninja ]; then
-    # The demo needs no tests, nor their packages.
+    # Skip the tests, which need more packages.
     cmake --preset release -DMUSTER_TESTS=OFF >"$work/configure.log" 2>&1 ||
-        fail "cmake cannot configure"
+        fail "cmake failed to configure the build"
 fi
 if [ -t 1 ]; then
     cmake --build --preset release --target musterd muster || fail "the build failed"
@@ -74,7 +76,7 @@ echo "built in $((SECONDS - started)) s: build/release/daemon/musterd, build/rel
 
 # ---- three agents ----
 
-# A port that nothing on this host has: another musterd or serf may well be on 7946.
+# Use free ports, because another musterd or Serf agent may be listening on 7946.
 taken=$(awk 'FNR > 1 { split($2, at, ":"); print at[2] }' /proc/net/{tcp,udp}{,6} 2>/dev/null)
 next_port=17946
 free_port() { # sets $port
@@ -85,9 +87,9 @@ free_port() { # sets $port
     next_port=$((next_port + 1))
 }
 
-# at_work WHAT: waits, if that is wanted, so that a person can look.
-at_work() {
-    ! $stays || read -rp "(--stay) $1. Enter goes on: " || true
+# pause MESSAGE: with --stay, prints the message and waits for Enter.
+pause() {
+    ! $stays || read -rp "(--stay) $1. Press Enter to continue: " || true
 }
 
 start() { # start NAME [FLAGS...]
@@ -100,85 +102,85 @@ start() { # start NAME [FLAGS...]
     pid_of[$name]=$!
 }
 
-# ask NAME COMMAND...: muster, to that agent.
+# ask NAME COMMAND...: runs a muster command against the agent NAME.
 ask() {
     local name=$1
     shift
     show build/release/cli/muster --api "$work/$name.sock" "$@"
 }
 
-# The socket is there once the agent answers. No agent takes ten seconds for that.
-until_answers() {
+# wait_for_agents NAME...: waits up to 10 s for each agent to respond on its socket.
+wait_for_agents() {
     local name
     for name in "$@"; do
         for _ in $(seq 100); do
             if build/release/cli/muster --api "$work/$name.sock" info >"$work/info" 2>&1; then
                 continue 2
             fi
-            kill -0 "${pid_of[$name]}" 2>/dev/null || fail "$name ended at its start"
+            kill -0 "${pid_of[$name]}" 2>/dev/null || fail "$name exited during startup"
             sleep 0.1
         done
-        fail "$name does not answer: $(cat "$work/info")"
+        fail "$name did not respond: $(cat "$work/info")"
     done
     rm -f "$work/info"
 }
 
-say "start three agents, each with an address and a tag of its own; two are told of the first"
+say "Start three agents. n2 and n3 join the cluster through n1"
 free_port
 page=127.0.0.1:$port
 MUSTER_HTTP_FILES=$PWD/agent/http/page start n1 --tag role=db --http-addr "$page"
 first=127.0.0.1:$port
 start n2 --tag role=web --join "$first"
 start n3 --tag role=web --join "$first"
-until_answers n1 n2 n3
+wait_for_agents n1 n2 n3
 
-say "wait until the second sees all three: the agents find each other through any one of them"
+say "Wait until n2 sees all three members"
 ask n2 wait --members 3 --timeout 30s || fail "the cluster did not form"
 
-say "who is there? Any agent can be asked"
-ask n3 members || fail "n3 does not say who is there"
+say "List the members. Any agent can answer"
+ask n3 members || fail "n3 did not list the members"
 
-say "the same in a browser, while n1 runs: http://$page/"
+say "While n1 runs, it serves a live web page at http://$page/"
 alive=$(exec 3<>"/dev/tcp/${page%:*}/${page#*:}" &&
     printf 'GET / HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3 && grep -o '<title>.*</title>' <&3)
-[ "$alive" = "<title>muster</title>" ] || fail "n1 does not serve its page"
-echo "(bash daemon/demo.sh --stay waits here, to look around; in a terminal there is muster top)"
-at_work "in a terminal: build/release/cli/muster --api $work/n1.sock top"
+[ "$alive" = "<title>muster</title>" ] || fail "n1 did not serve its web page"
+echo "(to pause here and open it, run: bash daemon/demo.sh --stay)"
+pause "Open the page, or run 'build/release/cli/muster --api $work/n1.sock top'"
 
-say "kill n3 with SIGKILL: nobody is told, the others find out by probing"
+say "Kill n3 with SIGKILL. The other agents detect the failure by probing"
 { kill -KILL "${pid_of[n3]}" && wait "${pid_of[n3]}"; } 2>/dev/null
 unset 'pid_of[n3]'
 started=$SECONDS
-ask n1 wait --member n3=failed --timeout 60s || fail "n1 never noticed that n3 is dead"
-ask n2 wait --member n3=failed --timeout 60s || fail "n2 never noticed that n3 is dead"
-echo "both report it failed, $((SECONDS - started)) s later"
-at_work "n3 has failed"
+ask n1 wait --member n3=failed --timeout 60s || fail "n1 did not detect that n3 failed"
+ask n2 wait --member n3=failed --timeout 60s || fail "n2 did not detect that n3 failed"
+echo "n1 and n2 both reported n3 as failed after about $((SECONDS - started)) s"
+pause "n3 has failed"
 
-say "n2 leaves: it says so, and is reported left rather than failed"
+say "Make n2 leave gracefully. It is reported as left, not failed"
 ask n2 leave || fail "n2 could not leave"
-ask n1 wait --member n2=left --timeout 30s || fail "n1 does not report n2 left"
+ask n1 wait --member n2=left --timeout 30s || fail "n1 did not report n2 as left"
 if ! wait "${pid_of[n2]}"; then
-    fail "n2 left, but its process ended with an error"
+    fail "n2 left, but its process exited with an error"
 fi
 unset 'pid_of[n2]'
 
-say "what the last agent has to say"
-ask n1 members || fail "n1 does not say who is there"
+say "List the members on n1, the only agent still running"
+ask n1 members || fail "n1 did not list the members"
 statuses=$(build/release/cli/muster --api "$work/n1.sock" --format json members) ||
-    fail "n1 does not answer in JSON"
+    fail "n1 did not list the members as JSON"
 for expected in n1=alive n2=left n3=failed; do
-    # One object a member; its name comes before its status.
+    # Each member is one object, with its name before its status.
     grep -qE "\"name\": ?\"${expected%=*}\"[^{}]*\"status\": ?\"${expected#*=}\"" \
         <<<"${statuses//$'\n'/ }" || fail "expected $expected in: $statuses"
 done
 
-say "n1 ends on SIGTERM, and cleans up after itself"
+say "Stop n1 with SIGTERM. It exits and removes its socket"
 kill -TERM "${pid_of[n1]}"
 if ! wait "${pid_of[n1]}"; then
-    fail "n1 ended with an error"
+    fail "n1 exited with an error"
 fi
 unset 'pid_of[n1]'
 [ ! -e "$work/n1.sock" ] || fail "n1 left its socket behind"
 
-say "done: no process and no file is left of it but build/release"
+say "Done. All agents have stopped, and the programs remain in build/release"
 echo "demo: ok"
