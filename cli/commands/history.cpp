@@ -103,7 +103,9 @@ std::string raw_description(const ChangeRecord& change) {
     const std::string term = " (term " + std::to_string(change.number) + ")";
     if (history::is_member_event(change))
         return member_phrase(change);
-    if (event == "leader-acquired" || event == "new-leader")
+    if (event == "leader-acquired")
+        return "this agent acquired the leader's lease" + term;
+    if (event == "new-leader")
         return subject + " became leader" + term;
     if (event == "leader-lost")
         return subject + " is no longer leader" + term;
@@ -115,6 +117,8 @@ std::string raw_description(const ChangeRecord& change) {
         return history::describe_ring_change(change);
     if (event == "start")
         return subject + " started (version " + change.payload + ")";
+    if (event == "user" && change.subject == "muster:new-leader")
+        return "a new leader announced itself";
     if (event == "user")
         return "event " + subject + " (" +
                format::pluralize(change.payload.size(), "byte", "bytes") + ")";

@@ -231,7 +231,7 @@ void add_messaging_commands(CommandTable& table) {
                           "query uptime\nquery load 15m --filter-tag role=web --timeout 2s"});
     table.add<CheckReachability>({"reachability", Topic::Diagnostics,
                                   "Check that every live member responds", "reachability",
-                                  "Exits with 4 if a live member does not respond."});
+                                  "Exits with code 4 if a live member does not respond."});
 }
 
 }  // namespace muster::cli

@@ -207,7 +207,7 @@ void add_status_commands(CommandTable& table) {
                          "and round-trip times that the text omits."});
     table.add<RunDoctor>({"doctor", Topic::Diagnostics,
                           "Check this agent for problems and suggest remedies", "doctor",
-                          "Exits with 4 if it finds a problem."});
+                          "Exits with code 4 if it finds a problem."});
     table.add<MonitorLog>(
         {"monitor", Topic::Diagnostics, "Stream the agent's log", "monitor --log-level debug"});
     table.add<ReloadConfig>({"reload", Topic::Agent, "Reload the agent's configuration", "reload",

@@ -60,10 +60,11 @@ std::string trace_text(const api::TraceReply& trace) {
 }
 
 void add_trace_commands(CommandTable& table) {
-    table.add<TraceMessage>({"trace", Topic::Diagnostics, "Show how a gossip message spreads",
-                             "trace\ntrace --timeout 2s",
-                             "Each time is an upper bound. Exits with 4 if a live musterd agent "
-                             "does not respond."});
+    table.add<TraceMessage>(
+        {"trace", Topic::Diagnostics, "Show how a gossip message spreads",
+         "trace\ntrace --timeout 2s",
+         "Each time is an upper bound. Exits with code 4 if a live musterd agent "
+         "does not respond."});
 }
 
 }  // namespace muster::cli

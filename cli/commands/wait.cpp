@@ -192,7 +192,7 @@ void add_wait_command(CommandTable& table) {
         {"wait", Topic::Members, "Wait until the cluster meets the given conditions",
          "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m",
          "All conditions must hold at once. If no agent is running yet, the command waits for it. "
-         "Exits with 3 if the timeout expires."});
+         "Exits with code 3 if the timeout expires."});
 }
 
 }  // namespace muster::cli

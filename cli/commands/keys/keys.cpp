@@ -171,7 +171,7 @@ std::string key_status_json(std::span<const MemberKeys> members) {
 
 void add_key_commands(CommandTable& table) {
     constexpr std::string_view exit_codes =
-        "Exits with 3 if a live member does not respond and no member reports an error.";
+        "Exits with code 3 if a live member does not respond and no member reports an error.";
     table.add_group(
         {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate"});
     table.add<KeyOperation>({"keys list", Topic::Agent,
@@ -179,7 +179,7 @@ void add_key_commands(CommandTable& table) {
                              exit_codes});
     table.add<KeyStatus>({"keys status", Topic::Agent,
                           "Show each member's primary key by fingerprint", "keys status",
-                          "Exits with 4 unless all members that have not left report the same "
+                          "Exits with code 4 unless all members that have not left report the same "
                           "primary key."});
     add_rotate_command(table);
     table.add<KeyOperation, &commands::install_key>({"keys install", Topic::Agent,

@@ -182,7 +182,8 @@ void add_rotate_command(CommandTable& table) {
         {"keys rotate", Topic::Agent, "Replace the cluster's key with a new one",
          "keys rotate\nkeys rotate --resume",
          "Installs a new key, makes it the primary key and removes the old one. Each step waits "
-         "for all members that have not left. Exits with 3 if the rotation stops early. Any member "
+         "for all members that have not left. Exits with code 3 if the rotation stops early. Any "
+         "member "
          "can then resume it."});
 }
 

@@ -148,7 +148,7 @@ TEST_CASE("change text: each other kind has its own phrase and JSON fields") {
     }
     SECTION("a leader event") {
         const auto [kind, expected] = GENERATE(table<const char*, std::string>({
-            {"leader-acquired", "n2 became leader"},
+            {"leader-acquired", "this agent acquired the leader's lease"},
             {"leader-lost", "n2 is no longer leader"},
             {"new-leader", "n2 became leader"},
             {"quorum-lost", "this agent cannot reach a majority of the voters"},
