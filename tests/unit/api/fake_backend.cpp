@@ -23,6 +23,7 @@ void FakeBackend::tell(MemberEvent::Kind kind, const FakeMember& member) {
                       .name = member.name,
                       .endpoint = member.endpoint,
                       .tags = tags,
+                      .tags_before = {},
                       .versions = versions,
                       .from = cluster::Status::Alive,
                       .to = member.status,

@@ -437,7 +437,7 @@ TEST_CASE("questions to all agents leave room for those who may change things") 
     world.backend.queries.pop_back();
     CHECK(talk.say(ask).empty());
     CHECK_THAT(Talk(world.backend).say("{\"Command\":\"trace\",\"Timeout\":60000000001}\n"),
-               Contains("at most 1m"));
+               Contains("from 0 to 1m"));
 }
 
 TEST_CASE("only who asks for ring-changed by its name is told, and makes the agent count") {

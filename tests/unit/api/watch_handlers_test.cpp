@@ -303,7 +303,7 @@ TEST_CASE("what cannot be watched is refused in words") {
     CHECK_THAT(odd[0], Contains("did you mean 'member-failed'?"));
     const Words large = watched.watch({.from = {}, .on = "user:" + Bytes(5000, 'x')});
     REQUIRE(large.size() == 1);
-    CHECK_THAT(large[0], Contains("it has 5005 bytes, at most 4096 are possible"));
+    CHECK_THAT(large[0], Contains("the list has 5005 bytes, and the limit is 4096"));
     CHECK(watched.watch({.from = {}, .on = "*"}) == Words{"j1 from 1"});
     CHECK(watched.watch({}) == Words{"error: Stream with given sequence exists"});
     for (std::uint64_t seq = 3; seq < 2 + max_watches; ++seq)

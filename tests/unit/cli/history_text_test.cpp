@@ -172,7 +172,8 @@ TEST_CASE("change text: each other kind has its own phrase and JSON fields") {
         CHECK(change_json(ring) ==
               json_at + std::string("ring-changed\",\"ring\":\"default\",\"before\":"
                                     "\"0000000000000011\",\"after\":\"0000000000000022\","
-                                    "\"health\":0}\n"));
+                                    "\"removed\":[\"web-5\"],\"added\":[],\"updated\":[],"
+                                    "\"omitted\":0,\"health\":0}\n"));
     }
     SECTION("a gap") {
         history::ChangeRecord gap = change("gap", "");

@@ -228,7 +228,7 @@ TEST_CASE("tags: set and delete print the resulting tags") {
     CHECK(over.status == ExitStatus::Error);
     CHECK(over.errors ==
           "muster: Encoded length of tags exceeds limit of 512 bytes by 107: shorten or delete "
-          "some\n");
+          "some tags\n");
 }
 
 TEST_CASE("rtt: the estimate is in milliseconds") {

@@ -136,7 +136,7 @@ TEST_CASE("info: shows what a Serf agent reports") {
           "node          node-a\n"
           "version       Serf agent (go1.19.8)\n"
           "members       3 alive\n"
-          "encryption    off\n"
+          "encryption    on\n"
           "health score  0 (0 is best)\n");
 }
 
@@ -191,7 +191,7 @@ TEST_CASE("monitor: prints the records of the chosen level and above") {
     CHECK(terminal.output == "1970-01-01T00:00:00.000Z info hello\n");
     terminal.fails_at = 2;
     run({"monitor", "--log-level", "ERROR"}, {.muster_api = path.c_str()}, terminal);
-    CHECK_THAT(terminal.output, EndsWith("hello\n1970-01-01T00:00:00.000Z error bad\n"));
+    CHECK_THAT(terminal.output, EndsWith("hello\n1970-01-01T00:00:00.000Z err bad\n"));
     CHECK(muster_at(agent, {"monitor", "--log-level", "loud"}).status == ExitStatus::Usage);
 }
 

@@ -215,7 +215,7 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
          "m.toml:2: swim.probe_interval must be a duration in quotes, such as \"500ms\", not an "
          "integer"},
         {"[swim]\nprobe_interval = \"soon\"\n",
-         "m.toml:2: swim.probe_interval: 'soon' is not a duration (write it like 500ms, 3s, 2m, 1h "
+         "m.toml:2: swim.probe_interval: 'soon' is not a duration (examples: 500ms, 3s, 2m, 1h "
          "or 1h30m)"},
         {"[swim]\ngossip_nodes = 1.5\n",
          "m.toml:2: swim.gossip_nodes must be an integer, not a float"},
@@ -231,8 +231,7 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
          "m.toml:1: advertise: '0.0.0.0:7946' is a wildcard address, which other members cannot "
          "connect to (use an address of this host, or omit it)"},
         {"join = [\"h1\", \"h 2\"]\n",
-         "m.toml:1: join: 'h 2' is not a seed (write HOST, HOST:PORT, an address, or "
-         "[IPV6]:PORT)"},
+         "m.toml:1: join: 'h 2' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)"},
         {"tag = [\"role\"]\n", "m.toml:1: tag: must be KEY=VALUE, got 'role'"},
         {"profile = \"slow\"\n", "m.toml:1: profile: must be lan, wan, local or fast, got 'slow'"},
         {"log_level = \"loud\"\n",
@@ -289,12 +288,11 @@ TEST_CASE("what does not fit the wire is refused with its size") {
 }
 
 TEST_CASE("all that is wrong is said, not only the first thing") {
-    CHECK(
-        with_file("nodee = 1\nbind = 7\n[swim]\nprobe_interval = \"x\"\n").errors() ==
-        "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
-        "m.toml:2: bind must be a string, not an integer\n"
-        "m.toml:4: swim.probe_interval: 'x' is not a duration (write it like 500ms, 3s, 2m, 1h or "
-        "1h30m)");
+    CHECK(with_file("nodee = 1\nbind = 7\n[swim]\nprobe_interval = \"x\"\n").errors() ==
+          "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
+          "m.toml:2: bind must be a string, not an integer\n"
+          "m.toml:4: swim.probe_interval: 'x' is not a duration (examples: 500ms, 3s, 2m, 1h or "
+          "1h30m)");
 }
 
 TEST_CASE("a file that cannot be read, or is no TOML, is refused") {
@@ -351,7 +349,8 @@ TEST_CASE("a wrong command line is said to be one") {
     const auto row = GENERATE(values<Row>({
         {{"--bnd=::1"}, "unknown flag --bnd (did you mean --bind?)"},
         {{"--join", "--ephemeral"},
-         "--join has no value before --ephemeral (if that is its value: --join=--ephemeral)"},
+         "--join has no value before --ephemeral (to use that as the value, write "
+         "--join=--ephemeral)"},
         {{"--config", ""}, "--config has no value (check for an empty shell variable)"},
         {{"--keyring", ""}, "--keyring has no value (check for an empty shell variable)"},
         {{"--join", "a", "--join", ""}, "--join has no value (check for an empty shell variable)"},
@@ -436,8 +435,7 @@ TEST_CASE("keys that cannot be used are refused, and never repeated") {
     CHECK(world.errors() == "m.toml:1: encrypt_key: key size must be 16, 24 or 32 bytes");
     world.file = "encrypt_key = 'secretsecret!'";
     CHECK(world.errors() ==
-          "m.toml:1: encrypt_key: expected a key of 16, 24 or 32 bytes in base64, with its "
-          "padding");
+          "m.toml:1: encrypt_key: expected a key of 16, 24 or 32 bytes in padded base64");
     world.file = "encrypt_key = ['c2VjcmV0IHNlY3JldA==']";
     CHECK(world.errors().find("c2Vj") == std::string::npos);
     world.file = "encrypt_key = 'YmJiYmJiYmJiYmJiYmJiYg=='\nkeyring = '/k'";
