@@ -242,7 +242,7 @@ void StatusController::add_election_facts(diagnostics::Facts& facts) const {
         facts.reduced_quorum = {time_of_day(*since), std::move(unreachable), status.voters.size(),
                                 status.needed};
     for (const auto& other : status.conflict)
-        facts.other_clusters.push_back("a voter cluster " +
+        facts.other_clusters.push_back("a voter set " +
                                        (other.leader.empty()
                                             ? "with no known leader"
                                             : "led by " + events::quote_name(other.leader)) +

@@ -236,7 +236,7 @@ void check_leader(const Facts& facts, Report& out) {
         return;
     const Facts::NoLeader& found = *facts.no_leader;
     if (found.missing_voters.empty()) {
-        out.add({"there is no leader: the voter cluster is not bootstrapped",
+        out.add({"there is no leader: the voter set is not bootstrapped",
                  found.reason + " (since " + found.since + ")",
                  "start every voter with --voter and the same --expect; they bootstrap once all of "
                  "them have joined"});
@@ -254,7 +254,7 @@ void check_leader(const Facts& facts, Report& out) {
 
 void check_voter_clusters(const Facts& facts, Report& out) {
     for (const std::string& other : facts.other_clusters)
-        out.add({"the members have more than one voter cluster", "found " + other,
+        out.add({"the members have more than one voter set", "found " + other,
                  "choose the cluster to keep, and on each voter of the others run muster leader "
                  "reset"});
 }

@@ -66,7 +66,7 @@ struct Facts {
         std::size_t needed = 0;
     };
     std::optional<ReducedQuorum> reduced_quorum;
-    std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter cluster
+    std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter set
     std::optional<Duration> clock_step;       // a recent wall clock step; positive is forward
     struct Conflict {
         std::string name;

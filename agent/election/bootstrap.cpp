@@ -111,7 +111,7 @@ std::string lock_error(const Config& config, const HardState& state, const LockR
                           "not expired";
     }
     if (state.record) {
-        return "it already belongs to a cluster of voters";
+        return "it already belongs to a voter set";
     }
     if (!config.candidate || config.cluster || self->id != state.id) {
         return "it is not the expected candidate";

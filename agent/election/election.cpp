@@ -32,8 +32,8 @@ bool bypasses_write_queue(const Body& body) {
 
 void log_cluster_conflict(BytesView name, Output& out) {
     out.notices.push_back(
-        {Notice::Level::Error, "voter cluster conflict: " + Bytes(name) +
-                                   " belongs to a different cluster of voters (run `muster leader "
+        {Notice::Level::Error, "voter set conflict: " + Bytes(name) +
+                                   " belongs to a different voter set (run `muster leader "
                                    "reset` on the voters of one cluster)"});
 }
 

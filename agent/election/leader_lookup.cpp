@@ -69,7 +69,7 @@ void fill_status_from_gossip(const Config& config, const HardState& state, const
                              LeaderStatus& status) {
     const std::string blocked = Bootstrap::blocked_reason(config, state, hints);
     status.awaiting_bootstrap = !blocked.empty() && status.conflict.empty();
-    status.reason = status.conflict.size() > 1  ? "conflicting clusters of voters were found"
+    status.reason = status.conflict.size() > 1  ? "conflicting voter sets were found"
                     : status.awaiting_bootstrap ? "not bootstrapped yet: " + blocked
                                                 : "no voter responds";
     // The voters are among the candidates that belong to a cluster. If all of those are down,
@@ -90,8 +90,14 @@ void fill_status_from_gossip(const Config& config, const HardState& state, const
 
 void fill_status_from_responses(TimePoint now, const KnownLeader& known, const GossipHints& hints,
                                 LeaderStatus& status) {
+    const auto is_fresh = [now](TimePoint at) {
+        return at != TimePoint::min() && now - at <= response_ttl;
+    };
+    const bool responded = is_fresh(known.responded_at);
     for (const Bytes& name : known.voters) {
-        const bool reachable = contains_name(known.answering, name);
+        // An old response does not outweigh gossip that the voter has failed since.
+        const bool reachable =
+            contains_name(known.answering, name) && (responded || is_alive(hints, name));
         const MemberHint* member = hints.find(name);
         status.voters.push_back({name, reachable, member != nullptr ? member->tag.id : no_voter});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
@@ -100,10 +106,6 @@ void fill_status_from_responses(TimePoint now, const KnownLeader& known, const G
     if (hints.find(known.leader) != nullptr) {
         status.last_leader = LeaderStatus::Last{known.leader, known.term};
     }
-    const auto is_fresh = [now](TimePoint at) {
-        return at != TimePoint::min() && now - at <= response_ttl;
-    };
-    const bool responded = is_fresh(known.responded_at);
     if (responded && is_fresh(known.leader_seen_at)) {
         status.leader = known.leader;
         status.term = known.term;

@@ -38,9 +38,10 @@ void add_voter_phrases(const election::CandidateTag& before, const election::Can
     if (before.id != after.id)
         phrases.emplace_back("has a new voter ID");
     if (before.cluster != after.cluster) {
-        phrases.emplace_back(before.cluster == election::no_cluster  ? "joined a voter cluster"
-                             : after.cluster == election::no_cluster ? "left its voter cluster"
-                                                                     : "changed voter clusters");
+        phrases.emplace_back(before.cluster == election::no_cluster ? "joined a voter set"
+                             : after.cluster == election::no_cluster
+                                 ? "left its voter set"
+                                 : "moved to another voter set");
     }
     if (before.expect != after.expect)
         phrases.push_back("changed --expect to " + std::to_string(after.expect) + " (was " +

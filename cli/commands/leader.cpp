@@ -210,9 +210,11 @@ struct LeaderReset final : Command {
         const auto show = [&](Client&, const api::ElectionReply& reply) {
             if (!context.json())
                 return context.print("this host now belongs to no voter set and has voter id " +
-                                     printable(reply.id) + "; it waits " +
-                                     std::to_string(reply.waits_ms) +
-                                     " ms for any lease that it granted to expire\n");
+                                     printable(reply.id) +
+                                     (reply.waits_ms == 0
+                                          ? "\n"
+                                          : "; it waits " + std::to_string(reply.waits_ms) +
+                                                " ms for any lease that it granted to expire\n"));
             return context.print(api::json_object([&](format::Encoder& json) {
                 json_field(json, "id", reply.id);
                 json_field(json, "waits_ms", reply.waits_ms);

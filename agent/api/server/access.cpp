@@ -13,7 +13,7 @@ Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
         std::string allowed =
             owner == 0 ? "only root, which runs musterd,"
                        : "only root and uid " + std::to_string(owner) + ", which runs musterd,";
-        access.denial = std::move(allowed) + " may change the cluster, not uid " +
+        access.denial = std::move(allowed) + " may use this command, not uid " +
                         std::to_string(peer) + " (use sudo)";
     }
     return access;

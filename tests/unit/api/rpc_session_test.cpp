@@ -251,7 +251,7 @@ TEST_CASE("anyone who may connect reads; root, the daemon's user and writers cha
     CHECK(unix_access(1000, 997, {1000}).may_change);
     CHECK_FALSE(unix_access(1000, 997, {}).may_change);
     CHECK(unix_access(1000, 997, {}).denial ==
-          "only root and uid 997, which runs musterd, may change the cluster, not uid 1000 (use "
+          "only root and uid 997, which runs musterd, may use this command, not uid 1000 (use "
           "sudo)");
     CHECK_THAT(unix_access(1000, 0, {}).denial, StartsWith("only root, which runs musterd, may"));
 }

@@ -326,7 +326,7 @@ TEST_CASE("another user may read, and is told who may change things") {
     REQUIRE(size > 0);
     CHECK(std::string(buffer, static_cast<std::size_t>(size)) ==
           std::string(stop_answer) +
-              "{\"Seq\":0,\"Error\":\"permission denied: only root, which runs musterd, may change "
-              "the cluster, not uid 65534 (use sudo)\"}\n");
+              "{\"Seq\":0,\"Error\":\"permission denied: only root, which runs musterd, may use "
+              "this command, not uid 65534 (use sudo)\"}\n");
     CHECK(world.backend.calls.empty());
 }

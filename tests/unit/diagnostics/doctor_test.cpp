@@ -187,9 +187,9 @@ TEST_CASE("an address that may not be reachable") {
 
 TEST_CASE("two clusters of voters") {
     diagnostics::Facts facts = healthy();
-    facts.other_clusters = {"a voter cluster led by n9 in term 4"};
-    CHECK(only(facts).finding == "the members have more than one voter cluster");
-    CHECK(only(facts).evidence == "found a voter cluster led by n9 in term 4");
+    facts.other_clusters = {"a voter set led by n9 in term 4"};
+    CHECK(only(facts).finding == "the members have more than one voter set");
+    CHECK(only(facts).evidence == "found a voter set led by n9 in term 4");
     CHECK_THAT(only(facts).remedy, EndsWith("muster leader reset"));
 }
 
@@ -201,7 +201,7 @@ TEST_CASE("voters that cannot elect a leader") {
           "no election possible since 03:12; 2 of 3 voters unreachable: n2, n3");
     CHECK_THAT(only(facts).remedy, Contains("muster voters recover in docs/guides/maintain.md"));
     facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there"};
-    CHECK(only(facts).finding == "there is no leader: the voter cluster is not bootstrapped");
+    CHECK(only(facts).finding == "there is no leader: the voter set is not bootstrapped");
     CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there (since 03:12)");
 }
 

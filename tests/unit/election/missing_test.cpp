@@ -103,3 +103,25 @@ TEST_CASE("who came when all voters were gone already says that they are missing
     CHECK(see(3, true).missing.empty());
     CHECK(see(3, false).missing.size() == 3);
 }
+
+TEST_CASE("LeaderLookup: an old response does not keep a failed voter reachable") {
+    Table table;
+    table.found({"A", "B", "C"});
+    table.seat("X").config.candidate = false;
+    table.start("X");
+    table.meet();
+    table.run({"A"}, 3s);
+    table.give("X", [](Election& election, TimePoint now, Output& out) {
+        election.query_leader(now, QueryScope::Three, out);
+    });
+    table.settle();
+    REQUIRE(table.at("X").leader(table.local("X")).reachable == 3);
+    for (const char* name : {"A", "B", "C"}) {
+        MemberHint failed = seen_of(name, table.at(name).candidate_tag());
+        failed.alive = false;
+        table.crash(name);
+        table.see("X", failed);
+    }
+    table.pass(40s);
+    CHECK(table.at("X").leader(table.local("X")).reachable == 0);
+}

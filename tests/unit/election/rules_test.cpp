@@ -307,7 +307,7 @@ TEST_CASE("two clusters that meet are said aloud, and the one that is reset join
         table.settle();
         return table.at("Y").leader(table.local("Y"));
     };
-    CHECK(asked().reason == "conflicting clusters of voters were found");
+    CHECK(asked().reason == "conflicting voter sets were found");
     CHECK(asked().conflict.size() == 2);
     const LeaderStatus view = table.at("A").leader(table.local("A"));
     CHECK(view.leader == Bytes("A"));

@@ -69,9 +69,9 @@ TEST_CASE("describe_tag_change: translates the muster tag") {
     CHECK(muster_tag_change(bound + "d", bound) == "is no longer drained");
     CHECK(muster_tag_change("1", bound) == "became a voter");
     CHECK(muster_tag_change(bound, "1d") == "was drained; is no longer a voter");
-    CHECK(muster_tag_change(unbound, bound) == "joined a voter cluster");
-    CHECK(muster_tag_change(bound, unbound) == "left its voter cluster");
-    CHECK(muster_tag_change(bound, moved) == "changed voter clusters");
+    CHECK(muster_tag_change(unbound, bound) == "joined a voter set");
+    CHECK(muster_tag_change(bound, unbound) == "left its voter set");
+    CHECK(muster_tag_change(bound, moved) == "moved to another voter set");
     CHECK(muster_tag_change(moved, election::encode(tag)) ==
           "has a new voter ID; changed --expect to 5 (was 3); changed its leader priority to 0 "
           "(was 100)");
