@@ -38,6 +38,7 @@ add_library(muster_agent STATIC
     runtime/health_monitor.cpp
     runtime/hook_context.cpp
     runtime/keyring_updater.cpp
+    runtime/loss_reporter.cpp
     runtime/node_driver.cpp
     runtime/notice_log.cpp
     runtime/shutdown.cpp)

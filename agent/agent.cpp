@@ -26,6 +26,7 @@
 #include "agent/runtime/health_monitor.h"
 #include "agent/runtime/hook_context.h"
 #include "agent/runtime/keyring_updater.h"
+#include "agent/runtime/loss_reporter.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
 #include "agent/runtime/shutdown.h"
@@ -113,17 +114,18 @@ struct Agent::Impl {
                              [this] { return driver.member_snapshot(); },
                              [this] { on_journal_written(); }};
     hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), random_seed()};
+    LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     HealthMonitor health{loop, driver, recorder, log, journal};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
-    MemberController members{driver, discovery, shutdown};
+    MemberController members{loop, driver, discovery, shutdown, snapshotter};
     MessagingController messaging{loop, driver, keyring, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
-    HookController hooks{dispatcher, journal};
+    HookController hooks{loop, dispatcher, journal};
     ConfigReloader reloader{loop,
                             driver,
                             dispatcher,
@@ -133,7 +135,7 @@ struct Agent::Impl {
                             config.node.tags};
     StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
                              dispatcher, health, shutdown, leader, server, log, config.version,
-                             config.api.path, config.keyring_file}};
+                             config.api.path, config.keyring_file, losses.log()}};
     api::Backend backend{members, messaging, rings, leader, history, hooks, reloader, status, bus};
 
     std::optional<api::Server> server;
@@ -181,6 +183,7 @@ std::optional<Error> Agent::Impl::start() {
     discovery.start(now);
     recorder.record_start(config.version);
     journal.reconcile_at(now + settling_time);
+    losses.start();
     health.start(now + settling_time);
     driver.start(now);
     transport.start();
@@ -190,9 +193,11 @@ std::optional<Error> Agent::Impl::start() {
 
 // Opens the stored state, and creates the node from it and from the configuration.
 std::optional<Error> Agent::Impl::create_node() {
+    losses.open(config.data_dir, snapshotter);
     Result<Snapshot> snapshot = snapshotter.open(config.data_dir);
     if (!snapshot)
         return snapshot.error();
+    losses.note_keys(seal.has_keys(), config.keyring_was_lost ? config.keyring_file : "");
     if (std::optional<Error> error = journal.open(snapshotter.directory(), config.retention))
         return error;
     if (!snapshot->empty() && snapshot->name != config.node.swim.name)
@@ -216,6 +221,7 @@ std::optional<Error> Agent::Impl::create_node() {
     node.saves_snapshots = !config.data_dir.empty();
     if (std::optional<Error> error = leader.open(snapshotter.directory(), node))
         return error;
+    losses.report(leader.lost_state());
     driver.create_node(node);
     return std::nullopt;
 }

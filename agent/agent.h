@@ -41,6 +41,7 @@ struct AgentConfig {
     Bytes label;                        // empty: packets carry no label
     swim::Keyring keyring;              // empty: gossip is not encrypted
     std::string keyring_file;           // where key changes are saved; may be empty
+    bool keyring_was_lost = false;      // keyring_file was missing and has been created again
     swim::Verify verify;
     api::ServerConfig api;
     history::Retention retention;

@@ -6,13 +6,14 @@
 #include "agent/api/backend/hooks.h"
 #include "agent/hooks/runner/dispatcher.h"
 #include "agent/journal/journal.h"
+#include "agent/runtime/event_loop.h"
 
 namespace muster {
 
 class HookController final : public api::HookBackend {
 public:
-    HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal)
-        : dispatcher_(dispatcher), journal_(journal) {}
+    HookController(EventLoop& loop, hooks::Dispatcher& dispatcher, journal::Journal& journal)
+        : loop_(loop), dispatcher_(dispatcher), journal_(journal) {}
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
@@ -29,12 +30,17 @@ public:
     void drop_delivery(const std::string& hook, std::uint64_t seq) override {
         dispatcher_.drop(hook, seq);
     }
+    void when_stored(std::function<void(const std::string& error)> done) override {
+        journal_.when_written(std::move(done));
+        loop_.rearm();
+    }
     void test_hook(const std::string& hook,
                    std::function<void(const Result<hooks::HookTest>&)> done) override {
         dispatcher_.test(hook, done);
     }
 
 private:
+    EventLoop& loop_;
     hooks::Dispatcher& dispatcher_;
     journal::Journal& journal_;
 };

@@ -31,6 +31,8 @@ public:
     bool is_candidate() const { return config_.candidate; }
     // Returns why the state cannot be written, or an empty string if it can.
     const std::string& store_error() const { return store_.last_error(); }
+    // Describes the state that open() found to be lost. Returns an empty string if none was.
+    const std::string& lost_state() const { return store_.loss(); }
 
     election::LeaderStatus leader() const override { return driver_.leader(); }
     void leader_request(const election::Request& request, NodeDriver::LeaderCallback done) override;

@@ -47,7 +47,15 @@ void MemberController::join(std::vector<std::string> seeds, bool replay,
 }
 
 void MemberController::leave(bool for_good, Done done) {
-    shutdown_.leave("requested by a client", for_good, passing_error_to(std::move(done)));
+    shutdown_.leave(
+        "requested by a client", for_good,
+        [this, done = std::move(done)](const RequestDone& result) {
+            // The agent is about to exit, so the reply cannot wait for the final snapshot.
+            const std::string& unsaved = snapshotter_.last_error();
+            if (!result.error.empty() || unsaved.empty())
+                return done(result.error);
+            done(unsaved + ": this agent has left, but may rejoin when it is started again");
+        });
 }
 
 void MemberController::force_leave(const Bytes& name, bool prune, Done done) {
@@ -55,7 +63,17 @@ void MemberController::force_leave(const Bytes& name, bool prune, Done done) {
 }
 
 void MemberController::set_tags(const cluster::Tags& tags, Done done) {
-    driver_.set_tags(tags, passing_error_to(std::move(done)));
+    driver_.set_tags(tags, [this, done = std::move(done)](const RequestDone& result) {
+        if (!result.error.empty())
+            return done(result.error);
+        snapshotter_.when_stored(loop_.now(), [done](const std::string& error) {
+            done(error.empty()
+                     ? ""
+                     : error +
+                           ": the change took effect, but would be lost if this agent restarted");
+        });
+        loop_.rearm();
+    });
 }
 
 }  // namespace muster

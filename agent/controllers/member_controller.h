@@ -5,13 +5,19 @@
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/shutdown.h"
+#include "agent/store/snapshotter.h"
 
 namespace muster {
 
 class MemberController final : public api::MemberBackend {
 public:
-    MemberController(NodeDriver& driver, Discovery& discovery, Shutdown& shutdown)
-        : driver_(driver), discovery_(discovery), shutdown_(shutdown) {}
+    MemberController(EventLoop& loop, NodeDriver& driver, Discovery& discovery, Shutdown& shutdown,
+                     store::Snapshotter& snapshotter)
+        : loop_(loop),
+          driver_(driver),
+          discovery_(discovery),
+          shutdown_(shutdown),
+          snapshotter_(snapshotter) {}
 
     std::uint64_t index() const override { return node().index(); }
     void list(std::vector<MemberView>& out) const override { node().members(out); }
@@ -31,9 +37,11 @@ public:
 private:
     const Node& node() const { return driver_.node(); }
 
+    EventLoop& loop_;
     NodeDriver& driver_;
     Discovery& discovery_;
     Shutdown& shutdown_;
+    store::Snapshotter& snapshotter_;
 };
 
 }  // namespace muster

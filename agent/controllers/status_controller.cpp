@@ -180,6 +180,8 @@ diagnostics::Facts StatusController::shared_facts() const {
     facts.health = agent_.driver.node().health();
     facts.missing_since = partition_warning();
     facts.store_error = agent_.snapshotter.last_error();
+    facts.data_losses = agent_.losses.entries();
+    facts.data_loss_file = agent_.losses.path();
     facts.vote_error = agent_.leader.store_error();
     facts.journal_error = agent_.journal.last_error();
     facts.hooks = agent_.hooks.status();

@@ -15,6 +15,7 @@
 #include "agent/runtime/gossip_transport.h"
 #include "agent/runtime/health_monitor.h"
 #include "agent/runtime/shutdown.h"
+#include "agent/store/loss_log.h"
 #include "agent/store/snapshotter.h"
 
 namespace muster {
@@ -38,6 +39,7 @@ public:
         const std::string& version;
         const std::string& api_path;
         const std::string& keyring_file;
+        const store::LossLog& losses;
     };
 
     explicit StatusController(const Sources& sources) : agent_(sources) {}

@@ -293,6 +293,16 @@ void check_clock(const Facts& facts, Report& out) {
              "history timestamps, but not membership"});
 }
 
+void check_data_loss(const Facts& facts, Report& out) {
+    if (!facts.data_losses.empty())
+        out.warn(Rank::Disk, "this agent has lost stored data (see `muster doctor`)");
+    for (const std::string& loss : facts.data_losses)
+        out.add({"this agent has lost stored data", loss,
+                 "check the disk and restore what was lost (see docs/state.md); then acknowledge "
+                 "the loss by removing " +
+                     facts.data_loss_file});
+}
+
 void check_disk(const Facts& facts, Report& out) {
     const std::string check = "check the free space and permissions of the data directory";
     if (!facts.store_error.empty()) {
@@ -381,6 +391,7 @@ Report apply_rules(const Facts& facts) {
                             check_name_conflicts,
                             check_missed_events,
                             check_clock,
+                            check_data_loss,
                             check_disk,
                             check_hooks})
         rule(facts, out);

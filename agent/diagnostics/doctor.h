@@ -50,6 +50,8 @@ struct Facts {
     std::string store_error;        // each of these three is empty if writes succeed
     std::string journal_error;
     std::string vote_error;
+    std::vector<std::string> data_losses;  // unacknowledged losses of stored data
+    std::string data_loss_file;            // removing it acknowledges them
     // No leader can be elected.
     struct NoLeader {
         std::string since;

@@ -40,6 +40,8 @@ struct Batch {
     // Hooks to notify of events lost to a full queue. Each that lost any gets a delivery of a
     // Kind::Gap change with its name as the subject, and its count is reset.
     std::vector<std::string> resync = {};
+    // Hooks that get such a delivery in any case, because they lost an unknown number of events.
+    std::set<std::string> forced_resync = {};
     std::int64_t wall_ns = 0;  // when the batch was built
     std::int64_t clock_ns = 0;
 };

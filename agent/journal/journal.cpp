@@ -28,6 +28,7 @@ struct Journal::Write {
     std::string id;                                        // id of the journal written to
     std::uint64_t bytes = 0;                               // file size after the write
     std::map<std::string, std::size_t> dead_letters;
+    std::vector<std::string> losses;  // found by the last attempt
 };
 
 Journal::Journal(os::Clock& clock, Post post, LogFn log, MembersFn get_members,
@@ -52,8 +53,14 @@ std::optional<Error> Journal::open(const std::string& directory,
     Result<JournalDb::Opened> opened = JournalDb::open(path_, retention);
     if (!opened)
         return opened.error();
-    for (const std::string& warning : opened->warnings)
+    for (const std::string& warning : opened->warnings) {
         log_(Notice::Level::Error, warning);
+        on_loss_(warning);
+    }
+    if (opened->shrink_failure)
+        log_(Notice::Level::Warning, opened->shrink_failure->text +
+                                         "; it stays above journal.max_size (free some disk "
+                                         "space and restart musterd)");
     db_ = std::move(opened->db);
     id_ = db_->id();
     bytes_ = db_->bytes();
@@ -127,7 +134,8 @@ void Journal::record(history::Change change) {
 
 bool Journal::has_work() const {
     return !pending_changes_.empty() || lost_ > 0 || reconcile_ || has_new_routes_ ||
-           !outcomes_.empty() || !resync_.empty();
+           !outcomes_.empty() || !resync_.empty() || !next_waiters_.empty() ||
+           (!forced_resync_.empty() && reconcile_at_ == never);
 }
 
 std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
@@ -141,6 +149,9 @@ std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
     batch.removed_hooks = std::exchange(removed_hooks_, {});
     batch.outcomes = std::exchange(outcomes_, {});
     batch.resync = std::exchange(resync_, {});
+    if (reconcile_at_ == never)
+        batch.forced_resync = std::exchange(forced_resync_, {});
+    current_waiters_ = std::exchange(next_waiters_, {});
     if (lost_ > 0) {
         history::Change gap;
         gap.kind = history::Kind::Gap;
@@ -163,6 +174,7 @@ bool Journal::submit(std::uint64_t ticket, const std::shared_ptr<Write>& write) 
         write->id = db->id();
         write->bytes = db->bytes();
         write->dead_letters = db->dead_letters();
+        write->losses = db->take_losses();
         return std::nullopt;  // any error is in write->outcome
     });
 }
@@ -224,6 +236,22 @@ void Journal::on_write_timeout() {
     }
     for (const auto& fail : cancelled)
         fail(Error{last_error_});
+    fail_waiters();
+}
+
+void Journal::when_written(std::function<void(const std::string& error)> callback) {
+    if (!worker_)
+        return callback("this agent is shutting down");
+    if (!last_error_.empty())
+        return callback(last_error_);
+    next_waiters_.push_back(std::move(callback));
+    flush(clock_.now());
+}
+
+void Journal::fail_waiters() {
+    for (Waiters* all : {&current_waiters_, &next_waiters_})
+        for (const auto& callback : std::exchange(*all, {}))
+            callback(last_error_);
 }
 
 void Journal::on_done(std::uint64_t ticket) {
@@ -243,6 +271,11 @@ void Journal::on_write_finished() {
     stalled_ = false;
     const TimePoint now = clock_.now();
     const Result<history::AppendResult>& outcome = *write_->outcome;
+    for (const std::string& loss : write_->losses) {
+        if (outcome || loss != outcome.error().text)  // the write's own error is logged below
+            log_(Notice::Level::Error, loss);
+        on_loss_(loss);
+    }
     if (!outcome) {
         ++failures_;
         backoff_ = std::clamp(2 * backoff_, min_backoff, max_backoff);
@@ -252,7 +285,9 @@ void Journal::on_write_finished() {
             log_(Notice::Level::Error,
                  last_error_ + "; membership is unaffected, and the write will be retried");
         }
+        fail_waiters();
     } else {
+        const Waiters waiters = std::exchange(current_waiters_, {});
         const std::shared_ptr<Write> write = std::exchange(write_, nullptr);
         // A replacement journal has no members yet. Record them, but do not notify hooks again.
         if (!id_.empty() && id_ != write->id)
@@ -268,6 +303,8 @@ void Journal::on_write_finished() {
         }
         if (put_)
             put_(**write->outcome);
+        for (const auto& callback : waiters)
+            callback({});
         flush(now);
     }
     on_done_();
@@ -283,7 +320,8 @@ void Journal::finish() {
     std::vector<std::shared_ptr<Write>> remaining;
     if (write_ && done && !(was_writing && *write_->outcome))
         remaining.push_back(write_);
-    reconcile_.reset();  // nothing would act on the differences
+    reconcile_.reset();     // nothing would act on the differences
+    reconcile_at_ = never;  // store the resyncs that wait for it
     if (has_work()) {
         remaining.push_back(make_write(clock_.now()));
         remaining.back()->batch.full_view.reset();

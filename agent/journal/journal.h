@@ -54,6 +54,9 @@ public:
             std::function<void()> on_done);
     ~Journal();
 
+    // Sets the callback that receives each loss of stored changes, which is also logged. Call it
+    // before open().
+    void on_loss(std::function<void(const std::string& text)> lost) { on_loss_ = std::move(lost); }
     // Opens the journal in `directory`, which the caller has locked. If `directory` is empty, the
     // journal is in memory and limited to 1 MiB. An error is fatal to startup. Call once.
     std::optional<Error> open(const std::string& directory,
@@ -105,6 +108,12 @@ public:
     // the operator have no such bound, so the caller must reject them while last_error() is set.
     void record_outcome(history::DeliveryOutcome outcome);
     void resync(const std::string& hook);
+    // Resyncs `hook` even if its queue has not overflowed. This waits for a scheduled
+    // reconciliation, because the member list is incomplete until then.
+    void resync_after_loss(const std::string& hook) { forced_resync_.insert(hook); }
+    // Calls `callback` once all work queued so far is written, or with an error if a write fails or
+    // stalls first.
+    void when_written(std::function<void(const std::string& error)> callback);
 
     // These read on the worker thread, like read(). Hooks and watches each have their own limit on
     // pending reads, so history requests cannot starve them. The result of waiting() may include
@@ -146,6 +155,7 @@ private:
     void on_done(std::uint64_t ticket);
     void on_write_finished();
     void on_write_timeout();
+    void fail_waiters();
     bool has_work() const;
     std::shared_ptr<Write> make_write(TimePoint now);
     [[nodiscard]] bool submit(std::uint64_t ticket, const std::shared_ptr<Write>& write);
@@ -171,6 +181,11 @@ private:
     std::set<std::string> removed_hooks_;  // since the last batch
     std::vector<history::DeliveryOutcome> outcomes_;
     std::vector<std::string> resync_;
+    std::set<std::string> forced_resync_;
+    std::function<void(const std::string&)> on_loss_ = [](const std::string&) {};
+    using Waiters = std::vector<std::function<void(const std::string& error)>>;
+    Waiters next_waiters_;     // wait for the next batch
+    Waiters current_waiters_;  // wait for the batch in write_
     std::vector<history::Change> pending_changes_;
     std::shared_ptr<Write> write_;  // in progress, or waiting for a retry
     bool writing_ = false;

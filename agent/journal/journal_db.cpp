@@ -11,6 +11,7 @@
 #include "agent/journal/journal_rows.h"
 #include "agent/journal/journal_schema.h"
 #include "agent/journal/outbox_rows.h"
+#include "agent/store/marker.h"
 
 namespace muster::journal {
 
@@ -34,6 +35,7 @@ constexpr char settings[] =
     "PRAGMA journal_mode = WAL;"
     "PRAGMA synchronous = NORMAL;"
     "PRAGMA wal_autocheckpoint = 100;"
+    "PRAGMA journal_size_limit = 1048576;"  // truncates the log after a large transaction
     "PRAGMA cache_size = -128;"
     "PRAGMA mmap_size = 0;"
     "PRAGMA trusted_schema = OFF;";
@@ -75,7 +77,8 @@ Error not_open() {
 // failure cannot reassign a published number. That would repeat an idempotency key, and watchers
 // would skip the second change.
 bool needs_sync(const Batch& batch) {
-    return !batch.changes.empty() || batch.full_view || !batch.resync.empty();
+    return !batch.changes.empty() || batch.full_view || !batch.resync.empty() ||
+           !batch.forced_resync.empty();
 }
 
 // Returns the wall time of the last item in `batch`, or 0 if it is unknown.
@@ -91,29 +94,46 @@ constexpr char before_retention_text[] =
 }  // namespace
 
 JournalDb::JournalDb(std::string path, const history::Retention& retention)
-    : path_(std::move(path)), retention_(retention) {}
+    : path_(std::move(path)), retention_(retention), mark_(path_) {}
 JournalDb::~JournalDb() = default;
 
 Result<JournalDb::Opened> JournalDb::open(const std::string& path,
                                           const history::Retention& retention) {
     Opened out;
     out.db.reset(new JournalDb(path, retention));
-    std::optional<DbFault> fault;
-    for (int attempt = 0; attempt < 2; ++attempt) {
-        fault = out.db->connect();
-        if (!fault)
-            return out;
-        if (fault->kind == DbFault::Kind::Newer) {
-            return Error{"cannot use " + path + ": " + fault->text +
-                         " (run the musterd version that wrote it, or use a different --data-dir)"};
-        }
-        if (fault->kind == DbFault::Kind::Disk)
-            break;
-        out.warnings.push_back(path + " is damaged (" + fault->text + "): moved to " +
-                               store::set_aside(path) + "; starting with an empty history");
+    JournalDb& db = *out.db;
+    const bool exists = !path.empty() && store::may_exist(path);
+    const std::uint64_t mark = db.mark_.read();
+    if (exists && store::is_blank(path))
+        db.losses_.push_back(path + " is empty; starting with an empty history");
+    else if (exists)
+        db.published_next_ = mark;
+    else if (mark != 0)
+        db.losses_.push_back(path + " is missing; starting with an empty history");
+
+    const auto connect = [&] { return store::try_twice([&] { return db.connect(); }); };
+    std::optional<DbFault> fault = connect();
+    if (fault && fault->kind == DbFault::Kind::Damaged) {
+        db.set_aside(*fault, "starting with an empty history");
+        fault = connect();
     }
-    out.failure = io_error("write", path, *fault);
+    if (fault && fault->kind == DbFault::Kind::Newer) {
+        return Error{"cannot use " + path + ": " + fault->text +
+                     " (run the musterd version that wrote it, or use a different --data-dir)"};
+    }
+    if (fault)
+        out.failure = io_error("write", path, *fault);
+    else if (!path.empty() && !shrink(db.connection_->db, db.next_, retention))
+        out.shrink_failure = io_error("shrink", path, db.connection_->db.fault());
+    out.warnings = db.take_losses();
     return out;
+}
+
+void JournalDb::set_aside(const DbFault& fault, const char* consequence) {
+    connection_.reset();
+    published_next_ = 0;  // the replacement has a new id
+    losses_.push_back(path_ + " is damaged (" + fault.text + "): moved to " +
+                      store::set_aside(path_) + "; " + consequence);
 }
 
 std::optional<DbFault> JournalDb::connect() {
@@ -123,15 +143,27 @@ std::optional<DbFault> JournalDb::connect() {
     Counters& counters = connection->counters;
     if (auto fault = open_database(connection->db, path_, is_checked_))
         return fault;
-    is_checked_ = true;  // the check is slow, so do not repeat it after a failed write
     if (auto fault = read_counters(connection->db, counters))
         return fault;
     if (counters.next == 1 && next_ > 1) {
         if (!set_first_seq(connection->db, next_))
             return connection->db.fault();
         counters.next = next_;
+        if (published_next_ != 0)  // the file vanished, and was not set aside
+            losses_.push_back(path_ + " was deleted or emptied; a new file was created");
     }
-    next_ = counters.next;
+    // The numbers from counters.next on were already used in idempotency keys and watch cursors.
+    if (counters.next < published_next_) {
+        counters.id = new_journal_id();
+        counters.id_first_seq = counters.next;
+        if (auto fault = set_journal_id(connection->db, counters.id, counters.next))
+            return fault;
+        losses_.push_back(path_ + " was rolled back: changes " + std::to_string(counters.next) +
+                          " to " + std::to_string(published_next_ - 1) +
+                          " and their hook deliveries are lost; the journal has a new id");
+    }
+    is_checked_ = true;  // the check is slow, so do not repeat it after a failed write
+    published_next_ = next_ = counters.next;
     connection_ = std::move(connection);
     return std::nullopt;
 }
@@ -169,7 +201,9 @@ std::optional<DbFault> JournalDb::write(const Batch& batch, history::AppendResul
     if (!transaction.commit())
         return c.db.fault();
     c.counters = std::move(counters);
-    next_ = c.counters.next;
+    published_next_ = next_ = c.counters.next;
+    if (written > 0)
+        mark_.write(next_);
     put.newest = next_ - 1;
     return std::nullopt;
 }
@@ -178,9 +212,18 @@ Result<history::AppendResult> JournalDb::append(const Batch& batch) {
     history::AppendResult put;
     if (std::exchange(has_failed_, false))
         connection_.reset();  // retry on a fresh connection
-    std::optional<DbFault> fault = connect();
-    if (!fault)
-        fault = write(batch, put);
+    const auto attempt = [&] {
+        put = {};
+        const std::optional<DbFault> fault = connect();
+        return fault ? fault : write(batch, put);
+    };
+    std::optional<DbFault> fault = attempt();
+    // SQLite reports a read error as corruption, so reopen the file and check it again.
+    if (fault && fault->kind == DbFault::Kind::Damaged && !path_.empty()) {
+        connection_.reset();
+        is_checked_ = false;
+        fault = attempt();
+    }
     if (!fault) {
         // Release the memory that a large batch used.
         if (batch.changes.size() > 64 || batch.full_view)
@@ -190,9 +233,8 @@ Result<history::AppendResult> JournalDb::append(const Batch& batch) {
     if (path_.empty())
         return io_error("write", path_, *fault);
     if (fault->kind == DbFault::Kind::Damaged) {
-        connection_.reset();
-        return Error{path_ + " is damaged (" + fault->text + "): moved to " +
-                     store::set_aside(path_) + "; a new file will be created"};
+        set_aside(*fault, "a new file will be created");
+        return Error{losses_.back()};
     }
     has_failed_ = true;  // keep the connection until the next append: reads work on a full disk
     return io_error("write", path_, *fault);

@@ -9,7 +9,8 @@
 //     held         changes past retention that the outbox still needs
 //
 // Each append is one transaction. The schema version is PRAGMA user_version. An older schema is
-// migrated, a newer one is rejected, and a damaged file is renamed and replaced.
+// migrated, a newer one is rejected, and a damaged file is renamed and replaced. A journal that
+// has rolled back (high_water_mark.h) gets a new id.
 //
 // Killing the process loses no committed data. Changes are synced before they are published, but a
 // power failure may lose the latest delivery outcomes.
@@ -23,6 +24,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/history/change.h"
@@ -31,6 +33,7 @@
 #include "agent/history/query.h"
 #include "agent/history/retention.h"
 #include "agent/journal/batch.h"
+#include "agent/journal/high_water_mark.h"
 #include "swim/base/result.h"
 
 namespace muster::store {
@@ -43,8 +46,8 @@ class JournalDb {
 public:
     struct Opened;
 
-    // Opens or creates `path` and checks its integrity. An empty path gives an in-memory journal.
-    // Returns an error only if a newer musterd wrote the file.
+    // Opens or creates `path`, checks its integrity and shrinks it to the size limit. An empty path
+    // gives an in-memory journal. Returns an error only if a newer musterd wrote the file.
     static Result<Opened> open(const std::string& path, const history::Retention& retention);
     ~JournalDb();
     JournalDb(const JournalDb&) = delete;
@@ -77,11 +80,14 @@ public:
     std::optional<Error> assign_new_id();
     // Returns the file's size without the write-ahead log, or 0 if it is not open.
     std::uint64_t bytes() const;
+    // Returns a description of each loss of stored changes that append() found since the last call.
+    std::vector<std::string> take_losses() { return std::exchange(losses_, {}); }
 
 private:
     struct Connection;
     JournalDb(std::string path, const history::Retention& retention);
     std::optional<store::DbFault> connect();
+    void set_aside(const store::DbFault& fault, const char* consequence);
     std::optional<store::DbFault> write(const Batch& batch, history::AppendResult& put);
     template <class Row>
     Result<std::vector<Row>> read_all(const std::function<bool(std::vector<Row>&)>& read);
@@ -92,12 +98,16 @@ private:
     bool has_failed_ = false;                 // the last write failed
     bool is_checked_ = false;                 // the integrity check has passed
     std::uint64_t next_ = 1;                  // next sequence number; survives reconnects
+    HighWaterMark mark_;
+    std::uint64_t published_next_ = 0;  // numbers below this were used under the current id
+    std::vector<std::string> losses_;
 };
 
 struct JournalDb::Opened {
     std::unique_ptr<JournalDb> db;
-    std::vector<std::string> warnings;  // which files were set aside, and why
-    std::optional<Error> failure;       // set if the file is not writable now
+    std::vector<std::string> warnings;    // what was lost, and why
+    std::optional<Error> failure;         // set if the file is not writable now
+    std::optional<Error> shrink_failure;  // set if the file could not be cut to its size limit
 };
 
 }  // namespace muster::journal

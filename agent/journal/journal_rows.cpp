@@ -120,7 +120,7 @@ public:
     }
 
     // Writes a gap with the number of events that `hook` lost, and delivers it to that hook only.
-    bool write_gap(const std::string& hook, const Batch& batch) {
+    bool write_gap(const std::string& hook, const Batch& batch, bool is_forced) {
         Change gap;
         gap.kind = history::Kind::Gap;
         gap.subject = hook;
@@ -128,7 +128,8 @@ public:
         gap.clock_ns = batch.clock_ns;
         if (!deliveries_.take_lost(hook, gap.number))
             return false;
-        return gap.lost() == 0 || (insert(gap) && deliveries_.add_for_hook(gap, hook));
+        return (gap.lost() == 0 && !is_forced) ||
+               (insert(gap) && deliveries_.add_for_hook(gap, hook));
     }
 
 private:
@@ -252,7 +253,11 @@ std::optional<DbFault> read_counters(Database& db, Counters& counters) {
         Statement named(db.get(), "SELECT next FROM named WHERE id = 1");
         if (named.step())
             counters.id_first_seq = from_column(named.number(0));
+        if (named.failed())
+            return db.fault();
     }
+    if (has_names.failed())
+        return db.fault();
     return read_hook_counts(db, counters.hook_counts) ? std::nullopt : std::optional(db.fault());
 }
 
@@ -281,8 +286,13 @@ bool write_batch(Database& db, const Batch& batch, Counters& counters, history::
         }
     }
     // Resyncs come last, so that they include the events lost in this batch.
+    for (const std::string& hook : batch.forced_resync) {
+        if (batch.routes && history::has_route(*batch.routes, hook) &&
+            !writer.write_gap(hook, batch, /*is_forced=*/true))
+            return false;
+    }
     for (const std::string& hook : batch.resync) {
-        if (!writer.write_gap(hook, batch))
+        if (!writer.write_gap(hook, batch, /*is_forced=*/false))
             return false;
     }
     Statement row(db, "UPDATE journal SET next = ?1 WHERE id = 1");
@@ -343,6 +353,25 @@ bool apply_retention(Database& db, std::uint64_t next, std::int64_t now,
     Statement changes(db.get(), "DELETE FROM changes WHERE seq <= ?1");
     Statement checkpoints(db.get(), "DELETE FROM checkpoints WHERE seq < ?1");
     return changes.bind(1, to_column(*last)).run() && checkpoints.bind(1, to_column(*last)).run();
+}
+
+bool shrink(Database& db, std::uint64_t next, const history::Retention& retention) {
+    // A full journal exceeds its limit slightly between two retention checks.
+    const std::uint64_t slack = retention.max_size / 16;
+    if (file_size(db) <= retention.max_size + slack)
+        return true;
+    history::Extent extent;
+    if (!read_extent(db, next, extent))
+        return false;
+    while (history::last_to_prune(extent, /*expired=*/0, retention)) {
+        store::Transaction transaction(db);
+        if (!transaction || !apply_retention(db, next, /*now=*/0, retention) ||
+            !transaction.commit() || !read_extent(db, next, extent))
+            return false;
+    }
+    // Held changes can keep the file above its limit with nothing to free.
+    return file_size(db) <= extent.size + slack ||
+           db.run("VACUUM; PRAGMA wal_checkpoint(TRUNCATE)");
 }
 
 bool read_extent(Database& db, std::uint64_t next, history::Extent& extent) {

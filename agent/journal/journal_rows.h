@@ -41,6 +41,9 @@ bool write_checkpoint(store::Database& db, std::uint64_t seq);
 // Changes that the outbox needs move to `held`.
 bool apply_retention(store::Database& db, std::uint64_t next, std::int64_t now,
                      const history::Retention& retention);
+// If the file is clearly above the size limit, prunes the history to the limit and returns the free
+// pages to the file system. REQUIRES: no transaction is open.
+bool shrink(store::Database& db, std::uint64_t next, const history::Retention& retention);
 
 bool read_extent(store::Database& db, std::uint64_t next, history::Extent& extent);
 struct ChangeFilter {

@@ -4,6 +4,8 @@ add_library(muster_store STATIC
     election_file.cpp
     election_store.cpp
     keyring_file.cpp
+    loss_log.cpp
+    marker.cpp
     snapshotter.cpp
     sqlite.cpp
     state_db.cpp

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <system_error>
+#include <utility>
 
 #include "swim/base/assert.h"
 
@@ -16,15 +17,16 @@ namespace {
 constexpr std::size_t slots = 2;
 constexpr std::size_t file_size = slots * election::slot_size;
 
-// Reads up to `size` bytes, fewer at the end of the file. On a read error, returns invalid contents
-// so that the slot counts as damaged. A blank slot would claim that no state was ever written.
+// Reads up to `size` bytes, fewer at the end of the file. On a second read error, returns invalid
+// contents so that the slot counts as damaged. A blank slot would claim that no state was written.
 Bytes read_at(int fd, std::size_t offset, std::size_t size) {
     Bytes bytes(size, '\0');
     std::size_t total = 0;
+    bool has_failed = false;
     while (total < size) {
         const ssize_t got =
             pread(fd, bytes.data() + total, size - total, static_cast<off_t>(offset + total));
-        if (got < 0 && errno == EINTR)
+        if (got < 0 && (errno == EINTR || !std::exchange(has_failed, true)))
             continue;
         if (got < 0)
             return "unreadable";
@@ -79,6 +81,7 @@ bool ElectionFile::exists(const std::string& path) {
 
 ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_name) {
     Opened out;
+    const bool existed = exists(path);
     int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_DSYNC | O_CLOEXEC, 0600);
     int error = fd < 0 ? errno : 0;
     // A file that is not writable may still provide the node's identity and past votes.
@@ -87,6 +90,10 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
     const Bytes first = fd < 0 ? Bytes() : read_at(fd, 0, election::slot_size);
     const Bytes second = fd < 0 ? Bytes() : read_at(fd, election::slot_size, election::slot_size);
     out.found = election::choose_slot(first, second, node_name);
+    out.has_state =
+        election::decode_slot(first).has_value() || election::decode_slot(second).has_value();
+    out.is_damaged = existed && !out.has_state &&
+                     (second.size() < election::slot_size || !out.found.problem.empty());
     out.file.reset(new ElectionFile(path, fd));
     if (error == 0)
         error = reserve(fd, path);

@@ -52,6 +52,8 @@ private:
 struct ElectionFile::Opened {
     std::unique_ptr<ElectionFile> file;
     election::LoadedState found;
+    bool has_state = false;   // a slot is intact, though it may belong to another node name
+    bool is_damaged = false;  // the file existed, but is truncated or unreadable and has no state
     std::optional<Error> failure;  // set if not writable; the node will not vote
 };
 

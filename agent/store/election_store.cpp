@@ -4,6 +4,7 @@
 
 #include "agent/os/worker_thread.h"
 #include "agent/store/election_file.h"
+#include "agent/store/marker.h"
 #include "swim/base/assert.h"
 
 namespace muster::store {
@@ -29,8 +30,19 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     if (directory.empty())
         return MaybeFound();
     const std::string path = directory + file_name;
-    if (!candidate && !ElectionFile::exists(path))
+    marker_ = directory + voter_marker;
+    const bool exists = ElectionFile::exists(path);
+    const auto check_for_loss = [&](bool has_state, bool is_damaged) {
+        if (!has_state && (is_damaged || may_exist(marker_))) {
+            loss_ = path + (exists ? " is empty or damaged" : " is missing") +
+                    "; this agent has lost its voter id and its votes (see `muster voters`)";
+        }
+        (void)set_marker(marker_, has_state);  // a disk that refuses this is reported by the writes
+    };
+    if (!candidate && !exists) {
+        check_for_loss(/*has_state=*/false, /*is_damaged=*/false);
         return MaybeFound();
+    }
     ElectionFile::Opened opened = ElectionFile::open(path, node_name);
     if (opened.found.newer_version) {
         return Error{"cannot use " + path + ": its format is version " +
@@ -38,6 +50,8 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
                      ", but this musterd supports only version 1 (run the musterd version that "
                      "wrote it, or use a different --data-dir)"};
     }
+    // Only a candidate overwrites a damaged file. Any other agent would report it at every start.
+    check_for_loss(opened.has_state, opened.is_damaged && candidate);
     if (!candidate && !opened.found.slot)
         return MaybeFound();
     if (opened.failure)
@@ -56,9 +70,13 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
 
 void ElectionStore::write(election::Write&& write) {
     const std::uint64_t ticket = write.ticket;
-    const bool submitted =
-        worker_->submit(ticket, [file = file_, first = write.first, slot = std::move(write.slot)] {
-            return file->write(first, slot);
+    const bool submitted = worker_->submit(
+        ticket,
+        [file = file_, marker = marker_, first = write.first, slot = std::move(write.slot)] {
+            std::optional<Error> error = file->write(first, slot);
+            if (!error)
+                (void)set_marker(marker, true);
+            return error;
         });
     MUSTER_ASSERT(submitted);
 }

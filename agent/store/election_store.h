@@ -45,11 +45,15 @@ public:
 
     // Returns why writes are failing, or an empty string if they succeed.
     const std::string& last_error() const { return last_error_; }
+    // Describes the state that open() found to be lost. Returns an empty string if none was.
+    const std::string& loss() const { return loss_; }
 
 private:
     const Post post_;
     const DoneFn on_done_;
     std::string last_error_;
+    std::string loss_;
+    std::string marker_;                  // the path of the voter marker
     std::shared_ptr<ElectionFile> file_;  // shared, so a stalled write keeps it alive
     // Declared last so that it is destroyed first. Its thread calls into this object.
     std::unique_ptr<os::WorkerThread> worker_;

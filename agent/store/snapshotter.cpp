@@ -39,16 +39,22 @@ Result<Snapshot> Snapshotter::open(const std::string& directory) {
     written_offset_ = wall_offset();
     Result<Store::Opened> opened =
         Store::open(directory, written_offset_,
-                    [this](std::uint64_t ticket, const std::optional<Error>& error) {
+                    [this](std::uint64_t ticket, const std::optional<Error>& error, bool is_loss) {
                         worker_error_ = error;
-                        post_([this, ticket, error] { on_done(ticket, error); });
+                        post_([this, ticket, error, is_loss] {
+                            if (error && is_loss)
+                                lost_(error->text);
+                            on_done(ticket, error);
+                        });
                     });
     if (!opened)
         return opened.error();
     directory_ = directory;
     store_ = std::move(opened->store);
-    for (const std::string& warning : opened->warnings)
+    for (const std::string& warning : opened->warnings) {
         log_(Notice::Level::Error, warning);
+        lost_(warning);
+    }
     if (opened->failure) {
         last_error_ = opened->failure->text;
         throttle_.on_failure(clock_.now());
@@ -68,7 +74,7 @@ void Snapshotter::when_stored(TimePoint now,
                               std::function<void(const std::string& error)> callback) {
     if (!store_)
         return callback({});
-    throttle_.mark_dirty(now);
+    throttle_.expedite(now);
     if (is_stalled())
         return callback(last_error_);
     next_callbacks_.push_back(std::move(callback));

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/node/snapshot.h"
@@ -46,6 +47,9 @@ public:
                 std::function<void()> on_done);
     ~Snapshotter();
 
+    // Sets the callback that receives each loss of stored state, which is also logged. Call it
+    // before open().
+    void on_loss(std::function<void(const std::string& text)> lost) { lost_ = std::move(lost); }
     // Locks `directory` and returns the saved snapshot. If `directory` is empty, nothing is
     // persisted. An error is fatal to startup. Call once.
     Result<Snapshot> open(const std::string& directory);
@@ -58,7 +62,8 @@ public:
     // Starts a write if one is due, and detects a stalled write.
     void tick(TimePoint now, Node& node);
     // Calls `callback` once the node's current state is saved, or with an error if that write
-    // fails. Calls it at once if nothing is persisted or a write has stalled.
+    // fails. That write is not throttled. Calls it at once if nothing is persisted or a write has
+    // stalled.
     void when_stored(TimePoint now, std::function<void(const std::string& error)> callback);
     // Writes the final state at shutdown, and waits for it with a timeout.
     void finish(Node& node);
@@ -85,6 +90,7 @@ private:
     const LogFn log_;
     const UnwrittenLtimeFn earliest_unwritten_;
     const std::function<void()> on_done_;
+    std::function<void(const std::string&)> lost_ = [](const std::string&) {};
     std::string directory_;
     WriteThrottle throttle_;
     TimePoint write_deadline_ = never;  // when the current write counts as stalled

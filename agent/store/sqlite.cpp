@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sqlite3.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +11,8 @@
 #include <cstring>
 #include <ctime>
 #include <system_error>
+
+#include "agent/store/marker.h"
 
 namespace muster::store {
 
@@ -146,7 +149,8 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     if (mode == Mode::Write) {
         flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
     } else {
-        // `immutable` skips locks and logs. The directory lock keeps other writers out.
+        // Both forms skip locks. The directory lock keeps other writers out. `immutable` ignores
+        // the log, but without it SQLite would try to create a missing one.
         std::string quoted;
         for (const char c : path) {
             constexpr char digits[] = "0123456789abcdef";
@@ -154,7 +158,7 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
             quoted += plain ? std::string(1, c)
                             : std::string{'%', digits[octet(c) >> 4U], digits[octet(c) & 15U]};
         }
-        name = "file:" + quoted + "?immutable=1";
+        name = "file:" + quoted + (may_exist(path + "-wal") ? "?vfs=unix-none" : "?immutable=1");
         flags |= SQLITE_OPEN_READONLY | SQLITE_OPEN_URI;
     }
     // Create the file with owner-only permissions, which SQLite copies to its log files. An
@@ -168,7 +172,10 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     db_.reset(opened);
     if (code != SQLITE_OK)
         return fault();
-    if (mode == Mode::Write && !run("PRAGMA locking_mode = EXCLUSIVE"))
+    if (mode == Mode::Read)
+        sqlite3_db_config(opened, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+    // In this mode the log's index is in memory instead of a shared file.
+    if (!run("PRAGMA locking_mode = EXCLUSIVE"))
         return fault();
     return std::nullopt;
 }
@@ -214,6 +221,17 @@ std::optional<DbFault> check_pages(const Database& db) {
         return std::nullopt;
     // Skip the first line, which only names the database.
     return DbFault{DbFault::Kind::Damaged, std::string(found.substr(found.rfind('\n') + 1))};
+}
+
+bool is_blank(const std::string& path) {
+    struct stat file {};
+    if (::stat(path.c_str(), &file) != 0)
+        return false;
+    if (file.st_size == 0)
+        return true;
+    Database db;
+    std::int64_t version = 0;
+    return !db.open(path, Database::Mode::Read) && !read_version(db, 0, version);
 }
 
 std::string set_aside(const std::string& path) {

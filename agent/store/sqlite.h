@@ -75,7 +75,7 @@ public:
         // Creates the file if needed and locks it exclusively. Shared access would need an extra
         // file, which a full disk has no room for. The data directory is locked anyway.
         Write,
-        Read,  // treats the file as immutable; works on a read-only disk
+        Read,  // reads the file and its log without changing them; works on a read-only disk
     };
     std::optional<DbFault> open(const std::string& path, Mode mode);
     sqlite3* get() const { return db_.get(); }
@@ -127,6 +127,17 @@ std::optional<DbFault> read_version(const Database& db, std::int64_t max_version
 // Checks every page of the file. Writes alone would not detect damage in pages that they do not
 // touch.
 std::optional<DbFault> check_pages(const Database& db);
+
+// Returns true if `path` exists but has no schema: it was truncated, or its only commits were in a
+// log that is gone. SQLite would silently treat it as a new database.
+bool is_blank(const std::string& path);
+
+// Calls `attempt`, which must use a new connection, and once more if it fails. SQLite reports a
+// read error (EIO) as corruption, so only a fault that repeats says anything about the file.
+template <class Attempt>
+std::optional<DbFault> try_twice(const Attempt& attempt) {
+    return attempt() ? attempt() : std::nullopt;
+}
 
 // Renames a damaged database and its log, which may share the damage. Returns the new path.
 std::string set_aside(const std::string& path);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/cluster/coordinates/coordinate.h"
+#include "agent/store/marker.h"
 #include "agent/store/sqlite.h"
 #include "agent/store/state_rows.h"
 
@@ -51,36 +52,47 @@ StateDb::~StateDb() = default;
 Result<StateDb::Opened> StateDb::open(const std::string& path, std::int64_t wall_offset) {
     Opened out;
     out.db.reset(new StateDb(path));
-    std::optional<DbFault> fault;
-    for (int attempt = 0; attempt < 2; ++attempt) {
-        auto connection = std::make_unique<Connection>();
-        fault = open_database(connection->db, path, Database::Mode::Write);
-        if (!fault)
-            fault = read_snapshot(connection->db, wall_offset, out.snapshot);
-        if (!fault) {
-            out.db->connection_ = std::move(connection);
-            return out;
-        }
-        if (fault->kind == DbFault::Kind::Newer) {
-            return Error{"cannot use " + path + ": " + fault->text +
-                         " (run the musterd version that wrote it, or use a different --data-dir)"};
-        }
-        out.snapshot = {};
-        if (fault->kind == DbFault::Kind::Disk)
-            break;
-        connection.reset();
+    const bool was_blank = is_blank(path);
+    const bool had_state = !was_blank && may_exist(path);
+    if (was_blank)
+        out.warnings.push_back(path + " is empty; starting without the saved state");
+    std::unique_ptr<Connection>& connection = out.db->connection_;
+    const auto load = [&](Database::Mode mode) {
+        return try_twice([&] {
+            connection = std::make_unique<Connection>();
+            std::optional<DbFault> fault = open_database(connection->db, path, mode);
+            if (!fault)
+                fault = read_snapshot(connection->db, wall_offset, out.snapshot);
+            if (fault) {
+                connection.reset();
+                out.snapshot = {};
+            }
+            return fault;
+        });
+    };
+    std::optional<DbFault> fault = load(Database::Mode::Write);
+    if (fault && fault->kind == DbFault::Kind::Damaged) {
         out.warnings.push_back(path + " is damaged (" + fault->text + "): moved to " +
                                set_aside(path) + "; starting without the saved state");
+        fault = load(Database::Mode::Write);
+    }
+    if (!fault)
+        return out;
+    if (fault->kind == DbFault::Kind::Newer) {
+        return Error{"cannot use " + path + ": " + fault->text +
+                     " (run the musterd version that wrote it, or use a different --data-dir)"};
     }
     out.failure = cannot_write(path, *fault);
-    Database read_only;
-    if (open_database(read_only, path, Database::Mode::Read) ||
-        read_snapshot(read_only, wall_offset, out.snapshot))
-        out.snapshot = {};
+    fault = load(Database::Mode::Read);
+    connection.reset();
+    if (fault && had_state && out.warnings.empty()) {
+        out.warnings.push_back("cannot read " + path + ": " + fault->text +
+                               "; starting without the saved state");
+    }
     return out;
 }
 
-std::optional<Error> StateDb::save(const SnapshotDelta& delta) {
+std::optional<DbFault> StateDb::write(const SnapshotDelta& delta) {
     std::optional<DbFault> fault;
     if (!connection_) {
         connection_ = std::make_unique<Connection>();
@@ -88,11 +100,18 @@ std::optional<Error> StateDb::save(const SnapshotDelta& delta) {
     }
     if (!fault)
         fault = write_delta(connection_->db, delta);
+    // The connection's state is unknown, so the next write opens a new one.
+    if (fault)
+        connection_.reset();
+    return fault;
+}
+
+std::optional<Error> StateDb::save(const SnapshotDelta& delta) {
+    const std::optional<DbFault> fault = try_twice([&] { return write(delta); });
     if (!fault)
         return std::nullopt;
-    // The connection's state is unknown, so the next save opens a new one.
-    connection_.reset();
     if (fault->kind == DbFault::Kind::Damaged) {
+        was_set_aside_ = true;
         return Error{path_ + " is damaged (" + fault->text + "): moved to " + set_aside(path_) +
                      "; a new file will be created"};
     }

@@ -18,12 +18,15 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/node/snapshot.h"
 #include "swim/base/result.h"
 
 namespace muster::store {
+
+struct DbFault;
 
 class StateDb {
 public:
@@ -37,20 +40,24 @@ public:
     // Applies `delta` in one transaction, reopening the file if needed. On error nothing is
     // applied, and only a full delta makes the file complete again.
     std::optional<Error> save(const SnapshotDelta& delta);
+    // Returns true if save() has set the file aside since the last call.
+    bool take_loss() { return std::exchange(was_set_aside_, false); }
 
 private:
     struct Connection;
 
     explicit StateDb(std::string path);
+    std::optional<DbFault> write(const SnapshotDelta& delta);
 
     const std::string path_;
     std::unique_ptr<Connection> connection_;  // null if not open; save() reopens it
+    bool was_set_aside_ = false;
 };
 
 struct StateDb::Opened {
     std::unique_ptr<StateDb> db;
     Snapshot snapshot;                  // empty if nothing was saved
-    std::vector<std::string> warnings;  // which files were set aside, and why
+    std::vector<std::string> warnings;  // what was lost, and why
     std::optional<Error> failure;       // set if the file is not writable now
 };
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "agent/store/marker.h"
 #include "agent/store/state_db.h"
 
 namespace muster::store {
@@ -13,25 +14,33 @@ constexpr std::size_t max_snapshot_writes = 4;
 
 }  // namespace
 
-Store::Store(DataDir directory, std::unique_ptr<StateDb> state, os::WorkerThread::Done done)
+Store::Store(DataDir directory, std::unique_ptr<StateDb> state, Done done)
     : directory_(std::make_shared<DataDir>(std::move(directory))),
       state_(std::move(state)),
-      worker_(max_snapshot_writes, std::move(done)) {}
+      worker_(max_snapshot_writes, [state = state_, report = std::move(done)](
+                                       std::uint64_t ticket, const std::optional<Error>& error) {
+          report(ticket, error, state->take_loss());
+      }) {}
 
 Store::~Store() = default;
 
 Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wall_offset,
-                                  os::WorkerThread::Done done) {
+                                  Done done) {
     Result<DataDir> locked = DataDir::lock(directory);
     if (!locked)
         return locked.error();
-    Result<StateDb::Opened> state = StateDb::open(locked->file("state.db"), wall_offset);
+    // Every start creates both databases, so this is not a first start.
+    const std::string path = locked->file("state.db");
+    const bool is_missing = !may_exist(path) && may_exist(locked->file("journal.db"));
+    Result<StateDb::Opened> state = StateDb::open(path, wall_offset);
     if (!state)
         return state.error();
     Opened out;
     out.store.reset(new Store(*std::move(locked), std::move(state->db), std::move(done)));
     out.snapshot = std::move(state->snapshot);
     out.warnings = std::move(state->warnings);
+    if (is_missing)
+        out.warnings.push_back(path + " is missing; starting without the saved state");
     out.failure = std::move(state->failure);
     return out;
 }

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,11 +29,14 @@ class StateDb;
 class Store {
 public:
     struct Opened;
+    // Receives a write's result. `is_loss` is true if the write found state.db damaged and set it
+    // aside.
+    using Done =
+        std::function<void(std::uint64_t ticket, const std::optional<Error>& error, bool is_loss)>;
 
     // Locks `directory`, which must exist, and reads the snapshot. `done` is called on the store's
     // thread. On error, no stored state has changed.
-    static Result<Opened> open(const std::string& directory, std::int64_t wall_offset,
-                               os::WorkerThread::Done done);
+    static Result<Opened> open(const std::string& directory, std::int64_t wall_offset, Done done);
     ~Store();
 
     // Queues a write. Returns false if the queue is full, in which case `done` is not called for
@@ -42,7 +46,7 @@ public:
     bool flush(Duration timeout) { return worker_.flush(timeout); }
 
 private:
-    Store(DataDir directory, std::unique_ptr<StateDb> state, os::WorkerThread::Done done);
+    Store(DataDir directory, std::unique_ptr<StateDb> state, Done done);
 
     // The directory is declared first so that its lock is released last. A stalled write keeps both
     // objects alive.

@@ -19,14 +19,23 @@ void WriteThrottle::mark_dirty(TimePoint now) {
     }
 }
 
+void WriteThrottle::expedite(TimePoint now) {
+    dirty_ = true;
+    urgent_ = true;
+    if (!in_progress_) {
+        due_ = now;
+    }
+}
+
 void WriteThrottle::schedule(TimePoint now, Duration after) {
-    due_ = started_at_ == TimePoint::min() ? now : std::max(now, started_at_ + after);
+    due_ = urgent_ || started_at_ == TimePoint::min() ? now : std::max(now, started_at_ + after);
 }
 
 void WriteThrottle::on_start(TimePoint now) {
     started_at_ = now;
     due_ = never;
     dirty_ = false;
+    urgent_ = false;
     in_progress_ = true;
 }
 
@@ -44,7 +53,7 @@ void WriteThrottle::on_failure(TimePoint now) {
     needs_full_write_ = true;
     dirty_ = true;
     backoff_ = backoff_ == Duration::zero() ? backoff_first : std::min(backoff_ * 2, backoff_max);
-    due_ = now + backoff_;
+    due_ = urgent_ ? now : now + backoff_;
 }
 
 }  // namespace muster::store

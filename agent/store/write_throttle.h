@@ -13,6 +13,9 @@ class WriteThrottle {
 public:
     // Records that there is something to write.
     void mark_dirty(TimePoint now);
+    // Like mark_dirty(), but the next write skips the interval and the backoff, because a command
+    // waits for it.
+    void expedite(TimePoint now);
     // Returns when the next write should start, or `never` if none is scheduled.
     TimePoint due() const { return due_; }
     // The caller reports the start and the result of each write.
@@ -31,6 +34,7 @@ private:
     TimePoint due_ = never;
     TimePoint started_at_ = TimePoint::min();
     bool dirty_ = false;
+    bool urgent_ = false;
     bool in_progress_ = false;
     bool needs_full_write_ = false;
     Duration backoff_{};

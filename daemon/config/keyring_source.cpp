@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "agent/store/marker.h"
+
 namespace muster {
 
 namespace {
@@ -71,13 +73,23 @@ std::optional<Error> find_keys(Settings& settings, const Environment& environmen
             settings.notes.push_back(std::move(note));
         return std::nullopt;
     }
-    if (credential.empty())
-        return std::nullopt;
+    const std::string& data_dir = settings.agent.data_dir;
+    const bool had_keys =
+        !data_dir.empty() && file_exists(environment, data_dir + store::encrypted_marker);
+    if (credential.empty()) {
+        if (!had_keys || settings.allow_unencrypted)
+            return std::nullopt;
+        return Error{"the last run in " + data_dir +
+                     " encrypted its gossip, but no key is configured and " + file +
+                     " is missing (copy the keyring from another member, or set allow_unencrypted "
+                     "= true to turn encryption off)"};
+    }
     Result<swim::Keyring> keyring = environment.read_credential(credential);
     if (!keyring)
         return keyring.error();
     settings.agent.keyring = *std::move(keyring);
     settings.agent.keyring_file = file;
+    settings.agent.keyring_was_lost = had_keys;
     settings.seeds_keyring = !file.empty();
     return std::nullopt;
 }

@@ -7,6 +7,9 @@
 //     encrypt_key           this key; neither the file nor the credential is read
 //     the keyring file      the `keyring` option, or else DATA_DIR/keyring, if it exists
 //     the credential        $CREDENTIALS_DIRECTORY/keyring, saved to the keyring file at startup
+//
+// If there is none but the data directory's last run had keys, that is an error unless
+// allow_unencrypted is set.
 #pragma once
 
 #include <optional>
@@ -17,7 +20,8 @@
 
 namespace muster {
 
-// Sets agent.keyring, agent.keyring_file, seeds_keyring and notes in `settings`.
+// Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, seeds_keyring and notes in
+// `settings`.
 // REQUIRES: agent.data_dir has its final value.
 std::optional<Error> find_keys(Settings& settings, const Environment& environment);
 

@@ -610,6 +610,7 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Security, "FILE", "encrypt gossip with the keys in this file"),
          "keyring_file"},
         {"", "encrypt_key", text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key)},
+        {"", "allow_unencrypted", bool_field<&Settings::allow_unencrypted>()},
         {"", "event_handler", event_handlers_value(),
          with_flag(FlagGroup::Clients, "SPEC",
                    "run a shell command on events: [EVENTS=]COMMAND (repeatable)"),

@@ -1,0 +1,62 @@
+#include "agent/runtime/loss_reporter.h"
+
+#include <utility>
+
+#include "agent/format/timestamp.h"
+#include "agent/store/marker.h"
+
+namespace muster {
+
+void LossReporter::open(const std::string& directory, store::Snapshotter& snapshotter) {
+    directory_ = directory;
+    if (directory.empty())
+        return;
+    losses_.open(directory);
+    if (!losses_.entries().empty())
+        log_.warn("an earlier run lost stored data (see `muster doctor`)");
+    // A running agent has the whole snapshot in memory, so hooks miss nothing if its file is lost.
+    snapshotter.on_loss([this](const std::string& text) { record(text, !is_started_); });
+    journal_.on_loss([this](const std::string& text) { record(text, /*affects_hooks=*/true); });
+}
+
+void LossReporter::note_keys(bool has_keys, const std::string& recreated_file) {
+    if (directory_.empty())
+        return;
+    if (!recreated_file.empty())
+        report(recreated_file +
+               " was missing and was created from the systemd credential, which lacks any keys "
+               "that were installed later (see `muster keys list`)");
+    if (const auto error = store::set_marker(directory_ + store::encrypted_marker, has_keys))
+        log_.warn(error->text + "; the next start cannot tell whether this run had keys");
+}
+
+void LossReporter::report(const std::string& text) {
+    if (text.empty())
+        return;
+    log_.error(text);
+    record(text, /*affects_hooks=*/false);
+}
+
+void LossReporter::start() {
+    is_started_ = true;
+    losses_.flush();
+    resync_hooks();
+}
+
+void LossReporter::record(const std::string& text, bool affects_hooks) {
+    losses_.record(format::to_rfc3339(clock_.wall(clock_.now())) + " " + text);
+    needs_resync_ = needs_resync_ || affects_hooks;
+    resync_hooks();
+}
+
+void LossReporter::resync_hooks() {
+    if (!is_started_ || !std::exchange(needs_resync_, false))
+        return;
+    for (const hooks::Spec& spec : hooks_.specs()) {
+        // A hook that only answers queries has no deliveries to lose.
+        if (spec.on.sample_kind() || spec.on.sample_user_event({}))
+            journal_.resync_after_loss(spec.name);
+    }
+}
+
+}  // namespace muster
