@@ -146,7 +146,9 @@ def a_full_disk_costs_the_memory_and_nothing_else(run):
     disk.fill()
     others = [cluster.add("muster").start(agent) for _ in range(3)]
     cluster.converge()
-    agent.rpc.tags({"t": "x" * 400}, [])
+    unsaved = agent.cli("tags", "set", "t=" + "x" * 400)
+    check_equal(unsaved.returncode, 1, "the exit code of a tag change that was not stored")
+    check("took effect, but would be lost" in unsaved.stderr, f"the error says so: {unsaved.stderr}")
     agent.tags = {"t": "x" * 400}
 
     def told():

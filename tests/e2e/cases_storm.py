@@ -14,6 +14,7 @@ import time
 from harness.cases import case
 from harness.complaints import failures_reported
 from harness.machine import Clock, Disk, Syncs
+from harness.rpc import RpcError
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
 
@@ -93,7 +94,10 @@ class Storm:
         agent = self.chance.choice(usable)
         try:
             tags = {"life": str(self.chance.randrange(1000))}
-            agent.rpc.tags(tags, None)
+            try:
+                agent.rpc.tags(tags, None)
+            except RpcError as error:  # The disk may be full or stalled.
+                check("the change took effect" in str(error), f"setting tags on {agent.name}: {error}")
             agent.tags = tags
         except OSError:                 # it has only just been started
             agent.close_rpc()

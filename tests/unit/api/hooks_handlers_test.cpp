@@ -307,6 +307,17 @@ TEST_CASE("the journal's and the hook's own errors are passed on") {
           "the agent is about to end");
 }
 
+TEST_CASE("hook handlers: a replay or drop that could not be stored fails") {
+    FakeBackend agent;
+    arrange(agent, {3});
+    agent.fake_hooks.store_error = "cannot write journal.db: disk full";
+    for (const char* const command : {"hooks-replay", "hooks-drop"})
+        CHECK(refusal_of(agent,
+                         request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
+              "cannot write journal.db: disk full: the change is queued, but would be lost if this "
+              "agent restarted");
+}
+
 TEST_CASE("while nothing can be written no delivery is changed") {
     FakeBackend agent;
     arrange(agent, {3});

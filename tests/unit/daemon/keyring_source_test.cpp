@@ -140,3 +140,25 @@ TEST_CASE("a key of the configuration stands alone") {
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0], Contains("encrypt_key"));
 }
+
+TEST_CASE("find_keys: a directory that had keys starts without them only if that is allowed") {
+    const Files files{{{"/state/encrypted", ""}}, nullptr};
+    Settings settings = kept_in("/state");
+    const std::optional<Error> error = find_keys(settings, files.surroundings());
+    REQUIRE(error);
+    CHECK_THAT(error->text, Contains("/state/keyring is missing") && Contains("allow_unencrypted"));
+    settings.allow_unencrypted = true;
+    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK(settings.agent.keyring.empty());
+}
+
+TEST_CASE("find_keys: seeding the keyring of a directory that had keys counts as a loss") {
+    Files files{{{"/credentials/keyring", "a"}}, "/credentials"};
+    const bool had_keys = GENERATE(false, true);
+    if (had_keys)
+        files.files["/state/encrypted"] = "";
+    Settings settings = kept_in("/state");
+    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK(settings.seeds_keyring);
+    CHECK(settings.agent.keyring_was_lost == had_keys);
+}
