@@ -147,6 +147,7 @@ TEST_CASE("LossLog: a loss that cannot be saved is still reported") {
         log.open(directory.file("absent"));
         log.record("lost");
         log.flush();
+        CHECK(log.entries() == std::vector<std::string>{"lost"});
     }
     SECTION("after a restart, if the disk is full") {
         {
@@ -156,8 +157,8 @@ TEST_CASE("LossLog: a loss that cannot be saved is still reported") {
             earlier.record("lost");
         }
         log.open(directory.path);
+        CHECK(log.entries().size() == 1);
     }
-    CHECK(log.entries().size() == 1);
 }
 
 TEST_CASE("WriteThrottle: an expedited write skips the interval and the backoff once") {
