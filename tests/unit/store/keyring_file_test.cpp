@@ -97,7 +97,7 @@ TEST_CASE("a keyring of another user is refused, with whose it is and who was re
     const std::string said = trouble(path);
     REQUIRE(seteuid(0) == 0);
     CHECK(said == "cannot use the keyring " + path +
-                      ": Permission denied: it belongs to root, and musterd runs as nobody (to do: "
+                      ": Permission denied: it belongs to root, and musterd runs as nobody (run: "
                       "chown nobody " +
                       path + ")");
 }
