@@ -133,7 +133,7 @@ struct Agent::Impl {
                             config.node.tags};
     StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
                              dispatcher, health, shutdown, leader, server, log, config.version,
-                             config.api.path, config.keyring_file}};
+                             config.api.path, config.keyring_file, config.api}};
     api::Backend backend{members, messaging, rings, leader, history, hooks, reloader, status, bus};
 
     std::optional<api::Server> server;
@@ -349,6 +349,8 @@ void Agent::Impl::perform(Effects effects) {
     }
     for (const cluster::IncomingEvent& event : effects.user_events)
         recorder.record(event);
+    if (effects.missed_events > 0)
+        recorder.record_missed_events(effects.missed_events);
     for (const cluster::IncomingQuery& query : effects.queries) {
         recorder.record(query);
         dispatcher.handle_query(query);

@@ -27,6 +27,7 @@ add_library(muster_cluster STATIC
     queries/query_relays.cpp
     reconnect_list.cpp
     seed_schedule.cpp
+    seen_events.cpp
     status.cpp
     tags.cpp
     trace.cpp

@@ -320,6 +320,7 @@ void Cluster::tick(TimePoint now, Output& out) {
     count_members(now);
     forced_.tick(now, out.done);
     coalescer_.tick(now, out.user_events);
+    report_missed_events(now, out);
     queries_.tick(now, out);
     const Phase before = leave_.phase();
     leave_.tick(now);
@@ -339,9 +340,10 @@ void Cluster::tick(TimePoint now, Output& out) {
 }
 
 TimePoint Cluster::next_deadline() const {
-    const TimePoint deadline = std::min({reap_due_, members_.next_prune(), forced_.next_deadline(),
-                                         leave_.next_deadline(), coalescer_.next_deadline(),
-                                         queries_.next_deadline(), flap_damper_.next_deadline()});
+    const TimePoint deadline =
+        std::min({reap_due_, members_.next_prune(), forced_.next_deadline(), leave_.next_deadline(),
+                  coalescer_.next_deadline(), missed_report_due_, queries_.next_deadline(),
+                  flap_damper_.next_deadline()});
     return running() ? std::min({deadline, reconnect_list_.next_deadline(), seeds_.next_deadline(),
                                  beacon_.next_deadline()})
                      : deadline;
@@ -427,6 +429,7 @@ std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, Bytes
         return message.error();
     }
     buffers_.receive(event);
+    report_missed_events(now, out);
     coalescer_.add(now, {event.ltime, Bytes(name), Bytes(payload), coalesce}, out.user_events);
     out.broadcasts.push_back({Tier::Event, no_broadcast, *std::move(message)});
     RequestDone done;
@@ -442,7 +445,9 @@ void Cluster::receive_event(TimePoint now, BytesView message, Output& out) {
     if (!event) {
         return reject(swim::RejectReason::Body, event.error().text, out);
     }
-    if (!buffers_.receive(*event)) {
+    const bool is_new = buffers_.receive(*event);
+    report_missed_events(now, out);
+    if (!is_new) {
         return;
     }
     coalescer_.add(now,
@@ -457,6 +462,20 @@ void Cluster::merge_events(TimePoint now, const PushPull& state, Output& out) {
     buffers_.merge(state, new_events);
     for (IncomingEvent& event : new_events) {
         coalescer_.add(now, std::move(event), out.user_events);
+    }
+    report_missed_events(now, out);
+}
+
+// Reports missed events after a delay, so that a burst of losses is reported once.
+void Cluster::report_missed_events(TimePoint now, Output& out) {
+    constexpr Duration delay = std::chrono::seconds(1);
+    if (now >= missed_report_due_) {
+        missed_report_due_ = never;
+        const std::uint64_t missed = buffers_.take_missed_events();
+        missed_events_ += missed;
+        out.missed_events += missed;
+    } else if (missed_report_due_ == never && buffers_.has_missed_events()) {
+        missed_report_due_ = now + delay;
     }
 }
 
@@ -704,11 +723,11 @@ void Cluster::import_holds(TimePoint now, BytesView bytes) {
 
 // ---- snapshot and changes of identity ----
 
-void Cluster::restore(TimePoint now, const Clocks& clocks,
+void Cluster::restore(TimePoint now, const Clocks& clocks, const std::optional<SavedEvents>& events,
                       const std::vector<IncomingEvent>& delivered,
                       const std::vector<SavedMember>& members, bool reconnect) {
     clock_.witness(clocks.member);
-    buffers_.restore(clocks.event, clocks.query, delivered);
+    buffers_.restore(clocks, events, delivered);
     for (const SavedMember& member : members) {
         const bool left = member.status == Status::Left;
         // A failed member that is too old to be reported still goes on the reconnect list.

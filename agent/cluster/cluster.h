@@ -78,7 +78,8 @@ public:
     // Restores the state saved by the previous run. `delivered` lists the events newer than
     // `clocks` that were already delivered. If `reconnect` is true, schedules reconnects to the
     // saved members that had not left. Call before start().
-    void restore(TimePoint now, const Clocks& clocks, const std::vector<IncomingEvent>& delivered,
+    void restore(TimePoint now, const Clocks& clocks, const std::optional<SavedEvents>& events,
+                 const std::vector<IncomingEvent>& delivered,
                  const std::vector<SavedMember>& members, bool reconnect);
     // Starts the timers. Call once, before any input other than restore().
     void start(TimePoint now, Output& out);
@@ -135,7 +136,8 @@ public:
     GracefulLeave::Phase phase() const { return leave_.phase(); }
     LamportTime member_time() const { return clock_.time(); }
     LamportTime event_time() const { return buffers_.event_time(); }
-    std::uint64_t missed_events() const { return buffers_.missed_events(); }
+    // Returns the sum of all Output::missed_events so far.
+    std::uint64_t missed_events() const { return missed_events_; }
     LamportTime query_time() const { return buffers_.query_time(); }
     // Returns when the next beacon is expected, or nullopt if no beacon was ever received or there
     // are no other members.
@@ -147,6 +149,10 @@ public:
     void announce_left(TimePoint now, BytesView name, Output& out);
     // Returns the last used time of each clock, for the snapshot.
     Clocks clocks() const;
+    // Returns the received user events, for the snapshot.
+    SavedEvents saved_events() const { return buffers_.save(); }
+    // Returns a number that changes when saved_events() must be saved again.
+    std::uint64_t events_revision() const { return buffers_.revision() + missed_events_; }
     // User events older than this predate the local join and are ignored.
     LamportTime min_event_time() const { return buffers_.min_event_time(); }
 
@@ -162,6 +168,7 @@ private:
     void resolve_name_conflict(TimePoint now, const swim::WireEvent& conflict, Output& out);
     void note_own_address(const swim::WireEvent& event, const WireRecord& record);
     void merge_events(TimePoint now, const PushPull& state, Output& out);
+    void report_missed_events(TimePoint now, Output& out);
     void receive_intent(TimePoint now, BytesView name, const Intent& intent, BytesView message,
                         Output& out);
     void announce_join(TimePoint now, Output& out);
@@ -190,6 +197,8 @@ private:
     LamportClock clock_;
     LamportTime latest_intent_ = 0;  // the highest time of any intent, about any member
     EventBuffers buffers_;
+    std::uint64_t missed_events_ = 0;
+    TimePoint missed_report_due_ = never;
     EventCoalescer coalescer_;
     Members members_;
     FlapDamper flap_damper_;

@@ -16,36 +16,36 @@ void witness_unused(LamportClock& clock, LamportTime time, bool joining) {
 
 // The weight limit allows one event of maximum size in every slot.
 EventBuffers::EventBuffers(std::size_t event_buffer, std::size_t query_buffer)
-    : events_(event_buffer, event_buffer * (sizeof(EventKey) + user_event_size_ceiling)),
+    : seen_(event_buffer),
+      events_(event_buffer, event_buffer * (sizeof(EventKey) + user_event_size_ceiling)),
       queries_(query_buffer) {
     event_clock_.increment();
     query_clock_.increment();
 }
 
-EventBuffers::Events::Verdict EventBuffers::record_event(LamportTime ltime, BytesView name,
-                                                         BytesView payload) {
+bool EventBuffers::record_event(LamportTime ltime, BytesView name, BytesView payload) {
     const bool fits = name.size() + payload.size() <= user_event_size_ceiling;
     if (!fits || !is_credible(event_clock_.time(), ltime)) {
-        return Events::Verdict::Duplicate;
+        return false;
     }
     event_clock_.witness(ltime);
-    return events_.insert(event_clock_.time(), ltime, {Bytes(name), Bytes(payload)});
-}
-
-bool EventBuffers::mark_seen(LamportTime ltime) {
-    const auto lap = static_cast<std::uint8_t>(1 + ltime / laps_.size() % 255);
-    return std::exchange(laps_[ltime % laps_.size()], lap) != lap;
+    seen_.advance(event_clock_.time());
+    const EventDigest digest = digest_of(ltime, name, payload);
+    if (events_.insert(event_clock_.time(), ltime, {Bytes(name), Bytes(payload)}) !=
+        Events::Verdict::New) {
+        seen_.add_rejected(digest);
+        return false;
+    }
+    // An event of the previous run is buffered for push/pulls, but is not delivered again.
+    if (!seen_.add(digest)) {
+        return false;
+    }
+    ++accepted_events_;
+    return true;
 }
 
 bool EventBuffers::receive(const UserEvent& event) {
-    const bool is_first = mark_seen(event.ltime);
-    const Events::Verdict verdict =
-        record_event(event.ltime, event.name, event.payload.value_or(BytesView()));
-    // An event that predates the local join does not count as missed.
-    if (is_first && verdict == Events::Verdict::TooOld && event.ltime >= events_.minimum()) {
-        ++missed_events_;
-    }
-    return verdict == Events::Verdict::New;
+    return record_event(event.ltime, event.name, event.payload.value_or(BytesView()));
 }
 
 bool EventBuffers::receive(const Query& query) {
@@ -61,6 +61,8 @@ bool EventBuffers::receive(const Query& query) {
 
 void EventBuffers::witness(LamportTime events, LamportTime queries, bool joining) {
     witness_unused(event_clock_, events, joining);
+    seen_.start(event_clock_.time());
+    seen_.advance(event_clock_.time());
     const LamportTime before = query_clock_.time();
     witness_unused(query_clock_, queries, joining);
     if (query_clock_.time() != before) {
@@ -71,8 +73,7 @@ void EventBuffers::witness(LamportTime events, LamportTime queries, bool joining
 void EventBuffers::merge(const PushPull& state, std::vector<IncomingEvent>& new_events) {
     for (const PushPull::Slot& slot : state.events) {
         for (const PushPull::Event& event : slot.events) {
-            mark_seen(slot.ltime);
-            if (record_event(slot.ltime, event.name, event.payload) == Events::Verdict::New) {
+            if (record_event(slot.ltime, event.name, event.payload)) {
                 new_events.push_back(
                     {slot.ltime, Bytes(event.name), Bytes(event.payload), /*coalesce=*/false});
             }
@@ -80,14 +81,25 @@ void EventBuffers::merge(const PushPull& state, std::vector<IncomingEvent>& new_
     }
 }
 
-// See docs/protocol/serf.md section 12.
-void EventBuffers::restore(LamportTime events, LamportTime queries,
+// Without `saved`, this is Serf's rule (docs/protocol/serf.md section 12).
+void EventBuffers::restore(const Clocks& clocks, const std::optional<SavedEvents>& saved,
                            const std::vector<IncomingEvent>& delivered) {
-    event_clock_.witness(events);
-    query_clock_.witness(queries);
+    query_clock_.witness(clocks.query);
     persistent_query_time_ = query_clock_.time();
-    events_.ignore_before(after(events));
-    queries_.ignore_before(after(queries));
+    queries_.ignore_before(after(clocks.query));
+    event_clock_.witness(clocks.event);
+    if (saved) {
+        event_clock_.witness(before(saved->clock));
+        events_.ignore_before(saved->oldest);
+        seen_.restore(*saved, clocks.event);
+    } else {
+        events_.ignore_before(after(clocks.event));
+        seen_.skip_to(after(clocks.event));
+    }
+    // Add all of these first, so that none counts as missed when a later one advances the clock.
+    for (const IncomingEvent& event : delivered) {
+        seen_.add(digest_of(event.ltime, event.name, event.payload));
+    }
     for (const IncomingEvent& event : delivered) {
         record_event(event.ltime, event.name, event.payload);
     }
@@ -96,6 +108,7 @@ void EventBuffers::restore(LamportTime events, LamportTime queries,
 void EventBuffers::ignore_events_before(LamportTime ltime) {
     if (ltime != max_lamport_time) {
         events_.ignore_before(ltime);
+        seen_.skip_to(ltime);
     }
 }
 

@@ -4,13 +4,14 @@
 // Events and queries each have a Lamport clock and a LamportBuffer. Pure.
 #pragma once
 
-#include <array>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/lamport_buffer.h"
 #include "agent/cluster/messaging.h"
+#include "agent/cluster/seen_events.h"
 #include "agent/cluster/wire/messages.h"
 #include "agent/cluster/wire/query_messages.h"
 #include "swim/base/bytes.h"
@@ -39,10 +40,11 @@ public:
     // Records the events of a push/pull and appends the new ones to `new_events`. They must not be
     // rebroadcast.
     void merge(const PushPull& state, std::vector<IncomingEvent>& new_events);
-    // Restores the last used times of the previous run. Messages up to those times are ignored from
-    // now on, as are the later events in `delivered`.
-    void restore(LamportTime events, LamportTime queries,
+    // Restores the state of the previous run. The events in `saved` and `delivered` are duplicates
+    // from now on. See agent/cluster/snapshot.h.
+    void restore(const Clocks& clocks, const std::optional<SavedEvents>& saved,
                  const std::vector<IncomingEvent>& delivered);
+    SavedEvents save() const { return seen_.save(event_clock_.time()); }
     // Ignores events before `ltime`, because they predate the local join.
     void ignore_events_before(LamportTime ltime);
     // Copies the clocks and the buffered events into `state`. The views are valid until the next
@@ -55,9 +57,11 @@ public:
     // then cause a disk write on every host.
     LamportTime persistent_query_time() const { return persistent_query_time_; }
     LamportTime min_event_time() const { return events_.minimum(); }
-    // Returns the number of events that were never delivered because they arrived too late for the
-    // buffer.
-    std::uint64_t missed_events() const { return missed_events_; }
+    // Returns a number that changes when an event is accepted or the event clock advances.
+    std::uint64_t revision() const { return accepted_events_ + event_clock_.time(); }
+    // See SeenEvents.
+    bool has_missed_events() const { return seen_.has_missed(); }
+    std::uint64_t take_missed_events() { return seen_.take_missed(); }
 
 private:
     struct Size {
@@ -68,18 +72,14 @@ private:
     using Events = LamportBuffer<EventKey, Size>;
     using Queries = LamportBuffer<std::uint32_t>;
 
-    // Records that an event with this time was received. Returns true if it is the first.
-    bool mark_seen(LamportTime ltime);
-    Events::Verdict record_event(LamportTime ltime, BytesView name, BytesView payload);
+    // Witnesses the event's time. Returns true if the event is new and was buffered.
+    bool record_event(LamportTime ltime, BytesView name, BytesView payload);
 
     LamportClock event_clock_;
     LamportClock query_clock_;
     LamportTime persistent_query_time_ = 1;  // the clock's initial value
-    std::uint64_t missed_events_ = 0;
-    // Records which event times were seen, over a longer range than `events_`. Each entry holds the
-    // lap (time / size) in which it was last set. This keeps late duplicates from counting as
-    // missed events.
-    std::array<std::uint8_t, 4096> laps_{};
+    std::uint64_t accepted_events_ = 0;
+    SeenEvents seen_;
     Events events_;
     Queries queries_;
 };

@@ -17,6 +17,7 @@ void Output::clear() {
         events.shrink_to_fit();
     conflicts.clear();
     user_events.clear();
+    missed_events = 0;
     queries.clear();
     replies.clear();
     key_requests.clear();

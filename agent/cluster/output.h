@@ -40,6 +40,7 @@ struct Output {
     std::vector<MemberEvent> events;
     std::vector<NameConflict> conflicts;
     std::vector<IncomingEvent> user_events;
+    std::uint64_t missed_events = 0;  // at least this many user events will never be delivered
     std::vector<IncomingQuery> queries;
     std::vector<QueryReply> replies;
     std::vector<KeyRequest> key_requests;

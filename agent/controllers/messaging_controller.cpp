@@ -24,15 +24,22 @@ bool has_serf_agent(const std::vector<MemberView>& members) {
 
 }  // namespace
 
-Result<cluster::LamportTime> MessagingController::user_event(const Bytes& name,
-                                                             const Bytes& payload, bool coalesce) {
+void MessagingController::user_event(
+    const Bytes& name, const Bytes& payload, bool coalesce,
+    std::function<void(const Result<cluster::LamportTime>&)> done) {
     if (const std::optional<Duration> wait = event_budget_.take(loop_.now())) {
-        return Error{"too many user events: the limit is " +
-                     std::to_string(event_budget_.limits().rate) + " per second; wait " +
-                     std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
-                     " ms or raise event_rate"};
+        return done(
+            Error{"too many user events: the limit is " +
+                  std::to_string(event_budget_.limits().rate) + " per second; wait " +
+                  std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
+                  " ms or raise event_rate"});
     }
-    return driver_.user_event(name, payload, coalesce);
+    driver_.user_event(name, payload, coalesce, [reply = std::move(done)](const RequestDone& sent) {
+        if (sent.error.empty())
+            reply(sent.ltime);
+        else
+            reply(Error{sent.error});
+    });
 }
 
 Result<cluster::LamportTime> MessagingController::query(const cluster::QueryRequest& request,

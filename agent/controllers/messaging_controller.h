@@ -16,8 +16,8 @@ public:
                         const TokenBucket::Limits& event_limits)
         : loop_(loop), driver_(driver), keyring_(keyring), event_budget_(event_limits) {}
 
-    Result<cluster::LamportTime> user_event(const Bytes& name, const Bytes& payload,
-                                            bool coalesce) override;
+    void user_event(const Bytes& name, const Bytes& payload, bool coalesce,
+                    std::function<void(const Result<cluster::LamportTime>&)> done) override;
     Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
                                        NodeDriver::QueryCallback on_response) override;
     std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) override;

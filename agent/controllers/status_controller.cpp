@@ -177,6 +177,8 @@ diagnostics::Facts StatusController::shared_facts() const {
     if (const auto& failures = agent_.transport.decrypt_failures(); !failures.empty())
         facts.decrypt_failures =
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
+    if (agent_.seal.has_keys() && agent_.api_config.auth_key.empty())
+        facts.rpc_without_token = agent_.api_config.rpc;
     facts.health = agent_.driver.node().health();
     facts.missing_since = partition_warning();
     facts.store_error = agent_.snapshotter.last_error();
@@ -191,6 +193,7 @@ std::vector<std::string> StatusController::warnings() const {
     facts.key_warnings = key_warnings();
     facts.journal_lost = agent_.journal.lost();
     facts.log_dropped = agent_.log.dropped();
+    facts.missed_events = agent_.driver.node().stats().missed_events;
     return diagnostics::warnings(facts);
 }
 

@@ -38,6 +38,7 @@ public:
         const std::string& version;
         const std::string& api_path;
         const std::string& keyring_file;
+        const api::ServerConfig& api_config;
     };
 
     explicit StatusController(const Sources& sources) : agent_(sources) {}

@@ -199,6 +199,18 @@ void check_keys(const Facts& facts, Report& out) {
         out.warn(Rank::Keys, warning);
 }
 
+void check_rpc_token(const Facts& facts, Report& out) {
+    if (!facts.rpc_without_token)
+        return;
+    const std::string evidence =
+        "rpc_addr " + facts.rpc_without_token->to_string() + " has no token";
+    const std::string problem = "every local user can read the cluster key";
+    out.warn(Rank::Keys, evidence + ": " + problem + " (set rpc_auth)");
+    out.add({problem, evidence,
+             "set `rpc_auth` or remove `rpc_addr`, and restart musterd; if this host has untrusted "
+             "users, also run muster keys rotate"});
+}
+
 void check_advertise_address(const Facts& facts, Report& out) {
     if (facts.advertise_warning.empty())
         return;
@@ -272,12 +284,18 @@ void check_name_conflicts(const Facts& facts, Report& out) {
 }
 
 void check_missed_events(const Facts& facts, Report& out) {
+    if (facts.missed_events > 0)
+        out.warn(Rank::Partition,
+                 "this agent has missed at least " +
+                     format::pluralize(facts.missed_events, "user event", "user events") +
+                     " (see the gaps in `muster history`)");
     if (facts.recent.missed_events == 0)
         return;
     out.add({"this agent has missed user events",
-             format::pluralize(facts.recent.missed_events, "event", "events") +
-                 " recently arrived too late for the event buffer",
-             "send fewer or smaller user events; gossip has limited capacity, and Serf agents do "
+             "at least " + format::pluralize(facts.recent.missed_events, "event", "events") +
+                 " recently did not arrive before the event buffer overflowed",
+             "if this agent was down or cut off, send the events that it needs again; otherwise "
+             "send fewer or smaller events, because gossip has limited capacity and Serf agents do "
              "not rate-limit events"});
 }
 
@@ -375,6 +393,7 @@ Report apply_rules(const Facts& facts) {
                             check_health_score,
                             check_missing_members,
                             check_keys,
+                            check_rpc_token,
                             check_leader,
                             check_missing_voters,
                             check_voter_clusters,

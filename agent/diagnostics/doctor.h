@@ -42,9 +42,12 @@ struct Facts {
     Duration worst_lag{};  // the recent maximum of the event loop's lag
     std::vector<RecentSender> decrypt_failures;
     std::vector<std::string> key_warnings;  // about the encryption settings
+    // Set to `rpc_addr` if it has no token and this agent has gossip keys.
+    std::optional<Endpoint> rpc_without_token;
     // Totals since the start. `recent` has the same counts for the last minutes.
     std::uint64_t journal_lost = 0;
     std::uint64_t log_dropped = 0;
+    std::uint64_t missed_events = 0;
     Endpoint advertise;
     std::string advertise_warning;  // empty if there is none
     std::string store_error;        // each of these three is empty if writes succeed

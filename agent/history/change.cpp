@@ -24,7 +24,8 @@ constexpr Field ring_fields[] = {{Source::Subject, "ring", "MUSTER_RING"},
                                  {Source::FingerprintBefore, "before", "MUSTER_RING_BEFORE"},
                                  {Source::Fingerprint, "after", "MUSTER_RING_AFTER"}};
 constexpr Field gap_fields[] = {{Source::SubjectIfAny, "hook", nullptr},
-                                {Source::Number, "lost", "MUSTER_LOST"}};
+                                {Source::Number, "lost", "MUSTER_LOST"},
+                                {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
 constexpr Field reachability_fields[] = {{Source::Number, "alive", "MUSTER_ALIVE"},
                                          {Source::NumberBefore, "known", "MUSTER_KNOWN"}};
 

@@ -41,7 +41,7 @@ enum class Kind : std::uint8_t {
     QuorumRegained,
     Ring,  // a ring's members changed
     // Some changes were observed but could not be stored. If the subject is a hook, the changes
-    // were only dropped for that hook, because its queue was full.
+    // were only dropped for that hook, because its queue was full. See also cause_missed_events.
     Gap,
     MembersMissing,  // fewer than half of the known members are reachable
     MembersBack,     // at least half are reachable again
@@ -81,7 +81,8 @@ struct Field {
         FingerprintBefore,  // `number_before` in hex
         Payload,            // null in JSON if it is empty
         PayloadText,
-        Address,  // `endpoint`
+        Address,     // `endpoint`
+        CauseIfAny,  // omitted from JSON if it is empty
     };
     Source source;
     const char* json_key;
@@ -142,6 +143,8 @@ struct Change {
 inline constexpr std::string_view cause_restart = "restart";
 inline constexpr std::string_view cause_resync = "resync";
 inline constexpr std::string_view cause_conflict = "conflict";
+// Marks a gap that counts user events which this agent never received.
+inline constexpr std::string_view cause_missed_events = "missed-events";
 
 bool is_member_event(Kind kind);
 bool is_leader_event(Kind kind);

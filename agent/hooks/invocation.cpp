@@ -111,6 +111,8 @@ std::string field_text(history::Field::Source source, const Change& change) {
             return ring::fingerprint_text(change.fingerprint_before());
         case Source::Address:
             return change.endpoint.to_string();
+        case Source::CauseIfAny:
+            return change.cause;
         case Source::Payload:
         case Source::PayloadText:
             break;

@@ -51,7 +51,7 @@ constexpr std::array scalar_metrics{
     ScalarMetric{"muster_coordinate_resets_total", Type::Counter,
                  "Resets of this agent's network coordinate.", "serf", "coordinate_resets"},
     ScalarMetric{"muster_events_missed_total", Type::Counter,
-                 "User events that arrived too late to be delivered.", "events", "missed"},
+                 "User events that this agent is known to have missed.", "events", "missed"},
     ScalarMetric{"muster_log_lines_dropped_total", Type::Counter,
                  "Log lines dropped because the log's reader was too slow.", "agent",
                  "log_lines_dropped"},

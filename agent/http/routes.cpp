@@ -309,6 +309,7 @@ void Routes::start_watch() {
             change_buffer_.resume_at(started->from);
             journal_ = started->journal;
             journal_oldest_ = started->oldest;
+            next_change_ = started->from;
             on_changes_();
         },
         [this](const Result<api::WatchRecord>& watched) {
@@ -316,10 +317,13 @@ void Routes::start_watch() {
                 watching_ = false;  // tick() restarts the watch
                 return;
             }
-            if (watched->gap)
+            if (watched->gap) {
                 change_buffer_.clear();
-            else if (watched->change)
+                next_change_ = watched->gap->to + 1;
+            } else if (watched->change) {
                 change_buffer_.add(to_buffered_change(*watched->change));
+                next_change_ = watched->change->seq + 1;
+            }
             on_changes_();
         });
 }

@@ -59,6 +59,9 @@ public:
     const Bytes& journal() const { return journal_; }
     // Returns the journal's oldest sequence number at the time the watch started.
     std::uint64_t journal_oldest() const { return journal_oldest_; }
+    // Returns the sequence number of the next change that the watch will receive, or 0 if the watch
+    // has not started yet.
+    std::uint64_t next_change() const { return next_change_; }
     // Reads at most one page of changes from the journal, starting at `seq`.
     void changes_from(std::uint64_t seq, ApiClient::Callback<api::HistoryReply> done);
 
@@ -140,6 +143,7 @@ private:
     ChangeBuffer change_buffer_;
     Bytes journal_;
     std::uint64_t journal_oldest_ = 1;
+    std::uint64_t next_change_ = 0;
     bool watching_ = false;
     TimePoint retry_watch_at_{};
     bool started_ = false;  // the startup check has passed once

@@ -15,20 +15,12 @@ namespace muster::http {
 namespace {
 
 constexpr Duration keepalive_interval = std::chrono::seconds(15);
+constexpr Duration read_retry_interval = std::chrono::milliseconds(500);
 // Approximate maximum size of a chunk.
 constexpr std::size_t chunk_size = std::size_t{64} * 1024;
 
-std::string record(std::string_view journal, const BufferedChange& change) {
-    std::string text = "id: " + event_id(journal, change.seq) + "\nevent: ";
-    return text.append(change.event).append("\ndata: ").append(change.json).append("\n\n");
-}
-
 std::string gap_record(std::uint64_t from, std::optional<std::uint64_t> to) {
     return "event: gap\ndata: " + api::gap_json(from, to) + "\n";
-}
-
-bool is_subscribed(const hooks::EventSet& event_set, const BufferedChange& change) {
-    return change.kind && event_set.contains(*change.kind, change.subject);
 }
 
 }  // namespace
@@ -43,8 +35,26 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
     bool from_oldest = false;  // start at the oldest change, without reporting a gap
     bool sending = false;
     bool catching_up = false;  // a journal read is in flight
+    bool has_sent_id = false;
     TimePoint sent_at{};
+    TimePoint retry_at = never;  // set after a failed journal read
     SseStreams* owner = nullptr;
+
+    // Appends the change's event to `text` if the client has subscribed to it.
+    void append_change(const BufferedChange& change, std::string& text) {
+        if (!change.kind || !event_set.contains(*change.kind, change.subject))
+            return;
+        text.append("id: ").append(event_id(journal, change.seq));
+        text.append("\nevent: ").append(change.event);
+        text.append("\ndata: ").append(change.json).append("\n\n");
+        has_sent_id = true;
+    }
+    // Appends an ID without an event. A client that reconnects with it resumes at `next`.
+    // REQUIRES: `positioned`
+    void append_position(std::string& text) {
+        text.append("id: ").append(event_id(journal, next - 1)).append("\n\n");
+        has_sent_id = true;
+    }
 };
 
 SseStreams::~SseStreams() {
@@ -63,8 +73,7 @@ void SseStreams::add(evhttp_request* request, WatchQuery query) {
     stream->request = request;
     stream->event_set = std::move(query.event_set);
     stream->journal = std::move(query.journal);
-    stream->next = query.from ? std::max<std::uint64_t>(1, *query.from)
-                              : routes_.change_buffer().next().value_or(0);
+    stream->next = query.from ? std::max<std::uint64_t>(1, *query.from) : routes_.next_change();
     stream->from_oldest = query.from == 0;
     stream->owner = this;
     streams_.insert(stream);
@@ -94,8 +103,19 @@ void SseStreams::on_changes() {
 
 void SseStreams::tick(TimePoint now) {
     for (const auto& stream : std::set(streams_)) {
-        if (!stream->sending && now - stream->sent_at >= keepalive_interval)
-            send(stream, ": still here\n\n");
+        if (now >= stream->retry_at) {
+            stream->retry_at = never;
+            advance(stream);
+        }
+        if (stream->request == nullptr || stream->sending ||
+            now - stream->sent_at < keepalive_interval)
+            continue;
+        std::string text = ": still here\n\n";
+        // Move the client past the changes that its filter skipped. They may expire before it
+        // reconnects, which it would see as a gap.
+        if (stream->positioned)
+            stream->append_position(text);
+        send(stream, text);
     }
 }
 
@@ -112,13 +132,10 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
         stream->next = routes_.journal_oldest();
     }
     const ChangeBuffer& buffer = routes_.change_buffer();
-    if (stream->next == 0) {
-        if (!buffer.oldest())
-            return;
-        stream->next = *buffer.oldest();  // the buffer was empty when the client connected
-    }
-    if (!buffer.oldest() || stream->next < *buffer.oldest() ||
-        (!stream->positioned && stream->next > *buffer.next())) {
+    const std::uint64_t oldest = buffer.oldest().value_or(routes_.next_change());
+    if (stream->next == 0)
+        stream->next = oldest;  // the client connected before the watch had started
+    if (stream->next < oldest || (!stream->positioned && stream->next > routes_.next_change())) {
         if (!text.empty())
             return send(stream, text);
         return catch_up(stream);
@@ -128,10 +145,11 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
         const BufferedChange* const change = buffer.find(stream->next);
         if (change == nullptr)
             break;
-        if (is_subscribed(stream->event_set, *change))
-            text += record(stream->journal, *change);
+        stream->append_change(*change, text);
         ++stream->next;
     }
+    if (!stream->has_sent_id)
+        stream->append_position(text);
     if (!text.empty())
         send(stream, text);
 }
@@ -140,8 +158,12 @@ void SseStreams::catch_up(const std::shared_ptr<Stream>& stream) {
     stream->catching_up = true;
     routes_.changes_from(stream->next, [stream](const Result<api::HistoryReply>& page) {
         stream->catching_up = false;
-        if (stream->request == nullptr || stream->owner == nullptr || !page)
-            return;  // a failed read is retried after the next change or keep-alive
+        if (stream->request == nullptr || stream->owner == nullptr)
+            return;
+        if (!page) {
+            stream->retry_at = stream->owner->clock_.now() + read_retry_interval;
+            return;
+        }
         const std::uint64_t end = page->newest + 1;
         if (!std::exchange(stream->positioned, true))
             stream->next = stream->from_oldest ? page->oldest : std::min(stream->next, end);
@@ -155,13 +177,13 @@ void SseStreams::catch_up(const std::shared_ptr<Stream>& stream) {
             has_room = text.size() < chunk_size;
             if (!has_room)
                 break;
-            const BufferedChange change = http::to_buffered_change(each);
-            if (is_subscribed(stream->event_set, change))
-                text += record(stream->journal, change);
+            stream->append_change(to_buffered_change(each), text);
             stream->next = std::max(stream->next, each.seq + 1);
         }
         if (has_room)
             stream->next = std::max(stream->next, std::min(page->next, end));
+        if (!stream->has_sent_id)
+            stream->append_position(text);
         if (!text.empty())
             stream->owner->send(stream, text);
         else if (page->more || stream->owner->routes_.change_buffer().find(stream->next) != nullptr)

@@ -4,7 +4,8 @@
 //
 // An event consists of `id: JOURNAL:SEQ`, `event: member-failed` and `data: ` followed by the
 // change as JSON. A reconnecting client sends its last ID and resumes after it. Changes that have
-// been discarded are reported as `event: gap`.
+// been discarded are reported as `event: gap`. A stream that has no event to send sends only an
+// `id`, so that its client can resume as well.
 //
 // Thread safety: call all methods on the HTTP thread.
 #pragma once
@@ -33,7 +34,8 @@ public:
     void add(evhttp_request* request, WatchQuery query);
     // Sends new changes to all streams. Call when the change buffer has been updated.
     void on_changes();
-    // Sends a keep-alive comment to idle streams. Call periodically.
+    // Retries failed journal reads, and sends a keep-alive comment to idle streams. Call
+    // periodically.
     void tick(TimePoint now);
     std::size_t size() const { return streams_.size(); }
 

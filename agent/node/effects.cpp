@@ -7,6 +7,7 @@ void Effects::clear() {
     events.clear();
     conflicts.clear();
     user_events.clear();
+    missed_events = 0;
     queries.clear();
     query_replies.clear();
     key_requests.clear();

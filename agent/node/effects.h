@@ -35,6 +35,7 @@ struct [[nodiscard]] Effects {
     std::optional<election::Write> election_write;
     std::vector<election::Event> leadership;      // for clients and hooks
     std::vector<election::Reply> leader_replies;  // replies to Node::leader_request()
+    std::uint64_t missed_events = 0;  // at least this many user events will never be delivered
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
     bool resolve_seeds = false;   // resolve the seeds, then call Node::seeds_resolved()

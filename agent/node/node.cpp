@@ -8,6 +8,7 @@
 #include "agent/cluster/coordinates/coordinates.h"
 #include "agent/election/messages.h"
 #include "agent/node/churn_counters.h"
+#include "agent/node/deferred_events.h"
 #include "agent/node/election_driver.h"
 #include "agent/node/internal_responder.h"
 #include "agent/node/join_coordinator.h"
@@ -122,6 +123,7 @@ struct Node::Impl final : swim::Delegate {
     JoinCoordinator joins;
     RingUpdater rings;
     InternalResponder responder;
+    DeferredEvents deferred_events{cluster, config.cluster.user_event_size_limit};
     ChurnCounters churn;
 
     cluster::Output cluster_out;  // empty between inputs
@@ -185,6 +187,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     bool again = true;
     while (again) {
         drain_swim_output(now, effects);
+        deferred_events.release(now, joins.first_join_done() || has_left, cluster_out);
         election.send_announcement(now, cluster_out);
         const bool feeds_swim =
             !cluster_out.broadcasts.empty() || cluster_out.attempt || cluster_out.leave_wire;
@@ -401,6 +404,7 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
     move_append(cluster_out.events, effects.events);
     move_append(cluster_out.conflicts, effects.conflicts);
     move_append(cluster_out.user_events, effects.user_events);
+    effects.missed_events += cluster_out.missed_events;
     move_append(cluster_out.queries, effects.queries);
     move_append(cluster_out.replies, effects.query_replies);
     move_append(cluster_out.key_requests, effects.key_requests);
@@ -437,17 +441,19 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
         snapshot_tracker.mark_member_dirty(name);
     }
     if (should_rejoin(snapshot, config.has_seeds, config.cluster.rejoin_after_leave)) {
-        cluster.restore(now, snapshot.clocks, snapshot.delivered_events, restored.members,
+        cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events,
+                        restored.members,
                         /*reconnect=*/true);
         joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
     } else {
-        cluster.restore(now, snapshot.clocks, snapshot.delivered_events, {}, /*reconnect=*/false);
+        cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events, {},
+                        /*reconnect=*/false);
         joins.skip_rejoin(std::move(restored.members), effects);
     }
 }
 
 SnapshotTracker::Counters Node::Impl::snapshot_counters() const {
-    return {cluster.clocks(), swim.self().incarnation};
+    return {cluster.clocks(), swim.self().incarnation, cluster.events_revision()};
 }
 
 SnapshotDelta Node::Impl::take_snapshot(bool full) {
@@ -464,6 +470,7 @@ SnapshotDelta Node::Impl::take_snapshot(bool full) {
     saved.coordinate = coordinates.find(config.swim.name);
     saved.live_tags = live_tags(metadata.configured_tags(), metadata.tags());
     saved.drained_until = metadata.drained_until();
+    saved.events = cluster.saved_events();
     const auto& table = cluster.members().table();
     const auto save = [&](const Bytes& name, const cluster::Member& member) {
         saved.members.push_back({name, member.endpoint, member.meta, member.versions, member.status,
@@ -596,6 +603,9 @@ Effects Node::start(TimePoint now) {
     impl_->restore_snapshot(now, effects);
     impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
     impl_->cluster.start(now, impl_->cluster_out);
+    if (impl_->joins.has_join_targets()) {
+        impl_->deferred_events.start(now);
+    }
     impl_->election.start(now, effects);
     impl_->election.set_draining(now, impl_->metadata.draining(), effects);
     if (!impl_->config.has_seeds) {
@@ -624,7 +634,8 @@ Effects Node::tick(TimePoint now) {
 TimePoint Node::next_deadline() const {
     TimePoint next = std::min({impl_->swim.next_deadline(), impl_->cluster.next_deadline(),
                                impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
-                               impl_->rings.next_deadline(), impl_->election.next_deadline()});
+                               impl_->rings.next_deadline(), impl_->election.next_deadline(),
+                               impl_->deferred_events.next_deadline()});
     if (impl_->leave_request) {
         next = std::min(next, impl_->election.leave_deadline());
     }
@@ -713,8 +724,8 @@ Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView nam
     if (std::optional<Error> error = impl_->check_event_backlog()) {
         return *std::move(error);
     }
-    return impl_->finish_request(
-        now, impl_->cluster.user_event(now, request, name, payload, coalesce, impl_->cluster_out));
+    return impl_->finish_request(now, impl_->deferred_events.send(now, request, name, payload,
+                                                                  coalesce, impl_->cluster_out));
 }
 
 Result<Effects> Node::query(TimePoint now, RequestId request,

@@ -171,9 +171,10 @@ public:
     // Like set_tags(), for a reloaded configuration. Applies only the tags that differ from the
     // previous configuration.
     Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
-    // Broadcasts a user event to all members, including this one. The request completes at once,
-    // with the event's Lamport time. Returns an error, and changes nothing, if the event is too
-    // large (with Serf's error text) or too many events are queued.
+    // Broadcasts a user event to all members, including this one. The request completes with the
+    // event's Lamport time, at once unless the node is starting (see deferred_events.h). Returns an
+    // error, and changes nothing, if the event is too large (with Serf's error text) or too many
+    // events are queued.
     Result<Effects> user_event(TimePoint now, RequestId request, BytesView name, BytesView payload,
                                bool coalesce);
     // Sends a query to all members that match its filters, including this one. The request

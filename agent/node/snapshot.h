@@ -4,6 +4,7 @@
 //     members      all known members with their last state. Alive members are contacted at
 //                  once, failed members are retried, and left members are only listed.
 //     clocks       Lamport clocks, so that no event or query is delivered twice
+//     events       digests of the recent user events, so that an unseen one is still delivered
 //     the node     its name, address and incarnation, and whether it left gracefully
 //     live tags    tags that were set at run time and differ from the configuration
 //
@@ -33,6 +34,7 @@ struct Snapshot {
     std::uint32_t incarnation = 0;
     bool left = false;  // the run had started or finished a graceful leave
     cluster::Clocks clocks;
+    std::optional<cluster::SavedEvents> events;  // nullopt if an older version wrote the snapshot
     // The user events that were delivered after `clocks` was saved, in order. They come from the
     // journal and are not stored with the snapshot.
     std::vector<cluster::IncomingEvent> delivered_events;

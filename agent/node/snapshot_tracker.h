@@ -19,6 +19,7 @@ public:
     struct Counters {
         cluster::Clocks clocks;
         std::uint32_t incarnation = 0;
+        std::uint64_t events_revision = 0;
         bool operator==(const Counters&) const = default;
     };
 

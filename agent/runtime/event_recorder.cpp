@@ -75,6 +75,17 @@ void EventRecorder::record(const cluster::IncomingEvent& event) {
     bus_.publish_event(event);
 }
 
+void EventRecorder::record_missed_events(std::uint64_t count) {
+    notices_.write({Notice::Level::Warning,
+                    "missed at least " + format::pluralize(count, "user event", "user events") +
+                        ": the event buffer overflowed before they arrived"});
+    history::Change change;
+    change.kind = history::Kind::Gap;
+    change.cause = history::cause_missed_events;
+    change.number = count;
+    append(std::move(change));
+}
+
 void EventRecorder::record(const cluster::IncomingQuery& query) {
     notices_.write(
         {Notice::Level::Debug, "received query " + query.name + " from " +

@@ -25,6 +25,8 @@ public:
     void record(const MemberEvent& event);
     void record(const NameConflict& conflict);
     void record(const cluster::IncomingEvent& event);
+    // Records a gap for user events that will never be delivered. Streams do not carry gaps.
+    void record_missed_events(std::uint64_t count);
     // Queries are not journaled.
     void record(const cluster::IncomingQuery& query);
     void record(const election::Event& event);

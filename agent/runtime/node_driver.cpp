@@ -123,7 +123,10 @@ void NodeDriver::force_leave(const Bytes& name, bool prune, Done done) {
 
 void NodeDriver::set_tags(const cluster::Tags& tags, Done done) {
     const RequestId request = add_request(std::move(done));
-    Result<Effects> effects = node_->set_tags(loop_.now(), request, tags);
+    apply_request(request, node_->set_tags(loop_.now(), request, tags));
+}
+
+void NodeDriver::apply_request(RequestId request, Result<Effects> effects) {
     if (effects)
         return apply(*std::move(effects));
     RequestDone failure;
@@ -159,11 +162,9 @@ Result<cluster::LamportTime> NodeDriver::apply_broadcast(RequestId request,
     return ltime;
 }
 
-Result<cluster::LamportTime> NodeDriver::user_event(const Bytes& name, const Bytes& payload,
-                                                    bool coalesce) {
-    const RequestId request = ++last_request_;
-    return apply_broadcast(request,
-                           node_->user_event(loop_.now(), request, name, payload, coalesce));
+void NodeDriver::user_event(const Bytes& name, const Bytes& payload, bool coalesce, Done done) {
+    const RequestId request = add_request(std::move(done));
+    apply_request(request, node_->user_event(loop_.now(), request, name, payload, coalesce));
 }
 
 Result<cluster::LamportTime> NodeDriver::query(const cluster::QueryRequest& request,

@@ -76,7 +76,7 @@ public:
     std::optional<Error> configure_tags(const cluster::Tags& tags);
     // Drains until the given time, or ends the drain if there is none.
     void drain(std::optional<TimePoint> until, Done done);
-    Result<cluster::LamportTime> user_event(const Bytes& name, const Bytes& payload, bool coalesce);
+    void user_event(const Bytes& name, const Bytes& payload, bool coalesce, Done done);
     Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
                                        QueryCallback on_response);
     std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload);
@@ -92,6 +92,8 @@ public:
 private:
     void apply(Effects effects);
     RequestId add_request(Done done);
+    // Applies a request's effects, or completes the request with the error.
+    void apply_request(RequestId request, Result<Effects> effects);
     Result<cluster::LamportTime> apply_broadcast(RequestId request, Result<Effects> effects);
     void deliver_response(const cluster::QueryReply& response);
 

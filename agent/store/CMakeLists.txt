@@ -3,6 +3,7 @@ add_library(muster_store STATIC
     data_dir.cpp
     election_file.cpp
     election_store.cpp
+    event_rows.cpp
     keyring_file.cpp
     snapshotter.cpp
     sqlite.cpp

@@ -126,6 +126,9 @@ std::string raw_description(const ChangeRecord& change) {
     if (event == "gap" && !subject.empty())
         return "hook " + subject + " missed " +
                format::pluralize(change.number, "event", "events") + ": its queue was full";
+    if (event == "gap" && change.cause == history::cause_missed_events)
+        return "this agent missed at least " +
+               format::pluralize(change.number, "user event", "user events");
     if (event == "gap")
         return format::pluralize(change.number, "change", "changes") +
                " could not be written to the journal";

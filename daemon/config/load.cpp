@@ -66,7 +66,8 @@ public:
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
             out_.action == LoadedConfig::Action::Version ||
             out_.action == LoadedConfig::Action::ImportSerf)
-            return std::move(out_);
+            warn_about_rpc_token();
+        return std::move(out_);
         set_defaults();
         gather_files();
         gather_environment();
@@ -181,6 +182,14 @@ private:
             warning += " is ignored: unknown variable (did you mean ";
             out_.warnings.push_back(warning.append(suggestion).append("?)"));
         }
+    }
+
+    void warn_about_rpc_token() {
+        const AgentConfig& agent = out_.settings.agent;
+        if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty())
+            out_.warnings.push_back(
+                "rpc_addr " + agent.api.rpc->to_string() +
+                " has no token: every local user can read the cluster key (set rpc_auth)");
     }
 
     // Parses the values option by option, so that the profile is applied before the [swim] options.

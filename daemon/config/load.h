@@ -21,7 +21,7 @@ struct LoadedConfig {
     std::string help;
     Settings settings;
     std::vector<std::string> errors;    // each names the origin, the problem and the fix
-    std::vector<std::string> warnings;  // input that is ignored but probably intended
+    std::vector<std::string> warnings;  // input that is ignored or unsafe
     // The only error is an unreadable keyring file. A later start may succeed, because the file may
     // still be on its way to this host.
     bool only_keyring_failed = false;

@@ -120,7 +120,6 @@ expect "nothing else" diff - <(cd "$target/root" && find . -type f | sort) <<LIS
 ./usr/share/muster/page/openapi.yaml
 ./usr/share/muster/page/page.css
 ./usr/share/muster/page/ring.js
-./usr/share/muster/page/ringdiff.js
 ./usr/share/muster/page/state.js
 ./usr/share/muster/page/tags.js
 ./usr/share/muster/page/theme.js

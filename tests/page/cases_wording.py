@@ -38,17 +38,17 @@ def the_history_describes_a_drain_a_tag_change_and_a_new_voter(run):
 
     check_equal(web.cli("drain", "on").returncode, 0, "the exit code of drain on")
     wait_for_change(browser, "web-1 was drained")
-    wait_for_change(browser, 'ring "default" changed: web-1 removed')
+    wait_for_change(browser, 'ring "default" changed: web-1 changed weight or zone')
     check_tag_is_hidden(browser)
     check_equal(web.cli("drain", "off").returncode, 0, "the exit code of drain off")
     wait_for_change(browser, "web-1 is no longer drained")
-    wait_for_change(browser, 'ring "default" changed: web-1 added')
 
     check_equal(web.cli("tags", "set", "role=db").returncode, 0, "the exit code of tags")
     wait_for_change(browser, "web-1 changed tags: role=db (was web)")
 
     check_equal(web.cli("leave").returncode, 0, "the exit code of leave")
     wait_for_change(browser, "web-1 left")
+    wait_for_change(browser, 'ring "default" changed: web-1 removed')
     cluster.add("muster", "web-1", tags={"role": "db"}, extra=("--voter", "--expect=3"), data=True).start(first)
     wait_for_change(browser, "web-1 rejoined (previous status: left)")
     wait_for_change(browser, "became a voter")

@@ -14,9 +14,10 @@ class MessagingBackend {
 public:
     virtual ~MessagingBackend() = default;
 
-    // Broadcasts a user event. Returns its Lamport time.
-    virtual Result<cluster::LamportTime> user_event(const Bytes& name, const Bytes& payload,
-                                                    bool coalesce) = 0;
+    // Broadcasts a user event, and passes its Lamport time to `done`. While the agent is starting,
+    // this waits briefly for its first push/pull.
+    virtual void user_event(const Bytes& name, const Bytes& payload, bool coalesce,
+                            std::function<void(const Result<cluster::LamportTime>&)> done) = 0;
     // Broadcasts a query. Returns its Lamport time. `on_response` is never called during this call,
     // and its last call has the kind Done.
     virtual Result<cluster::LamportTime> query(

@@ -164,11 +164,11 @@ Result<WatchReply> Client::watch(const WatchRequest& request) {
 }
 
 std::optional<Error> Client::start_watch(const WatchRequest& request) {
-    return send(commands::watch, encode(request), {.deadline = Clock::now() + read_timeout});
+    return send(commands::watch, encode(request), {.deadline = deadline_after(read_timeout)});
 }
 
 Result<WatchReply> Client::finish_watch() {
-    const Result<Message> reply = await_reply(commands::watch, Clock::now() + read_timeout);
+    const Result<Message> reply = await_reply(commands::watch, deadline_after(read_timeout));
     watch_rejected_ = reply && reply->error;
     if (reply && !reply->error) {
         subscriptions_.erase(watch_seq_);

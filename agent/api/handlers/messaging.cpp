@@ -70,7 +70,9 @@ void reply_ltime(const Call<LtimeReply>& call, const Result<cluster::LamportTime
 
 void send_event(MessagingBackend& messaging, const EventRequest& request,
                 const Call<LtimeReply>& call) {
-    reply_ltime(call, messaging.user_event(request.name, request.payload, request.coalesce));
+    messaging.user_event(
+        request.name, request.payload, request.coalesce,
+        call.then([call](const Result<cluster::LamportTime>& ltime) { reply_ltime(call, ltime); }));
 }
 
 std::optional<Error> check_query(const QueryRequest& request, bool extended) {

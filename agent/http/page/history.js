@@ -2,7 +2,6 @@
 // to how the cluster was.
 import {ask, pause, seen} from "./agent.js";
 import {announce, arrange, by_id, coalesced, el, set_text, svg} from "./dom.js";
-import {describe_ring_changes} from "./ringdiff.js";
 import {change_of, state} from "./state.js";
 import {events, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
@@ -97,14 +96,6 @@ async function catch_up() {
     stale = false;
     forget();
     told(null);
-    describe_ring_changes(redraw);
-}
-
-function redraw(change) {
-    const text = items.get(change.seq)?.querySelector(".what bdi");
-    if (text)
-        set_text(text, sentence(change));
-    draw();
 }
 
 const forget = () => {
@@ -142,8 +133,6 @@ function take(change) {
     forget();
     told(change);
     draw();
-    if (change.event === "ring-changed" || change.event === "member-leave")
-        describe_ring_changes(redraw);
 }
 
 async function show_more() {

@@ -76,6 +76,23 @@ const with_tags = (change, name, ...phrases) => `${name} ${[...phrases, ...tag_c
 // An election without voters has no terms.
 export const term_of = (change) => (change.term ? ` (term ${change.term})` : "");
 
+// Returns a text such as ": web-5 removed; web-6 added". Changes recorded by older versions name no members.
+function ring_diff(change) {
+    const phrases = [[change.removed, "removed"], [change.added, "added"], [change.updated, "changed weight or zone"]]
+        .filter(([names]) => names?.length).map(([names, verb]) => `${names.map(shown).join(", ")} ${verb}`);
+    if (change.omitted)
+        phrases.push(plural(change.omitted, "more change"));
+    return phrases.length ? `: ${phrases.join("; ")}` : "";
+}
+
+function describe_gap(change) {
+    if (change.reason === "missed-events")
+        return `this agent missed at least ${plural(change.lost, "user event")}`;
+    if (change.hook)
+        return `hook "${shown(change.hook)}" lost ${plural(change.lost, "event")} because its queue was full`;
+    return `${plural(change.lost, "change")} could not be written to the history`;
+}
+
 const sentences = {
     start: (c, name) => `${name} started${c.version ? `, version ${shown(c.version)}` : ""}`,
     "member-join": (c, name) => (c.from === "none" ? `${name} joined` : with_tags(c, name, `rejoined (previous status: ${c.from})`)),
@@ -92,8 +109,8 @@ const sentences = {
     "new-leader": (c) => `${shown(c.leader)} became leader${term_of(c)}`,
     "quorum-lost": () => "this agent lost the quorum",
     "quorum-regained": () => "this agent regained the quorum",
-    "ring-changed": (c) => `ring "${shown(c.ring)}" changed${c.difference ? `: ${shown(c.difference)}` : ""}`,
-    gap: (c) => (c.hook ? `hook "${shown(c.hook)}" lost ${plural(c.lost, "event")} because its queue was full` : `${plural(c.lost, "change")} could not be written to the history`),
+    "ring-changed": (c) => `ring "${shown(c.ring)}" changed${ring_diff(c)}`,
+    gap: describe_gap,
     "members-missing": (c) => `only ${c.alive} of ${c.known} known members are reachable`,
     "members-back": (c) => `${c.alive} of ${c.known} known members are reachable again`,
 };

@@ -163,12 +163,12 @@ const cluster::Tags& FakeBackend::tags() const {
     return own_tags;
 }
 
-Result<cluster::LamportTime> FakeBackend::user_event(const Bytes& event, const Bytes& payload,
-                                                     bool coalesce) {
+void FakeBackend::user_event(const Bytes& event, const Bytes& payload, bool coalesce,
+                             std::function<void(const Result<cluster::LamportTime>&)> done) {
     calls.push_back("event " + event + " " + payload + (coalesce ? " coalesce" : ""));
     if (!error.empty())
-        return Error{error};
-    return ltime;
+        return done(Error{error});
+    done(ltime);
 }
 
 Result<cluster::LamportTime> FakeBackend::query(

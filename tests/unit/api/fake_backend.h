@@ -130,8 +130,8 @@ public:
                      std::function<void(std::string)> done) override;
     void set_tags(const cluster::Tags& tags, std::function<void(std::string)> done) override;
     const cluster::Tags& tags() const override;
-    Result<cluster::LamportTime> user_event(const Bytes& event, const Bytes& payload,
-                                            bool coalesce) override;
+    void user_event(const Bytes& event, const Bytes& payload, bool coalesce,
+                    std::function<void(const Result<cluster::LamportTime>&)> done) override;
     Result<cluster::LamportTime> query(
         const cluster::QueryRequest& wanted,
         std::function<void(const cluster::QueryReply&)> answered) override;
