@@ -16,6 +16,7 @@ target_link_libraries(muster_sim_vocabulary PUBLIC muster_storm muster_test_main
 muster_test(sim_tests
     coordinates_test.cpp
     detection_test.cpp
+    event_loss_test.cpp
     events_test.cpp
     gossip_test.cpp
     heal_test.cpp

@@ -85,7 +85,8 @@ paths:
       summary: Stream changes as server-sent events
       description: >-
         Each event has the change's event name, the change as its data, and the id `JOURNAL:SEQ`. Send
-        `Last-Event-ID` to resume after that change. Expired changes are reported as a `gap` event.
+        `Last-Event-ID` to resume after that change. Expired changes are reported as a `gap` event. A stream
+        that has no event to send gets an `id` without data.
       parameters:
         - {name: from, in: query, description: "Number of the first change; 0 is the oldest; defaults to new changes only", schema: {type: integer, minimum: 0}}
         - {name: on, in: query, description: "Event filter, as in a hook's `on`: member-failed, user:deploy", schema: {type: string}}
@@ -288,6 +289,11 @@ components:
                  conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, quorum-regained, ring-changed, gap,
                  members-missing, members-back]
         health: {type: integer}
+        removed: {type: array, items: {type: string}, description: "ring-changed: members that left the ring"}
+        added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
+        updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}
+        omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name"}
+        reason: {type: string, enum: [missed-events], description: "gap: set if the agent missed user events"}
     History:
       type: object
       required: [oldest, newest, next, more, changes]

@@ -29,6 +29,7 @@ muster_test(cluster_tests
     reconnect_list_test.cpp
     requests_test.cpp
     seed_schedule_test.cpp
+    seen_events_test.cpp
     strangers_test.cpp
     tags_test.cpp
     trace_test.cpp

@@ -98,13 +98,13 @@ TEST_CASE("an event that comes after more others than are remembered is counted,
     EventBuffers rumours(/*event_buffer=*/4, /*query_buffer=*/4);
     rumours.ignore_events_before(3);
     CHECK(rumours.receive(UserEvent{false, 9, "new", {}}));
+    CHECK(rumours.take_missed_events() == 3);  // the times 3, 4 and 5
     CHECK_FALSE(rumours.receive(UserEvent{false, 5, "old", {}}));
-    CHECK(rumours.missed_events() == 1);
     // Counted before, heard, or from before our time.
     CHECK_FALSE(rumours.receive(UserEvent{false, 5, "old", {}}));
     CHECK_FALSE(rumours.receive(UserEvent{false, 9, "new", {}}));
     CHECK_FALSE(rumours.receive(UserEvent{false, 2, "older", {}}));
-    CHECK(rumours.missed_events() == 1);
+    CHECK(rumours.take_missed_events() == 0);
 }
 
 TEST_CASE("a query is passed on in its own tier") {

@@ -329,6 +329,17 @@ TEST_CASE("variables are refused by their names") {
     CHECK(world.errors().empty());
 }
 
+TEST_CASE("load: warns if rpc_addr without a token exposes a key") {
+    const std::string rpc = "rpc_addr = \"127.0.0.1:7373\"\n";
+    const std::string key = "encrypt_key = \"AAECAwQFBgcICQoLDA0ODw==\"\n";
+    CHECK(with_file(rpc + key).load().warnings ==
+          std::vector<std::string>{"rpc_addr 127.0.0.1:7373 has no token: every local user can "
+                                   "read the cluster key (set rpc_auth)"});
+    CHECK(with_file(rpc + key + "rpc_auth = \"secret\"\n").load().warnings.empty());
+    CHECK(with_file(rpc).load().warnings.empty());
+    CHECK(with_file(key).load().warnings.empty());
+}
+
 TEST_CASE("a variable that is nearly an option's is told of, and no other") {
     World world;
     world.variables = {{"MUSTER_ADVERTSE", "10.0.0.1"},

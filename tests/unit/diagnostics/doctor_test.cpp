@@ -137,7 +137,17 @@ TEST_CASE("many probes that fail") {
 TEST_CASE("user events that came too late") {
     diagnostics::Facts facts = healthy();
     facts.recent.missed_events = 7;
-    CHECK(only(facts).evidence == "7 events recently arrived too late for the event buffer");
+    CHECK(only(facts).evidence ==
+          "at least 7 events recently did not arrive before the event buffer overflowed");
+    facts.missed_events = 9;
+    CHECK_THAT(diagnostics::warnings(facts).at(0), Contains("missed at least 9 user events"));
+}
+
+TEST_CASE("doctor: rpc_addr without a token exposes the cluster key") {
+    diagnostics::Facts facts = healthy();
+    facts.rpc_without_token = *Endpoint::parse("127.0.0.1:7373", 0);
+    CHECK(only(facts).evidence == "rpc_addr 127.0.0.1:7373 has no token");
+    CHECK_THAT(diagnostics::warnings(facts).at(0), Contains("rpc_auth"));
 }
 
 TEST_CASE("stalls of our own") {

@@ -43,6 +43,10 @@ TEST_CASE("each other kind has its own fields") {
     CHECK(change_json(it) == std::string(at) + R"(gap","lost":41,"health":0})");
     it.subject = "page";
     CHECK(change_json(it) == std::string(at) + R"(gap","hook":"page","lost":41,"health":0})");
+    it.subject.clear();
+    it.cause = history::cause_missed_events;
+    CHECK(change_json(it) ==
+          std::string(at) + R"(gap","lost":41,"reason":"missed-events","health":0})");
     it = change(Kind::MembersMissing, "");
     it.number = 3;
     it.number_before = 8;

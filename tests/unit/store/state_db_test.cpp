@@ -38,6 +38,7 @@ SnapshotDelta everything() {
     change.state.advertise = endpoint(1).mapped();
     change.state.incarnation = 4'294'967'295U;
     change.state.clocks = {1, std::uint64_t{1} << 63U, ~std::uint64_t{0} - 1};
+    change.state.events = cluster::SavedEvents{9, 2, 3, 4, {{2, ~std::uint64_t{0}}, {8, 1}}};
     change.state.coordinate = cluster::Coordinate{{1, 2, 3, 4, 5, 6, 7, 8}, 0.5, -0.25, 0.125};
     change.state.live_tags = {{"role", "web"}, {"", "\0\xff"}, {"empty", ""}};
     change.state.members = {member("alive", Status::Alive, 2), member("left", Status::Left, 3),
@@ -68,6 +69,7 @@ void check_same(Snapshot read, Snapshot written) {
     CHECK(read.incarnation == written.incarnation);
     CHECK(read.left == written.left);
     CHECK(read.clocks == written.clocks);
+    CHECK(read.events == written.events);
     CHECK(read.coordinate == written.coordinate);
     CHECK(read.live_tags == written.live_tags);
     CHECK(read.members == written.members);
@@ -100,6 +102,23 @@ TEST_CASE("what was saved is remembered, byte for byte, by a process that was no
     const SnapshotDelta change = everything();
     save(*open(directory).db, change);
     check_same(open(directory).snapshot, change.state);
+}
+
+TEST_CASE("StateDb: seen events that are missing, stale or malformed are ignored") {
+    const Directory directory;
+    save(*open(directory).db, everything());
+    // An older version has no such table, or advances the clock without updating it.
+    run_sql(directory.file("state.db"),
+            GENERATE("DROP TABLE seen_events", "UPDATE self SET event_time = 7",
+                     "UPDATE seen_events SET data = x'01'"));
+    {
+        const StateDb::Opened opened = open(directory);
+        CHECK(opened.warnings.empty());
+        CHECK(opened.snapshot.name == "n1");
+        CHECK_FALSE(opened.snapshot.events);
+        save(*opened.db, everything());
+    }
+    check_same(open(directory).snapshot, everything().state);
 }
 
 TEST_CASE("the wall clock's time is what is stored: another boot reads it by its own clock") {
