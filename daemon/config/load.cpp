@@ -66,8 +66,7 @@ public:
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
             out_.action == LoadedConfig::Action::Version ||
             out_.action == LoadedConfig::Action::ImportSerf)
-            warn_about_rpc_token();
-        return std::move(out_);
+            return std::move(out_);
         set_defaults();
         gather_files();
         gather_environment();
@@ -85,6 +84,7 @@ public:
             out_.errors = validate_settings(out_.settings, origins_, options_);
         if (out_.errors.empty())
             out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_);
+        warn_about_rpc_token();
         return std::move(out_);
     }
 
