@@ -80,11 +80,15 @@ TEST_CASE("event loss: a member that returns counts what it missed, and can send
     Sim sim{seed, with_snapshots()};
     sim.start(3);
     sim.run_for(10s);
-    sim.cut_off(2);
+    if (restarts) {
+        sim.kill(2);
+    } else {
+        sim.cut_off(2);
+    }
     send_many(sim, 0, sent);
     sim.heal();
     if (restarts) {
-        sim.restart(2);
+        sim.boot(2);
         REQUIRE(sim.user_event(2, "back", ""));  // its saved clock is 700 behind
     }
     sim.run_for(repair);
