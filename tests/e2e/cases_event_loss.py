@@ -16,6 +16,7 @@ def user_events_missed_while_down_are_reported_as_a_gap(run):
     cluster = run.cluster()
     config = "[cluster]\nevent_buffer = 16\n"
     sender = cluster.add("muster", config=config).start()
+    peer = cluster.add("muster", config=config).start(sender)
     agent = cluster.add("muster", config=config, data=True).start(sender)
     cluster.converge()
     fire(sender, "before")
@@ -23,6 +24,8 @@ def user_events_missed_while_down_are_reported_as_a_gap(run):
     agent.leave()
     for number in range(20):
         fire(sender, "during", str(number).encode())
+    wait_until(lambda: all(each.rpc.ask("stats")["serf"]["event_queue"] == "0" for each in (sender, peer)), 20,
+               "the end of the gossip")
     agent.start(sender)
 
     gaps = wait_until(lambda: changes(agent, "gap"), 20, "a gap")
