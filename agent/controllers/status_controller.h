@@ -40,6 +40,7 @@ public:
         const std::string& api_path;
         const std::string& keyring_file;
         const store::LossLog& losses;
+        const api::ServerConfig& api_config;
     };
 
     explicit StatusController(const Sources& sources) : agent_(sources) {}

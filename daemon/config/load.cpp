@@ -84,6 +84,7 @@ public:
             out_.errors = validate_settings(out_.settings, origins_, options_);
         if (out_.errors.empty())
             out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_);
+        warn_about_rpc_token();
         return std::move(out_);
     }
 
@@ -181,6 +182,14 @@ private:
             warning += " is ignored: unknown variable (did you mean ";
             out_.warnings.push_back(warning.append(suggestion).append("?)"));
         }
+    }
+
+    void warn_about_rpc_token() {
+        const AgentConfig& agent = out_.settings.agent;
+        if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty())
+            out_.warnings.push_back(
+                "rpc_addr " + agent.api.rpc->to_string() +
+                " has no token: every local user can read the cluster key (set rpc_auth)");
     }
 
     // Parses the values option by option, so that the profile is applied before the [swim] options.
