@@ -3,7 +3,7 @@ install(FILES muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 set(examples ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES examples/vip/README.md examples/vip/vip.service DESTINATION ${examples}/vip)
 install(PROGRAMS examples/vip/vip.py DESTINATION ${examples}/vip)
-install(FILES examples/cron/README.md examples/cron/nightly DESTINATION ${examples}/cron)
+install(FILES examples/cron/README.md examples/cron/hourly examples/cron/nightly DESTINATION ${examples}/cron)
 install(FILES examples/clients/CMakeLists.txt examples/clients/worker.cpp DESTINATION ${examples}/clients)
 install(PROGRAMS examples/clients/worker.py examples/clients/worker.sh DESTINATION ${examples}/clients)
 install(FILES monitoring/README.md monitoring/alerts.yaml monitoring/alerts_test.yaml

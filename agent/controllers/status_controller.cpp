@@ -241,6 +241,10 @@ void StatusController::add_election_facts(diagnostics::Facts& facts) const {
         since && can_elect(status) && !unreachable.empty())
         facts.reduced_quorum = {time_of_day(*since), std::move(unreachable), status.voters.size(),
                                 status.needed};
+    for (const election::StrandedStandby& standby : status.stranded)
+        facts.stranded_commands.push_back({events::quote_name(standby.name),
+                                           events::quote_name(standby.voter),
+                                           events::quote_name(status.leader.value_or(""))});
     for (const auto& other : status.conflict)
         facts.other_clusters.push_back("a voter cluster " +
                                        (other.leader.empty()

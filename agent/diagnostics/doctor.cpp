@@ -252,6 +252,15 @@ void check_leader(const Facts& facts, Report& out) {
              "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
 }
 
+void check_stranded_commands(const Facts& facts, Report& out) {
+    for (const Facts::StrandedCommand& command : facts.stranded_commands)
+        out.add({"the command " + command.name + " is running nowhere",
+                 "it is waiting on " + command.standby + ", but the leader " + command.leader +
+                     " does not run it",
+                 "start it on " + command.leader + ", or run muster leader transfer " +
+                     command.standby + " there, which also moves the leader's other commands"});
+}
+
 void check_voter_clusters(const Facts& facts, Report& out) {
     for (const std::string& other : facts.other_clusters)
         out.add({"the members have more than one voter cluster", "found " + other,
@@ -377,6 +386,7 @@ Report apply_rules(const Facts& facts) {
                             check_keys,
                             check_leader,
                             check_missing_voters,
+                            check_stranded_commands,
                             check_voter_clusters,
                             check_name_conflicts,
                             check_missed_events,

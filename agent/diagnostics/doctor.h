@@ -66,6 +66,13 @@ struct Facts {
         std::size_t needed = 0;
     };
     std::optional<ReducedQuorum> reduced_quorum;
+    // A command that has a standby, but that the leader does not run.
+    struct StrandedCommand {
+        std::string name;
+        std::string standby;  // the voter on which it waits
+        std::string leader;
+    };
+    std::vector<StrandedCommand> stranded_commands;
     std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter cluster
     std::optional<Duration> clock_step;       // a recent wall clock step; positive is forward
     struct Conflict {

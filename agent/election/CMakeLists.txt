@@ -15,6 +15,7 @@ add_library(muster_election STATIC
     once.cpp
     reconfigurator.cpp
     record.cpp
+    standbys.cpp
     voter_change.cpp
     write_gate.cpp)
 target_link_libraries(muster_election PUBLIC muster_swim)

@@ -421,6 +421,7 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     if (message.header.term == state().term && is_new) {
         on_leader_append(now, message, body, out);
     }
+    response.stranded = standbys_.report(now, message.header.term);
     response.wants = wants_to_lead_;
     response.departing = departing_;
     response.wall = wall_clock_;
@@ -434,6 +435,9 @@ void Election::on_leader_append(TimePoint now, const Message& message, const App
         campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     }
     set_quorum_reachable(/*reachable=*/true, out);
+    if (body.held) {
+        standbys_.on_held(now, message.header.term, *body.held);
+    }
     if (lookup_.on_append(now, message.header, body)) {
         emit_event(Event::Kind::NewLeader, observed.term, observed.name, out);
     }
@@ -646,6 +650,8 @@ void Election::send_append(TimePoint now, const Voter& peer, std::uint64_t seq, 
     const LeaderLease::Peer* known = lease_->peer(peer.id);
     if (known == nullptr || known->key != record.key) {
         append.record = record;
+    } else if (known->wants) {  // a datagram has no room for both
+        append.held = Standbys::encode_held(handover_.held_names(now));
     }
     append.committed = lease_->committed;
     append.answering = lease_->answering(record, state().id, now);
@@ -665,6 +671,10 @@ void Election::handle(TimePoint now, const Message& message, const AppendAnswer&
     }
     if (message.header.term == lease_->term()) {
         lease_->on_response(now, message.header.from, body);
+        if (const Voter* voter = state().record->voter(message.header.from);
+            voter != nullptr && body.stranded) {
+            standbys_.on_report(now, voter->name, *body.stranded);
+        }
         advance(now, out);
     }
 }
@@ -1079,6 +1089,17 @@ CandidateTag Election::candidate_tag() const {
     return tag;
 }
 
+std::vector<StrandedStandby> Election::stranded_standbys(TimePoint now) const {
+    if (lease_) {
+        return standbys_.reported(now, handover_.held_names(now));
+    }
+    std::vector<StrandedStandby> own;
+    for (Bytes& name : standbys_.stranded(now, state().term)) {
+        own.push_back({std::move(name), config_.name});
+    }
+    return own;
+}
+
 LeaderStatus Election::leader(TimePoint now) const {
     LeaderStatus status;
     status.mode = mode();
@@ -1097,6 +1118,9 @@ LeaderStatus Election::leader(TimePoint now) const {
     status.conflict = lookup_.other_clusters(now, ours);
     if (is_voter()) {
         fill_voter_status(now, status);
+        if (status.leader) {
+            status.stranded = stranded_standbys(now);
+        }
     } else {
         lookup_.fill_non_voter_status(now, config_, state(), hints_, status);
     }

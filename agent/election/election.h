@@ -8,6 +8,7 @@
 //     Campaign        the election timer and the vote count
 //     LeaderLease     the leader's lease and commit point
 //     Handover        the clients that act under the lease, and resigning
+//     Standbys        the waiting clients whose command runs nowhere
 //     Reconfigurator  what the leader proposes next
 //     Bootstrap       creating and recovering a cluster
 //     LeaderLookup    what is known about leaders
@@ -43,6 +44,7 @@
 #include "agent/election/messages.h"
 #include "agent/election/output.h"
 #include "agent/election/reconfigurator.h"
+#include "agent/election/standbys.h"
 #include "agent/election/voter_change.h"
 #include "agent/election/write_gate.h"
 #include "swim/base/random.h"
@@ -107,6 +109,8 @@ public:
     void set_wall_clock(std::uint64_t seconds) { wall_clock_ = seconds; }
     // Sets whether a local client is waiting to lead.
     void set_wants_to_lead(bool wants) { wants_to_lead_ = wants; }
+    // Reports that a local client is waiting to hold `name`. See LeaderStatus::stranded.
+    void add_standby(TimePoint now, BytesView name) { standbys_.on_waiting(now, name); }
     // Sets whether this node is leaving permanently.
     void set_departing(bool departing) { departing_ = departing; }
     // Sets whether the operator has drained this node, so that others should lead.
@@ -220,6 +224,8 @@ private:
     void handle(TimePoint now, const Message& message, const LeaderAsk& body, Output& out);
     void handle(TimePoint now, const Message& message, const LeaderAnswer& body, Output& out);
 
+    std::vector<StrandedStandby> stranded_standbys(TimePoint now) const;
+
     // A voter takes no part in elections after a failed write, or while locked to a recovery.
     bool can_vote() const { return !write_gate_.failed() && !(state().lock && state().record); }
     Duration spread() const { return std::chrono::milliseconds(config_.timing.spread_ms); }
@@ -232,6 +238,7 @@ private:
     Campaign campaign_;
     std::optional<LeaderLease> lease_;  // set from winning an election until stepping down
     Handover handover_;
+    Standbys standbys_;
     Reconfigurator reconfigurator_;
     Bootstrap bootstrap_;
     LeaderLookup lookup_;

@@ -63,6 +63,16 @@ std::vector<HolderId> Handover::holders() const {
     return all;
 }
 
+std::vector<Bytes> Handover::held_names(TimePoint now) const {
+    std::vector<Bytes> names;
+    for (const auto& [id, holder] : holders_) {
+        if (now < holder.end) {
+            names.push_back(holder.name);
+        }
+    }
+    return names;
+}
+
 TimePoint Handover::last_end() const {
     TimePoint last = TimePoint::min();
     for (const auto& [id, holder] : holders_) {

@@ -52,6 +52,8 @@ public:
     // Returns true if the hold on `name` has expired without being released.
     bool vanished(BytesView name, TimePoint now) const;
     std::vector<HolderId> holders() const;
+    // Returns the names of the active holders.
+    std::vector<Bytes> held_names(TimePoint now) const;
 
     void resign(const Resignation& resignation) { resignation_ = resignation; }
     bool resigning() const { return resignation_.has_value(); }

@@ -39,6 +39,13 @@ struct KnownLeader {
     bool tagged = false;           // the cluster appears in the tag of a live member
 };
 
+// A client that waits on `voter` to hold `name`, which no client of the leader holds.
+struct StrandedStandby {
+    Bytes name;
+    Bytes voter;
+    bool operator==(const StrandedStandby&) const = default;
+};
+
 struct LeaderStatus {
     struct VoterStatus {
         Bytes name;
@@ -72,6 +79,8 @@ struct LeaderStatus {
     };
     std::optional<Last> last_leader;
     std::vector<KnownLeader> conflict;  // other clusters that this node sees
+    // This node's stranded standbys or, on the leader, those that the voters have reported.
+    std::vector<StrandedStandby> stranded;
 
     // Returns the leader, or else the last known one. Use it for display only.
     std::optional<Last> presumed() const { return leader ? Last{*leader, term} : last_leader; }

@@ -74,6 +74,7 @@ void describe_append(Fields& field, M& body) {
         field("record", body.record);
         field("committed", body.committed);
         field("answering", body.answering);
+        field("held", body.held);
     }
     if constexpr (is<M, AppendAnswer>) {
         field("seq", body.seq);
@@ -83,6 +84,7 @@ void describe_append(Fields& field, M& body) {
         field("wants", body.wants);
         field("departing", body.departing);
         field("wall", body.wall);
+        field("stranded", body.stranded);
     }
 }
 

@@ -58,6 +58,8 @@ struct Append {
     std::optional<Record> record;  // included until the peer has acknowledged it
     Key committed;
     std::vector<VoterId> answering;  // the voters that respond to the leader
+    // The XXH3 hashes of the names that the leader's clients hold (standbys.h). Optional.
+    std::optional<std::vector<std::uint64_t>> held = {};
 };
 struct AppendAnswer {
     static constexpr std::uint8_t kind = 6;
@@ -68,6 +70,8 @@ struct AppendAnswer {
     bool wants = false;      // one of its clients is waiting to lead
     bool departing = false;  // it is leaving permanently
     std::uint64_t wall = 0;  // its wall clock, in Unix seconds
+    // Names that its clients wait for and that the leader does not hold (standbys.h). Optional.
+    std::optional<std::vector<Bytes>> stranded = {};
 };
 // The leader of header.term has resigned, and releases the recipient from its promise.
 struct Release {

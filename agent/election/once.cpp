@@ -5,6 +5,14 @@
 
 namespace muster::election {
 
+namespace {
+
+constexpr char once_table_full_error[] =
+    "all 16 --once slots are in use until a key expires: set --lasts just above each job's "
+    "interval (the default is 24h)";
+
+}  // namespace
+
 std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters) {
     const std::size_t needed = voters / 2 + 1;
     if (walls.size() < needed) {
@@ -23,10 +31,10 @@ std::string add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<Onc
     std::erase_if(table, [wall](const OnceKey& each) { return each.expiry < wall; });
     if (std::any_of(table.begin(), table.end(),
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {
-        return "this key was already used";
+        return once_key_used_error;
     }
     if (table.size() >= max_once) {
-        return "all 16 --once slots are in use: wait for a key to expire, and lower --lasts";
+        return once_table_full_error;
     }
     table.push_back(key);
     return "";

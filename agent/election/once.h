@@ -13,6 +13,12 @@
 
 namespace muster::election {
 
+// The only error of add_once_key() which means that another request got the key.
+inline constexpr char once_key_used_error[] = "this key was already used";
+inline constexpr char once_key_in_doubt_error[] =
+    "leadership was lost while recording the key, so it may be used up although the command did "
+    "not start";
+
 // Returns the latest time that the clocks of a majority have reached, or 0 if too few are known.
 // `walls` are the known clocks, in Unix seconds, and `voters` is the total number of voters.
 std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters);

@@ -42,7 +42,7 @@ void Reconfigurator::end_term(Output& out) {
         finish_change("leadership was lost: the change may or may not have been made", out);
     }
     for (const PendingOnce& each : pending_once_) {
-        finish_request(each.request, "leadership was lost while recording the key", out);
+        finish_request(each.request, once_key_in_doubt_error, out);
     }
     pending_once_.clear();
     pending_voter_.reset();
@@ -82,8 +82,7 @@ void Reconfigurator::finish_committed(Key committed, bool is_leader, Output& out
     std::erase_if(pending_once_, [&](const PendingOnce& each) {
         const bool done = is_committed(each.proposed);
         if (done) {
-            finish_request(each.request,
-                           is_leader ? "" : "leadership was lost while recording the key", out);
+            finish_request(each.request, is_leader ? "" : once_key_in_doubt_error, out);
         }
         return done;
     });

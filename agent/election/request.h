@@ -34,6 +34,7 @@ struct Hold {
     Bytes name;
     bool waits = false;     // the client is waiting to lead, so leadership may move here
     bool unfenced = false;  // also allow view mode, which gives no guarantees
+    bool one_off = false;   // the client runs a job, so it is not a standby (standbys.h)
 };
 // Reports that everything the holder started has stopped. With `resign`, the leader also resigns if
 // it has no other holder, and does not campaign for `hold_off`.
@@ -90,6 +91,8 @@ struct Reply {
     std::uint32_t full_ms = 0;       // Hold: the length of a full lease
     bool gives_up = false;           // Hold: this node is the leader, but is resigning
     bool held = false;               // Hold: another client holds that name
+    bool stranded = false;           // Hold: another node leads, and the name is not held there
+    bool key_used = false;           // UseOnce: the error is that the key was already used
     TokenVerdict verdict = TokenVerdict::Unknown;
     VoterId id = no_voter;
     std::uint32_t waits_ms = 0;

@@ -8,6 +8,7 @@
 #include "agent/cluster/muster_tag.h"
 #include "agent/cluster/tags.h"
 #include "agent/election/election.h"
+#include "agent/election/once.h"
 #include "agent/election/voter_change.h"
 #include "swim/base/hash.h"
 
@@ -77,6 +78,21 @@ void hold_unfenced(const LeaderStatus& view, const election::Hold& request,
     } else {
         reply.error = describe_leader(view);
     }
+}
+
+// Sets the error of a Hold request for `name` on a node that is not the leader.
+void explain_not_leader(const LeaderStatus& view, const Bytes& name, election::Reply& reply) {
+    const auto found = std::find_if(view.stranded.begin(), view.stranded.end(),
+                                    [&](const auto& each) { return each.name == name; });
+    reply.stranded = view.leader && found != view.stranded.end();
+    if (!reply.stranded) {
+        reply.error = describe_leader(view);
+        return;
+    }
+    reply.error = "\"" + name + "\" is running nowhere: " + *view.leader +
+                  " is the leader and does not run it (start it there, or run `muster leader "
+                  "transfer " +
+                  found->voter + "` there)";
 }
 
 // Returns why leadership cannot be transferred to the member `name`, or an empty string.
@@ -194,6 +210,7 @@ void LeaderRequests::on_done(const RequestDone& done) {
     for (Pending& pending : pending_) {
         if (pending.until == Until::Done && pending.reply.request == done.request) {
             pending.reply.error = done.error;
+            pending.reply.key_used = done.error == election::once_key_used_error;
             pending.deadline = TimePoint::min();
         }
     }
@@ -309,6 +326,9 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     if (request.waits) {
         wants_until_ = now + wants_leadership_for;
         election.set_wants_to_lead(true);
+        if (!request.one_off) {
+            election.add_standby(now, request.name);
+        }
     }
     const bool leads = election.is_leader(now);
     const std::optional<std::uint32_t> lease =
@@ -327,7 +347,7 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     if (reply.gives_up) {
         reply.error = "the leader is resigning (because of `muster leader`, a drain, or a leave)";
     } else if (!leads) {
-        reply.error = describe_leader(election.leader(now));
+        explain_not_leader(election.leader(now), request.name, reply);
     } else if (election.handover().vanished(request.name, now)) {
         reply.error = "the last holder of " + name +
                       " disappeared and its requests may still be in flight, so the name is "

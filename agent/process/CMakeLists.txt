@@ -3,6 +3,8 @@ add_library(muster_process STATIC
     child.cpp
     command_cgroup.cpp
     descendants.cpp
+    kill_switch.cpp
     program.cpp
-    supervisor.cpp)
+    supervisor.cpp
+    unsignallable.cpp)
 target_link_libraries(muster_process PUBLIC muster_os muster_swim)

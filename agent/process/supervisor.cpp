@@ -16,7 +16,9 @@
 
 #include "agent/os/clock.h"
 #include "agent/process/descendants.h"
+#include "agent/process/kill_switch.h"
 #include "agent/process/program.h"
+#include "agent/process/unsignallable.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::process {
@@ -26,6 +28,15 @@ namespace {
 // The pause between rounds of SIGKILL. A process forked during one round is killed in the next.
 constexpr int kill_round_ms = 5;
 constexpr int max_wait_ms = 1000;
+// A process that cannot be signalled may still exit, or be dying with its cgroup. It counts as a
+// survivor after this long, and the rounds of SIGKILL slow down.
+constexpr Duration survivor_timeout = std::chrono::seconds(1);
+constexpr int slow_kill_round_ms = 100;
+
+void print_warning(const std::string& text) {
+    const std::string line = "muster: " + text + "\n";
+    (void)!write(STDERR_FILENO, line.data(), line.size());
+}
 
 int shell_status(int wait_status) {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status)
@@ -92,9 +103,12 @@ public:
         sigemptyset(&children);
         sigaddset(&children, SIGCHLD);
         const int sigchld_fd = signalfd(-1, &children, SFD_NONBLOCK | SFD_CLOEXEC);
+        const pid_t supervisor = getpid();
         main_ = fork();
-        if (main_ == 0)
+        if (main_ == 0) {
+            die_with(supervisor);
             execute(program_, cgroup_);
+        }
         if (main_ < 0)
             finish(cannot_execute);
         while (!reap())
@@ -103,6 +117,25 @@ public:
     }
 
 private:
+    // Runs in the command's process before exec, so the command never runs without this protection.
+    // The command starts in the supervisor's group, but may create its own, as timeout(1) does.
+    void die_with(pid_t supervisor) const {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        if (getppid() != supervisor)
+            _exit(cannot_execute);
+        if (!inherited_group_.arm(supervisor) || !own_group_.arm(getpid()))
+            print_warning("the command may keep running if both muster processes are killed: " +
+                          errno_text(errno));
+    }
+
+    // Reports the survivors in place of a guard that has exited, and then gives up.
+    void exit_if_unkillable() const {
+        if (const std::vector<pid_t> pids = unsignallable_descendants(); !pids.empty()) {
+            print_warning(survivors_text(pids));
+            _exit(1);
+        }
+    }
+
     void apply(const ControlMessage& message) {
         if (message.signal != 0) {
             signal_descendants(getpid(), message.signal);
@@ -146,12 +179,15 @@ private:
             cgroup_.kill();
             signal_descendants(getpid(), SIGKILL);
         }
+        const bool overdue = killing && now - kill_at_ >= survivor_timeout;
+        if (overdue && guard_gone_)
+            exit_if_unkillable();
+        const int round_ms = overdue ? slow_kill_round_ms : kill_round_ms;
         const Duration left = (terminating_ ? kill_at_ : terminate_at_) - now;
         const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
         pollfd fds[] = {{guard_gone_ ? -1 : control_, POLLIN, 0}, {sigchld_fd, POLLIN, 0}};
         poll(fds, 2,
-             killing ? kill_round_ms
-                     : static_cast<int>(std::clamp<std::int64_t>(ms, 0, max_wait_ms)));
+             killing ? round_ms : static_cast<int>(std::clamp<std::int64_t>(ms, 0, max_wait_ms)));
         signalfd_siginfo ignored[8];
         while (read(sigchld_fd, ignored, sizeof ignored) > 0) {
         }
@@ -179,6 +215,8 @@ private:
     const CommandCgroup& cgroup_;
     const int control_;
     const int report_;
+    const KillSwitch inherited_group_;
+    const KillSwitch own_group_;
     os::Clock clock_;
     pid_t main_ = -1;
     TimePoint terminate_at_;
@@ -259,7 +297,14 @@ std::optional<CommandExit> SupervisedProcess::read_exit() {
     return result;
 }
 
+std::vector<pid_t> SupervisedProcess::unsignallable() const {
+    return unsignallable_descendants(preexisting_);
+}
+
 void SupervisedProcess::kill_all() {
+    os::Clock clock;
+    const TimePoint give_up_at = clock.now() + survivor_timeout;
+    survivors_.clear();
     for (;;) {
         cgroup_.kill();
         const std::size_t killed = signal_descendants(getpid(), SIGKILL, preexisting_);
@@ -268,7 +313,11 @@ void SupervisedProcess::kill_all() {
         while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
             std::erase(preexisting_, pid);
         const bool no_children = pid < 0 && errno == ECHILD;
-        if (no_children || (killed == 0 && !preexisting_.empty()))
+        if (no_children || (killed == 0 && !preexisting_.empty() && unsignallable().empty()))
+            return;
+        if (clock.now() >= give_up_at)
+            survivors_ = unsignallable();
+        if (!survivors_.empty())
             return;
         poll(nullptr, 0, kill_round_ms);
     }

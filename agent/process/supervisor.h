@@ -3,7 +3,9 @@
 // expires or when the guard exits. The guard is the `muster run` process, which passes the lease's
 // deadlines to the supervisor.
 //
-// If a cgroup can be created, the command runs in it and the kernel kills it as a whole.
+// If a cgroup can be created, the command runs in it and the kernel kills it as a whole. Without
+// one, a process that the guard may not signal survives, and is reported. If the supervisor dies,
+// the kernel kills the command's process group (kill_switch.h), even if the guard is dead too.
 //
 // The guard enforces the same deadlines, so either process covers for the other if that one is
 // killed or stopped. The guard kills and reaps every descendant that it gains after start(), so it
@@ -63,15 +65,22 @@ public:
     void send_signal(int signal) const;
     // Returns a descriptor that becomes readable when the supervisor reports or exits.
     int descriptor() const { return report_; }
-    // Reads the supervisor's report and kills any remaining processes. Returns nullopt if no report
-    // could be read. REQUIRES: descriptor() is readable.
+    // Reads the supervisor's report and calls kill_all(). Returns nullopt if no report could be
+    // read. REQUIRES: descriptor() is readable.
     std::optional<CommandExit> read_exit();
-    // Kills the remaining processes until none is left. Use when the supervisor fails to do so.
+    // Kills the remaining processes until none is left, or until it is clear that some cannot be
+    // killed. Use when the supervisor fails to do so.
     void kill_all();
+    // Returns the processes that kill_all() had no permission to kill.
+    const std::vector<pid_t>& survivors() const { return survivors_; }
+    // Returns the command's processes that cannot be signalled at present.
+    std::vector<pid_t> unsignallable() const;
+    bool has_cgroup() const { return static_cast<bool>(cgroup_); }
 
 private:
     CommandCgroup cgroup_;
     std::vector<pid_t> preexisting_;  // the guard's descendants from before start()
+    std::vector<pid_t> survivors_;
     pid_t pid_ = -1;
     int control_ = -1;
     int report_ = -1;

@@ -15,6 +15,7 @@
 #include "agent/os/clock.h"
 #include "agent/process/program.h"
 #include "agent/process/supervisor.h"
+#include "agent/process/unsignallable.h"
 #include "cli/commands/watch/event_command.h"
 #include "cli/termination_signals.h"
 #include "swim/base/errno_text.h"
@@ -96,6 +97,10 @@ private:
     // Many commits may be queued behind a slow disk.
     static constexpr auto commit_timeout = std::chrono::minutes(1);
 
+    // The first check is early, because a command usually changes its user as it starts.
+    static constexpr auto first_permission_check = std::chrono::milliseconds(50);
+    static constexpr auto permission_check_interval = std::chrono::seconds(1);
+
     static api::CallOptions within(Duration timeout) {
         return {.deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout)};
     }
@@ -110,8 +115,10 @@ private:
     std::string rejection_text(const Error& error) const;
     void report_retry(const Result<Outcome>& outcome);
     Result<std::optional<Exit>> check_program() const;
-    std::optional<Error> use_key();
+    std::optional<Exit> use_key();
     Result<Exit> supervise();
+    void check_permissions(TimePoint now);
+    Exit survived() const;
     void renew(Duration timeout);
     Exit lost(const std::string& consequence);
     std::string loss_reason();
@@ -133,6 +140,7 @@ private:
     bool connected_ = true;
     std::string last_report_;    // see report_retry()
     std::string renewal_error_;  // why a renewal failed; empty if none has
+    TimePoint next_permission_check_ = never;
 };
 
 // Acquires or renews the lease. The lease counts from before the request, because the reply may
@@ -140,9 +148,12 @@ private:
 Result<LeaseGuard::Outcome> LeaseGuard::hold(Duration timeout, bool wants) {
     const api::CallOptions call_options = within(timeout);
     const TimePoint before = clock_.now();
-    Result<Outcome> outcome = client_->exchange(
-        commands::leader_hold, {.name = name_, .wants = wants, .unfenced = options_.unfenced},
-        call_options);
+    Result<Outcome> outcome = client_->exchange(commands::leader_hold,
+                                                {.name = name_,
+                                                 .wants = wants,
+                                                 .unfenced = options_.unfenced,
+                                                 .one_off = !options_.once.empty()},
+                                                call_options);
     if (!outcome || outcome->error)
         return outcome;
     if (!countdown_) {
@@ -191,11 +202,12 @@ std::string LeaseGuard::rejection_text(const Error& error) const {
     return error.text + (collides ? " (use --name to give this command a different name)" : "");
 }
 
-// Reports, once each, that the agent is unreachable or that this host is leader but cannot hold the
-// name. Waiting while another host is the leader is normal and is not reported.
+// Reports, once each, that the agent is unreachable, that this host is leader but cannot hold the
+// name, or that the command runs nowhere. Waiting while another host runs it is not reported.
 void LeaseGuard::report_retry(const Result<Outcome>& outcome) {
-    const bool held = outcome && outcome->reply.held && !outcome->reply.gives_up;
-    const std::string report = !outcome ? "unreachable" : held ? outcome->error->text : "";
+    const bool stuck =
+        outcome && (outcome->reply.stranded || (outcome->reply.held && !outcome->reply.gives_up));
+    const std::string report = !outcome ? "unreachable" : stuck ? outcome->error->text : "";
     if (std::exchange(last_report_, report) != report && !report.empty())
         context_.warn((outcome ? rejection_text(*outcome->error) : outcome.error().text) +
                       "; retrying");
@@ -242,16 +254,31 @@ Result<std::optional<LeaseGuard::Exit>> LeaseGuard::check_program() const {
                                   options_.command.front() + ": " + errno_text(error)});
 }
 
-std::optional<Error> LeaseGuard::use_key() {
+// Returns nullopt if this process got the key. Exit code 4 is reserved for the cases in which the
+// job is left to another host, because crontabs treat it as success.
+std::optional<LeaseGuard::Exit> LeaseGuard::use_key() {
     using std::chrono::seconds;
     const seconds expiry =
         std::chrono::floor<seconds>(Duration(wall_now())) +
         std::chrono::floor<seconds>(options_.lasts.value_or(std::chrono::hours(24)));
-    const auto used =
-        client_->call(commands::leader_once,
-                      {.key = options_.once, .expiry = static_cast<std::uint64_t>(expiry.count())},
-                      within(commit_timeout));
-    return used ? std::nullopt : std::optional(used.error());
+    const Result<Outcome> outcome = client_->exchange(
+        commands::leader_once,
+        {.key = options_.once, .expiry = static_cast<std::uint64_t>(expiry.count())},
+        within(commit_timeout));
+    constexpr int failed = static_cast<int>(ExitStatus::Error);
+    constexpr int elsewhere = static_cast<int>(ExitStatus::No);
+    if (!outcome) {
+        connected_ = false;
+        return Exit{failed, "not run (the --once key may have been used): " + outcome.error().text};
+    }
+    if (!outcome->error)
+        return std::nullopt;
+    // An agent that predates KeyUsed reports it only through this text.
+    if (outcome->reply.key_used || outcome->error->text == "this key has run")
+        return Exit{elsewhere,
+                    "not run: the --once key was already claimed (whether that run started or "
+                    "succeeded is not recorded)"};
+    return Exit{outcome->reply.not_leader ? elsewhere : failed, "not run: " + outcome->error->text};
 }
 
 void LeaseGuard::release(bool resign) {
@@ -298,6 +325,27 @@ std::string LeaseGuard::loss_reason() {
     return "the lease was not renewed in time (was this host paused or overloaded?)";
 }
 
+// Warns once if the command has a process that cannot be signalled. The guard does this because it
+// may block on stderr: the supervisor still enforces the deadlines.
+void LeaseGuard::check_permissions(TimePoint now) {
+    if (now < next_permission_check_)
+        return;
+    const std::vector<pid_t> pids = process_.unsignallable();
+    next_permission_check_ = pids.empty() ? now + permission_check_interval : never;
+    if (pids.empty())
+        return;
+    context_.warn("no permission to signal " + process::describe_processes(pids) + " of " + name_ +
+                  (process_.has_cgroup()
+                       ? ": it will get no SIGTERM, and can be killed only while it stays in the "
+                         "command's cgroup (run muster run as root)"
+                       : ": it may keep running beside the next leader's command (run muster run "
+                         "as root, or in a systemd unit with Delegate=yes)"));
+}
+
+LeaseGuard::Exit LeaseGuard::survived() const {
+    return {static_cast<int>(ExitStatus::Error), process::survivors_text(process_.survivors())};
+}
+
 // Starts the command, and renews the lease until the command exits.
 Result<LeaseGuard::Exit> LeaseGuard::supervise() {
     process::SupervisedCommand command{options_.command, {}, terms_.grace};
@@ -308,17 +356,22 @@ Result<LeaseGuard::Exit> LeaseGuard::supervise() {
     if (const auto error = process_.start(command, deadlines()))
         return *error;
     TimePoint next_renewal = countdown_->next_poll_at(clock_.now());
+    next_permission_check_ = clock_.now() + first_permission_check;
     bool was_killed = false;
     for (;;) {
         const TimePoint now = clock_.now();
         if (now >= countdown_->kill_at()) {
             process_.kill_all();  // in case the supervisor has not done so
+            if (!process_.survivors().empty())
+                return survived();
             was_killed = true;
         }
         const bool renews = connected_ && !countdown_->is_terminating(now);
         if (renews && now >= next_renewal) {
             renew(countdown_->terminate_at() - now);
             next_renewal = countdown_->next_poll_at(clock_.now());
+            if (connected_ && !countdown_->is_terminating(clock_.now()))
+                check_permissions(now);
             continue;
         }
         const Duration left = (renews ? next_renewal : countdown_->kill_at()) - now;
@@ -330,6 +383,8 @@ Result<LeaseGuard::Exit> LeaseGuard::supervise() {
         if (fds[1].revents == 0)
             continue;
         const std::optional<process::CommandExit> end = process_.read_exit();
+        if (!process_.survivors().empty())
+            return survived();
         if (end && end->orphaned && !was_killed)
             return Exit{static_cast<int>(options_.lost_status),
                         name_ + " was terminated because its supervisor process was killed"};
@@ -362,9 +417,9 @@ Result<LeaseGuard::Exit> LeaseGuard::run() {
             release(/*resign=*/!options_.no_wait);  // another host may have the program
             return unusable ? Result(**std::move(unusable)) : unusable.error();
         }
-        if (const auto error = use_key()) {
+        if (std::optional<Exit> refused = use_key()) {
             release(/*resign=*/false);
-            return Exit{static_cast<int>(ExitStatus::No), "not run: " + error->text};
+            return *std::move(refused);
         }
         // The commit may have outlasted the lease that was granted. Nothing is running yet, so it
         // is safe to start a new countdown, provided that the term is still the same.
@@ -380,7 +435,9 @@ Result<LeaseGuard::Exit> LeaseGuard::run() {
         return lost(skipped);
     }
     Result<Exit> result = supervise();
-    release(/*resign=*/!options_.no_wait);
+    // A release would tell the agent that the command has stopped.
+    if (process_.survivors().empty())
+        release(/*resign=*/!options_.no_wait);
     return result;
 }
 
@@ -406,7 +463,9 @@ void add_run_command(CommandTable& table) {
          "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N after "
          "signal N), or with --lost-status if leadership is lost. Exits with code 4 if the command "
          "did not run because this host was not the leader, the name was in use, or the --once key "
-         "could not be used."});
+         "was already claimed. Exits with code 1 if the key could not be recorded, or if a process "
+         "of "
+         "the command could not be killed."});
 }
 
 }  // namespace muster::cli

@@ -91,6 +91,7 @@ expect "nothing else" diff - <(cd "$target/root" && find . -type f | sort) <<LIS
 ./usr/share/doc/muster/examples/clients/worker.py
 ./usr/share/doc/muster/examples/clients/worker.sh
 ./usr/share/doc/muster/examples/cron/README.md
+./usr/share/doc/muster/examples/cron/hourly
 ./usr/share/doc/muster/examples/cron/nightly
 ./usr/share/doc/muster/examples/monitoring/README.md
 ./usr/share/doc/muster/examples/monitoring/alerts.yaml

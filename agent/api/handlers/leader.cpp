@@ -57,7 +57,9 @@ ElectionReply election_reply(const election::Reply& reply) {
                        : reply.verdict == Old  ? "old"
                                                : "unknown",
             .id = id_text(reply.id),
-            .waits_ms = reply.waits_ms};
+            .waits_ms = reply.waits_ms,
+            .stranded = reply.stranded,
+            .key_used = reply.key_used};
 }
 
 // The names that one connection holds. A client that reconnects becomes a new holder, because the
@@ -85,7 +87,8 @@ public:
                 return call.fail("this client already holds 16 names, which is the limit");
             holders.emplace(request.name, ++last_holder_);
         }
-        submit(election::Hold{holders[request.name], request.name, request.wants, request.unfenced},
+        submit(election::Hold{holders[request.name], request.name, request.wants, request.unfenced,
+                              request.one_off},
                call);
     }
 

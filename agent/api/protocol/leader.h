@@ -92,6 +92,8 @@ struct ElectionReply {
     Bytes verdict = {};     // about a token: "newest", "old" or "unknown"
     Bytes id = {};
     std::uint64_t waits_ms = 0;
+    bool stranded = false;  // another host is the leader, and the name is not held there
+    bool key_used = false;  // the once key was already used
 
     Fields fields() {
         return {{"Term", term},
@@ -103,7 +105,9 @@ struct ElectionReply {
                 {"Held", held},
                 {"Verdict", verdict},
                 {"ID", id, Field::NullIfEmpty},
-                {"WaitsMs", waits_ms}};
+                {"WaitsMs", waits_ms},
+                {"Stranded", stranded, Field::OmitIfEmpty},
+                {"KeyUsed", key_used, Field::OmitIfEmpty}};
     }
 };
 
@@ -111,8 +115,14 @@ struct HoldRequest {
     Bytes name = {};        // one client at a time can hold each name
     bool wants = false;     // the client is waiting for this host to lead
     bool unfenced = false;  // accept a leader that no voters back
+    bool one_off = false;   // the client runs a job, so it is never reported as stranded
 
-    Fields fields() { return {{"Name", name}, {"Wants", wants}, {"Unfenced", unfenced}}; }
+    Fields fields() {
+        return {{"Name", name},
+                {"Wants", wants},
+                {"Unfenced", unfenced},
+                {"OneOff", one_off, Field::OmitIfEmpty}};
+    }
     std::string validate() const {
         return name.empty() || name.size() > 255 ? "field Name: expected 1 to 255 bytes" : "";
     }

@@ -349,21 +349,44 @@ TEST_CASE("run: --once fails without voters") {
     CHECK_THAT(unfenced.errors, StartsWith("muster: --once needs voters"));
 }
 
-TEST_CASE("run: reports a key that is already used") {
+TEST_CASE("run: exits 4 for a claimed key, and does not report that its command ran") {
+    const bool released_agent = GENERATE(false, true);
     Agent agent;
-    agent.backend.when_led = [](const election::Request& wanted) {
+    agent.backend.when_led = [released_agent](const election::Request& wanted) {
         election::Reply answer;
         answer.term = 7;
         answer.lease_ms = answer.full_ms = 60000;
-        if (std::holds_alternative<election::UseOnce>(wanted))
-            answer.error = "this key is used";
+        if (std::holds_alternative<election::UseOnce>(wanted)) {
+            answer.error = released_agent ? "this key has run" : "this key is used";
+            answer.key_used = !released_agent;
+        }
         return answer;
     };
     agent.start();
     const Outcome again = muster_at(
         agent, {"run", "--as-leader", "--no-wait", "--once", "nightly", "--", "/bin/false"});
     CHECK(again.status == ExitStatus::No);
-    CHECK(again.errors == "muster: not run: this key is used\n");
+    CHECK(again.errors ==
+          "muster: not run: the --once key was already claimed (whether that run started or "
+          "succeeded is not recorded)\n");
+}
+
+TEST_CASE("run: exits 1 if the key is refused for any other reason") {
+    Agent agent;
+    agent.backend.when_led = [](const election::Request& request) {
+        election::Reply reply;
+        reply.term = 7;
+        reply.lease_ms = reply.full_ms = 60000;
+        if (std::holds_alternative<election::UseOnce>(request))
+            reply.error = "all slots are in use";
+        return reply;
+    };
+    agent.start();
+    const Outcome refused =
+        muster_at(agent, {"run", "--as-leader", "--no-wait", "--once", "nightly", "--", "true"});
+    CHECK(refused.status == ExitStatus::Error);
+    CHECK(refused.errors == "muster: not run: all slots are in use\n");
+    CHECK(std::get<election::Hold>(agent.backend.leads.front()).one_off);
 }
 
 TEST_CASE("run: a program that cannot be started does not use the key") {

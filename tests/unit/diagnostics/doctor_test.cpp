@@ -193,6 +193,13 @@ TEST_CASE("two clusters of voters") {
     CHECK_THAT(only(facts).remedy, EndsWith("muster leader reset"));
 }
 
+TEST_CASE("doctor: reports a command that has a standby but does not run on the leader") {
+    diagnostics::Facts facts = healthy();
+    facts.stranded_commands = {{"web", "n2", "n1"}};
+    CHECK(only(facts).finding == "the command web is running nowhere");
+    CHECK_THAT(only(facts).remedy, Contains("on n1, or run muster leader transfer n2"));
+}
+
 TEST_CASE("voters that cannot elect a leader") {
     diagnostics::Facts facts = healthy();
     facts.no_leader = {"03:12", {"n2", "n3"}, 3, "1 of 3 voters reachable"};

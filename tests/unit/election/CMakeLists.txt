@@ -5,5 +5,6 @@ muster_test(election_tests
     rules_test.cpp
     schedules_more_test.cpp
     schedules_test.cpp
+    standbys_test.cpp
     LIBS muster_election)
 muster_link_first(election_tests muster_election)

@@ -1,5 +1,6 @@
 // What a leader that stays in office for long must not forget, and what it must.
 #include "agent/election/leader_lease.h"
+#include "agent/election/once.h"
 #include "tests/unit/election/table.h"
 
 using namespace muster;
@@ -53,7 +54,7 @@ TEST_CASE("a leader whose disk hangs gives way, since it could change nothing") 
     table.run({"A"}, 2s);
     CHECK_FALSE(table.leads("A"));
     REQUIRE(table.seat("A").done.size() == 1);
-    CHECK(table.seat("A").done[0].error == "leadership was lost while recording the key");
+    CHECK(table.seat("A").done[0].error == once_key_in_doubt_error);
     table.run({"A", "B", "C"}, 5s);
     CHECK((table.leads("B") || table.leads("C")));
     // It votes again once it is written.

@@ -234,6 +234,33 @@ TEST_CASE("the command ends when its supervisor is killed, or stopped") {
     CHECK(nothing_left());
 }
 
+TEST_CASE("Supervisor: the command and its children die if both watchers are killed at once") {
+    const bool own_group = GENERATE(false, true);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const Pipe pipe;
+    const pid_t guard = fork();
+    if (guard == 0) {
+        SupervisedCommand tree =
+            shell("trap '' TERM IO; sleep 30 & echo $PPID" + pipe.out() + "; wait");
+        if (own_group)
+            tree.arguments.insert(tree.arguments.begin(), "setsid");
+        SupervisedProcess command;
+        if (!command.start(tree, under(30s)))
+            pause();
+        _exit(1);
+    }
+    const pid_t supervisor = std::stoi(pipe.line());
+    for (const int signal : {SIGSTOP, SIGKILL}) {
+        kill(guard, signal);
+        kill(supervisor, signal);
+    }
+    int killed = 0;
+    for (int status = 0; waitpid(-1, &status, 0) > 0;)
+        killed += WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL ? 1 : 0;
+    CHECK(killed == 4);  // the guard, the supervisor, sh and sleep
+    CHECK(nothing_left());
+}
+
 TEST_CASE("the command ends when its guard is killed, or stopped for ever") {
     const int signal = GENERATE(SIGKILL, SIGSTOP);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
