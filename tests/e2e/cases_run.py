@@ -9,6 +9,14 @@ from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
 
 
+def steady_voters(run, count):
+    """Starts voters whose lease is long enough that a busy machine does not end a command."""
+    config = f"{run.directory}/steady.toml"
+    with open(config, "w") as file:
+        file.write('[election]\ntiming = "steady"\n')
+    return voters_of(run, count, extra=(f"--config={config}",))[2]
+
+
 def read(path):
     with open(path) as file:
         return file.read()
@@ -16,8 +24,7 @@ def read(path):
 
 @case(budget=60, needs="root")
 def run_warns_about_a_process_it_cannot_signal_and_fails_if_it_survives(run):
-    _, _, (agent,) = voters_of(run, 1)
-    leader_of([agent])
+    agent = leader_of(steady_voters(run, 1))
     pid_file, log = f"{run.directory}/pid", f"{run.directory}/stderr"
     # The guard has no cgroup and no CAP_KILL. The process changes its user and leaves the command's process group.
     restricted = 'mount -t tmpfs -o ro none /sys/fs/cgroup && exec setpriv --bounding-set -kill "$@"'
@@ -40,7 +47,7 @@ def run_warns_about_a_process_it_cannot_signal_and_fails_if_it_survives(run):
 
 @case(budget=90, needs="root")
 def run_and_doctor_report_a_command_that_runs_nowhere(run):
-    _, _, agents = voters_of(run, 3, extra=("--election-timing=steady",))
+    agents = steady_voters(run, 3)
     leader = leader_of(agents)
     standby = next(agent for agent in agents if agent is not leader)
     started, log = f"{run.directory}/db", f"{run.directory}/stderr"
@@ -65,8 +72,7 @@ def run_and_doctor_report_a_command_that_runs_nowhere(run):
 
 @case(budget=60, needs="root")
 def run_once_exits_4_for_a_claimed_key_and_1_for_a_full_table(run):
-    _, _, (agent,) = voters_of(run, 1)
-    leader_of([agent])
+    agent = leader_of(steady_voters(run, 1))
 
     def once(key):
         return asked(agent, "run", "--as-leader", "--no-wait", f"--once={key}", "--", "true")[0]
