@@ -246,7 +246,7 @@ void StatusController::add_election_facts(diagnostics::Facts& facts) const {
                                            events::quote_name(standby.voter),
                                            events::quote_name(status.leader.value_or(""))});
     for (const auto& other : status.conflict)
-        facts.other_clusters.push_back("a voter cluster " +
+        facts.other_clusters.push_back("a voter set " +
                                        (other.leader.empty()
                                             ? "with no known leader"
                                             : "led by " + events::quote_name(other.leader)) +
