@@ -27,17 +27,18 @@ std::uint64_t median_wall(std::vector<std::uint64_t> walls) {
     return walls.empty() ? 0 : walls[(walls.size() - 1) / 2];
 }
 
-std::string add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table) {
+std::optional<Error> add_once_key(const OnceKey& key, std::uint64_t wall,
+                                  std::vector<OnceKey>& table) {
     std::erase_if(table, [wall](const OnceKey& each) { return each.expiry < wall; });
     if (std::any_of(table.begin(), table.end(),
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {
-        return once_key_used_error;
+        return Error{"this key was already used", ErrorCode::KeyUsed};
     }
     if (table.size() >= max_once) {
-        return once_table_full_error;
+        return Error{once_table_full_error};
     }
     table.push_back(key);
-    return "";
+    return std::nullopt;
 }
 
 }  // namespace muster::election

@@ -6,15 +6,14 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
+#include <optional>
 #include <vector>
 
 #include "agent/election/record.h"
+#include "swim/base/result.h"
 
 namespace muster::election {
 
-// The only error of add_once_key() which means that another request got the key.
-inline constexpr char once_key_used_error[] = "this key was already used";
 inline constexpr char once_key_in_doubt_error[] =
     "leadership was lost while recording the key, so it may be used up although the command did "
     "not start";
@@ -26,8 +25,9 @@ std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters
 // correct as long as fewer than half of them are wrong.
 std::uint64_t median_wall(std::vector<std::uint64_t> walls);
 
-// Removes the keys that have expired at `wall`, then adds `key`. Returns an error message, or an
-// empty string on success.
-std::string add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table);
+// Removes the keys that have expired at `wall`, then adds `key`. If the table has the key already,
+// the error has the code KeyUsed.
+std::optional<Error> add_once_key(const OnceKey& key, std::uint64_t wall,
+                                  std::vector<OnceKey>& table);
 
 }  // namespace muster::election

@@ -122,17 +122,18 @@ std::optional<Record> Reconfigurator::next_once_record(const LeaderContext& cont
         const std::uint64_t median = median_wall(std::move(walls));
         const std::uint64_t lifetime = key.expiry - std::min(key.expiry, own_wall);
         key.expiry = median + std::min(lifetime, UINT64_MAX - median);
-        std::string error = add_once_key(key, wall, next.once);
-        if (error.empty() && !fits(next)) {
-            error =
+        std::optional<Error> error = add_once_key(key, wall, next.once);
+        if (!error && !fits(next)) {
+            error = Error{
                 "the election record would be too large: use fewer --once keys or shorter voter "
-                "names";
+                "names"};
         }
-        if (error.empty()) {
+        if (!error) {
             pending_once_.front().proposed = next.key;
             return next;
         }
-        finish_request(pending_once_.front().request, std::move(error), out);
+        finish_request(pending_once_.front().request, error->text, out);
+        out.done.back().code = error->code;
         pending_once_.erase(pending_once_.begin());
     }
     return std::nullopt;

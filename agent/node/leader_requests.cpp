@@ -8,7 +8,6 @@
 #include "agent/cluster/muster_tag.h"
 #include "agent/cluster/tags.h"
 #include "agent/election/election.h"
-#include "agent/election/once.h"
 #include "agent/election/voter_change.h"
 #include "swim/base/hash.h"
 
@@ -210,7 +209,7 @@ void LeaderRequests::on_done(const RequestDone& done) {
     for (Pending& pending : pending_) {
         if (pending.until == Until::Done && pending.reply.request == done.request) {
             pending.reply.error = done.error;
-            pending.reply.key_used = done.error == election::once_key_used_error;
+            pending.reply.key_used = done.code == ErrorCode::KeyUsed;
             pending.deadline = TimePoint::min();
         }
     }

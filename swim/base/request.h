@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "swim/base/endpoint.h"
+#include "swim/base/result.h"
 
 namespace muster {
 
@@ -22,7 +23,8 @@ struct RequestDone {
     std::size_t succeeded = 0;      // join: number of peers reached and merged
     std::vector<Failure> failures;  // join: the peers that could not be joined
     std::string error;              // empty on success
-    std::uint64_t ltime = 0;        // user event, query: its Lamport time
+    ErrorCode code = ErrorCode::Other;
+    std::uint64_t ltime = 0;  // user event, query: its Lamport time
 };
 
 }  // namespace muster

@@ -22,6 +22,7 @@ enum class ErrorCode : std::uint8_t {
     UnknownCommand,     // the agent does not implement the command
     HistoryUnreadable,  // the journal could not be read
     LeadershipHeld,     // another command on this host holds the leadership
+    KeyUsed,            // another request has claimed the `--once` key
     PastDeadline,       // a query expired before the response was sent
 };
 

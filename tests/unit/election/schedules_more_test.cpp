@@ -426,12 +426,12 @@ TEST_CASE("F23: a voter that hears a leader takes no part in a recovery") {
 TEST_CASE("F24: a full table of once keys refuses, and one stepped clock frees nothing") {
     std::vector<OnceKey> keys;
     for (std::uint64_t i = 0; i < max_once; ++i) {
-        CHECK(add_once_key({i, 1000}, 500, keys).empty());
+        CHECK_FALSE(add_once_key({i, 1000}, 500, keys));
     }
-    CHECK(add_once_key({3, 1000}, 500, keys) == "this key was already used");
-    CHECK(!add_once_key({99, 1000}, 500, keys).empty());
+    CHECK(add_once_key({3, 1000}, 500, keys).value().code == ErrorCode::KeyUsed);
+    CHECK(add_once_key({99, 1000}, 500, keys).value().code == ErrorCode::Other);
     CHECK(keys.size() == max_once);
-    CHECK(add_once_key({99, 1000}, 1001, keys).empty());
+    CHECK_FALSE(add_once_key({99, 1000}, 1001, keys));
     CHECK(keys.size() == 1);
     // One of three clocks is a day ahead, one is silent.
     CHECK(majority_wall({90000, 100}, 3) == 100);
