@@ -3,6 +3,7 @@ add_library(muster_process STATIC
     child.cpp
     command_cgroup.cpp
     descendants.cpp
+    exit_watch.cpp
     program.cpp
     supervisor.cpp)
 target_link_libraries(muster_process PUBLIC muster_os muster_swim)

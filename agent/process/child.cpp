@@ -5,7 +5,6 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 #include "agent/os/descriptor.h"
 #include "agent/os/signals.h"
 #include "agent/process/descendants.h"
+#include "agent/process/exit_watch.h"
 #include "agent/process/program.h"
 #include "agent/process/tail.h"
 #include "swim/base/errno_text.h"
@@ -32,19 +32,12 @@ constexpr int reap_timeout_ms = 10;
 // Reported if other code has already reaped the child.
 constexpr int unknown_status = 255;
 
-// Uses the raw system call, because glibc 2.36 declares pidfd_open() without extern "C".
-int open_pidfd(pid_t pid) {
-    return static_cast<int>(syscall(SYS_pidfd_open, pid, 0U));
-}
-
 Error error_of(const std::string& what, const Command& command, int error) {
     std::string text = what + " for " + command.arguments.front() + ": " + errno_text(error);
     if (error == EMFILE)
         text += " (raise the open file limit: ulimit -n, LimitNOFILE=)";
     if (error == EAGAIN)
         text += " (raise the process limit: ulimit -u, TasksMax=)";
-    if (error == ENOSYS)
-        text += " (Linux 5.3 or later is needed)";
     return Error{text};
 }
 
@@ -172,7 +165,7 @@ struct Child::Impl {
     void read_output(std::size_t max_bytes);
 
     pid_t pid = -1;
-    os::Descriptor pidfd;  // readable once the child has exited
+    os::Descriptor exit_watch;  // readable once the child has exited
     os::Descriptor output;
     Tail tail;
     bool exited = false;
@@ -194,7 +187,7 @@ Child::Impl::~Impl() {
         kill(-pid, SIGKILL);
         kill(pid, SIGKILL);  // the child may have moved to another group
     }
-    pollfd gone{pidfd.get(), POLLIN, 0};
+    pollfd gone{exit_watch.get(), POLLIN, 0};
     poll(&gone, 1, reap_timeout_ms);
     if (waitpid(pid, nullptr, WNOHANG) == 0)
         unreaped_children().add(pid);
@@ -236,9 +229,9 @@ Result<Child> Child::start(const Command& command) {
         Program::prepare(command.arguments, command.environment, command.directory);
     if (!program)
         return program.error();
-    // Before forking, check that pidfds are supported and reserve a descriptor for the child's.
-    os::Descriptor reserved(open_pidfd(getpid()));
-    if (!reserved)
+    // Reserve the descriptors for watch_exit(), so that a shortage shows before the fork.
+    Pipe reserved;
+    if (!reserved.open())
         return error_of("cannot watch a process", command, errno);
     const os::Descriptor input = make_input(command.input);
     if (!input)
@@ -262,9 +255,9 @@ Result<Child> Child::start(const Command& command) {
     }
     // Parent and child both call setpgid(), so the group exists whichever runs first.
     setpgid(impl->pid, impl->pid);
-    reserved.close();
-    impl->pidfd = os::Descriptor(open_pidfd(impl->pid));
-    if (!impl->pidfd)
+    reserved = {};
+    impl->exit_watch = watch_exit(impl->pid);
+    if (!impl->exit_watch)
         return error_of("cannot watch a process", command, errno);
     impl->output = std::move(output.reading);
     return Child(std::move(impl));
@@ -279,7 +272,7 @@ std::vector<int> Child::descriptors() const {
     std::vector<int> fds;
     if (impl_->exited)
         return fds;
-    fds.push_back(impl_->pidfd.get());
+    fds.push_back(impl_->exit_watch.get());
     if (impl_->output)
         fds.push_back(impl_->output.get());
     return fds;

@@ -2,6 +2,8 @@
 #include "agent/process/child.h"
 
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -69,6 +71,30 @@ Command words(std::vector<std::string> arguments) {
 
 Command shell(const std::string& script) {
     return words({"/bin/sh", "-c", script});
+}
+
+// Makes pidfd_open() fail with `error` in the calling thread.
+bool forbid_pidfd_open(unsigned error) {
+    sock_filter rules[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+                           {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_pidfd_open},
+                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | error},
+                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+    const sock_fprog program{std::size(rules), rules};
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+TEST_CASE("Child: the exit is noticed where pidfd_open is missing or forbidden") {
+    const int error = GENERATE(ENOSYS, EPERM);
+    Command command = shell("sleep 0.1; exit 7");
+    command.capture_output = false;  // so that only the exit can wake the caller
+    std::optional<Result<Child>> child;
+    std::thread([&] {
+        if (forbid_pidfd_open(static_cast<unsigned>(error)))
+            child.emplace(Child::start(command));
+    }).join();
+    REQUIRE((child && *child));
+    CHECK(ended(**child).status == 7);
 }
 
 void wait_for(int descriptor) {
