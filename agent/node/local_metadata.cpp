@@ -53,7 +53,8 @@ void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Ta
 }
 
 bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects) {
-    if (muster_tag == muster_tag_) {
+    muster_tag_deferred_ = muster_tag != muster_tag_ && now < quiet_period_.end();
+    if (muster_tag == muster_tag_ || muster_tag_deferred_) {
         return false;
     }
     muster_tag_ = std::move(muster_tag);
@@ -103,7 +104,8 @@ void LocalMetadata::expire_updates(TimePoint now, Effects& effects) {
 }
 
 TimePoint LocalMetadata::next_deadline() const {
-    TimePoint next = drain_.next_deadline();
+    TimePoint next =
+        std::min(drain_.next_deadline(), muster_tag_deferred_ ? quiet_period_.end() : never);
     for (const PendingUpdate& update : updates_) {
         next = std::min(next, update.deadline);
     }

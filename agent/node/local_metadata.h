@@ -11,6 +11,7 @@
 #include "agent/cluster/tags.h"
 #include "agent/node/drain_timer.h"
 #include "agent/node/effects.h"
+#include "agent/node/join_quiet_period.h"
 #include "agent/node/snapshot.h"
 #include "agent/node/snapshot_tracker.h"
 #include "swim/base/result.h"
@@ -38,8 +39,10 @@ public:
     void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
     // Records the tags of a reloaded configuration. The current tags do not change.
     void set_configured_tags(const cluster::Tags& tags) { configured_tags_ = tags; }
-    // Replaces the value of the muster tag. Returns true if it changed.
+    // Replaces the value of the muster tag. Returns true if it changed. During the quiet period
+    // after a join it changes nothing, and the caller must call it again at next_deadline().
     bool set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects);
+    JoinQuietPeriod& quiet_period() { return quiet_period_; }
     // Drains the node until `until`, or ends the drain if that is nullopt. Returns true if
     // draining() changed.
     bool set_drain(TimePoint now, RequestId request, std::optional<TimePoint> until,
@@ -85,6 +88,8 @@ private:
     cluster::Tags configured_tags_;
     cluster::Tags tags_;
     Bytes muster_tag_{cluster::plain_muster_tag};  // without the drain flag
+    JoinQuietPeriod quiet_period_;
+    bool muster_tag_deferred_ = false;
     DrainTimer drain_;
     bool has_left_ = false;
     std::vector<PendingUpdate> updates_;

@@ -192,6 +192,9 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         const bool tag_changed = metadata.set_muster_tag(now, election.muster_tag(), effects);
         again = feeds_swim || tag_changed || election.has_announcement();
     }
+    if (!effects.wire.opens.empty()) {
+        metadata.quiet_period().on_join_started(now);
+    }
     for (const Bytes& name : cluster.take_touched()) {
         snapshot_tracker.mark_member_dirty(name);
         rings.update_member(now, name);
@@ -392,6 +395,8 @@ void Node::Impl::observe_events(TimePoint now, Effects& effects) {
             coordinates.forget(event.name);
         } else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name) {
             joins.on_member_left(now, event.endpoint);
+        } else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name) {
+            metadata.quiet_period().on_peer_joined(now, event);
         }
     }
 }

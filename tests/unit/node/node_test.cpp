@@ -118,6 +118,35 @@ TEST_CASE("a join ends with how many were reached, and why the others were not")
     CHECK(a.node.member("n3")->status == cluster::Status::Alive);
 }
 
+TEST_CASE("Node: a new voter keeps its tags until Serf agents have reported its join") {
+    NodeConfig voter = config();
+    voter.swim.probe_interval = {};  // no peer answers here
+    voter.election.emplace().config.candidate = true;
+    voter.election->config.expect = 3;
+    Node node(voter);
+    const TimePoint start{1000s};
+    const Effects started = node.start(start);
+    REQUIRE(started.election_write);
+    const Bytes first_tags = node.member("n1")->tags;
+    const Endpoint seed[] = {endpoint(2)};
+    const Effects joining = node.join(start, 1, seed);
+    (void)node.stored(start, started.election_write->ticket);
+    CHECK(node.member("n1")->tags == first_tags);
+
+    const bool seed_is_serf = GENERATE(true, false);
+    const Bytes seed_tags = seed_is_serf ? no_tags : *cluster::encode_tags({{"muster", "1"}});
+    swim::PushPullMessage reply;
+    reply.nodes = {{"n2", seed[0].ip(), seed[0].port(), seed_tags, 1, 0, vsn}};
+    (void)node.receive_stream(start, joining.wire.opens.at(0).id, seed[0], reply);
+    TimePoint now = start;
+    while (node.member("n1")->tags == first_tags) {
+        now = node.next_deadline();
+        REQUIRE(now < start + 10s);
+        (void)node.tick(now);
+    }
+    CHECK(now - start == (seed_is_serf ? 4s : 0s));
+}
+
 TEST_CASE("changes of members are counted by kind, and who comes back from a failure apart") {
     NodeConfig silent = config();
     silent.swim.probe_interval = {};  // nobody here answers
