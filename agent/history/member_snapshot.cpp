@@ -50,6 +50,25 @@ bool is_unchanged(const MemberEntry& before, const MemberEntry& current) {
            before.tags == current.tags;
 }
 
+// Appends the changes that turn `before`, which may be null, into `current`.
+void append_changes(const Bytes& name, const MemberEntry* before, const MemberEntry& current,
+                    std::string_view cause, std::vector<Change>& changes) {
+    const MemberState from = before != nullptr ? before->state : MemberState::None;
+    const bool joins_or_updates = is_live(current.state) && (before == nullptr || !is_live(from) ||
+                                                             before->endpoint != current.endpoint ||
+                                                             before->tags != current.tags);
+    Change change = change_to(name, current, from, cause);
+    if (before != nullptr && before->tags != current.tags)
+        change.tags_before = before->tags;
+    if (joins_or_updates) {
+        change.kind = is_live(from) ? Kind::MemberUpdate : Kind::MemberJoin;
+        change.to = MemberState::Alive;
+    }
+    changes.push_back(std::move(change));
+    if (joins_or_updates && current.state == MemberState::Suspect)
+        changes.push_back(change_to(name, current, MemberState::Alive, cause));
+}
+
 bool read_entry(swim::MsgpackReader& reader, MemberSnapshot& snapshot) {
     std::size_t count = 0;
     BytesView name;
@@ -108,6 +127,12 @@ void fill_previous(const MemberEntry* before, Change& change) {
     change.from = before != nullptr ? before->state : MemberState::None;
     if (before != nullptr && before->tags != change.tags)
         change.tags_before = before->tags;
+    if (change.kind != Kind::MemberJoin || before == nullptr || !is_live(before->state))
+        return;
+    const bool is_updated = change.tags_before || before->endpoint != change.endpoint;
+    change.kind = is_updated ? Kind::MemberUpdate : Kind::MemberCleared;
+    change.cause = cause_restart;
+    change.by.clear();
 }
 
 void apply(const Change& change, MemberSnapshot& snapshot) {
@@ -135,15 +160,21 @@ std::vector<Change> diff(const MemberSnapshot& before, const MemberSnapshot& cur
     }
     for (const auto& [name, entry] : current) {
         const auto found = before.find(name);
-        if (found == before.end()) {
-            changes.push_back(change_to(name, entry, MemberState::None, cause));
-        } else if (!is_unchanged(found->second, entry)) {
-            changes.push_back(change_to(name, entry, found->second.state, cause));
-            if (found->second.tags != entry.tags)
-                changes.back().tags_before = found->second.tags;
-        }
+        if (found == before.end())
+            append_changes(name, nullptr, entry, cause, changes);
+        else if (!is_unchanged(found->second, entry))
+            append_changes(name, &found->second, entry, cause, changes);
     }
     return changes;
+}
+
+MemberSnapshot with_recorded_members(MemberSnapshot view, const MemberSnapshot& recorded) {
+    for (const auto& [name, entry] : recorded) {
+        const auto found = view.find(name);
+        if (is_live(entry.state) && (found == view.end() || !is_live(found->second.state)))
+            view.insert_or_assign(name, entry);
+    }
+    return view;
 }
 
 Bytes encode_snapshot(const MemberSnapshot& snapshot) {

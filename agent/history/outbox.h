@@ -41,18 +41,20 @@ struct Delivery {
     Kind kind = Kind::Start;
     Bytes subject;
     std::int64_t event_ns = 0;  // Unix time of the change
-    unsigned attempts = 0;      // failed attempts so far
+    unsigned attempts = 0;      // attempts started so far
     std::int64_t next_ns = 0;   // earliest Unix time of the next attempt; 0 means immediately
     // The operator requested a replay, which overrides the hook's `only` condition. The flag does
     // not survive a restart of the agent.
     bool is_replay = false;
+    // A member's address and tags, only for comparing. Empty if unknown, as after a restart.
+    Bytes details = {};
 };
 
 // The outcome of a delivery. Recording it is idempotent.
 struct DeliveryOutcome {
     enum class Type : std::uint8_t {
         Done,      // remove it
-        Retry,     // schedule another attempt; uses attempts and next_ns
+        Retry,     // store attempts and next_ns, before an attempt and after it has failed
         Dead,      // make it a dead letter; uses attempts, status, why and output
         Dropped,   // the operator discarded a dead or pending delivery
         Replayed,  // the operator replayed a dead letter; resets attempts and runs immediately

@@ -6,6 +6,7 @@ add_library(muster_hooks STATIC
     event_set.cpp
     filter.cpp
     invocation.cpp
+    net_change.cpp
     scheduler.cpp)
 target_link_libraries(muster_hooks PUBLIC muster_format muster_history muster_ring)
 

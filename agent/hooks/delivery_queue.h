@@ -29,7 +29,9 @@ public:
         std::vector<std::uint64_t> seqs = {};  // empty if all were dropped while it runs
         history::Kind kind{};
         std::vector<Bytes> subjects = {};
-        unsigned attempts = 0;  // failed attempts
+        // By member, the deliveries that run as one merged event. Empty if the group is not merged.
+        std::map<Bytes, std::vector<BatchItem>> merged = {};
+        unsigned attempts = 0;  // failed or interrupted attempts
         TimePoint added{};
         TimePoint due{};
         bool running = false;
@@ -54,6 +56,15 @@ public:
     // deliveries that were coalesced away to `skipped`.
     void close_batch(TimePoint now, std::vector<std::uint64_t>& skipped);
 
+    // Sets whether a Serf handler skips a member's events when they cancel out.
+    void set_may_cancel(bool may_cancel) { may_cancel_ = may_cancel; }
+    // Returns whether a Serf handler has a merged event about `member` pending that ends before
+    // `seq`.
+    bool has_event_before(const Bytes& member, std::uint64_t seq) const;
+    // Moves `members` from a runnable group to a new one, and returns the group of the others.
+    // REQUIRES: `members` are some, but not all, of the keys of Group::merged.
+    GroupId split_off(GroupId id, const std::vector<Bytes>& members);
+
     // Makes the groups that are due available to next().
     void promote_due(TimePoint now);
     // Returns the lowest runnable group above `after`, or else the lowest runnable group, or
@@ -77,7 +88,10 @@ public:
     std::optional<TimePoint> oldest() const;
 
 private:
+    void flush_batch(TimePoint now, std::vector<std::uint64_t>& skipped);
+    bool debounce(const BatchItem& item, Group& group, std::vector<std::uint64_t>& replaced);
     void enqueue(Group group);
+    void release(GroupId id, const std::vector<Bytes>& subjects);
     void schedule_fronts(const std::vector<Bytes>& subjects);
     void unschedule(GroupId id);
     bool is_first(const Group& group, GroupId id) const;
@@ -91,10 +105,12 @@ private:
     // that promote_due() has made runnable.
     std::set<std::pair<TimePoint, GroupId>> startable_;
     std::vector<BatchItem> batch_;
+    std::map<Bytes, std::uint64_t> batch_last_seq_;  // per name in batch_
     TimePoint batch_first_at_{};
     TimePoint batch_last_at_{};
     bool batching_stopped_ = false;
-    std::map<Bytes, history::Kind> last_delivered_;  // per member; only for Serf handlers
+    LastDeliveredMap last_delivered_;  // only for Serf handlers
+    bool may_cancel_ = true;
     std::size_t deliveries_ = 0;
     std::size_t running_ = 0;
 };

@@ -8,6 +8,7 @@
 #include "agent/cluster/tags.h"
 #include "agent/format/escape.h"
 #include "agent/format/utf8_regex.h"
+#include "agent/history/member_snapshot.h"
 
 namespace muster::hooks {
 
@@ -85,7 +86,11 @@ bool Filter::matches(const Change& change) const {
         return rules.matches_name(change.subject);
     if (!history::is_member_event(change.kind))
         return true;
-    return rules.matches_name(change.subject) && rules.matches_tags(change.tags);
+    if (!rules.matches_name(change.subject))
+        return false;
+    return rules.matches_tags(change.tags) ||
+           (change.tags_before && history::is_live(change.from) &&
+            rules.matches_tags(*change.tags_before));
 }
 
 bool Filter::matches_query(BytesView name) const {

@@ -2,7 +2,8 @@
 // Regexes run on RE2, with size limits.
 //
 // `member` and `whose` apply to member events and name conflicts. `tags` applies only to member
-// events, because a conflict carries no tags.
+// events, because a conflict carries no tags. It also matches the tags that a live member had
+// before the change, so a hook learns when a member stops matching.
 //
 // Thread safety: immutable, and safe to use from any thread.
 #pragma once

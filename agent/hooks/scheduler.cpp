@@ -1,6 +1,7 @@
 #include "agent/hooks/scheduler.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "agent/hooks/delivery_queue.h"
@@ -33,6 +34,43 @@ Verdict evaluate(Spec::Only only, const Conditions& conditions, bool wait_expire
 // The pause after a run could not be started. It is shorter than any retry delay, so other pending
 // deliveries are tried before that one.
 constexpr Duration start_backoff = std::chrono::milliseconds(500);
+
+// A delivery may be interrupted this often even if its hook has fewer retries, so that an ordinary
+// restart does not lose it.
+constexpr unsigned min_interrupted_attempts = 3;
+
+// Returns whether the agent exited during the delivery's last allowed attempt. A failed attempt
+// would have stored the time of its retry.
+bool is_interrupted_for_good(const history::Delivery& delivery, const Spec& spec) {
+    const unsigned allowed = std::max(min_interrupted_attempts, spec.serf ? 0 : spec.retries + 1);
+    return delivery.next_ns == 0 && delivery.attempts >= allowed;
+}
+
+std::string dead_letter_text(std::uint64_t seq, unsigned attempts) {
+    return "; change " + std::to_string(seq) + " became a dead letter after " +
+           std::to_string(attempts) + (attempts == 1 ? " attempt" : " attempts") +
+           " (see `muster hooks list --dead`, then `muster hooks replay`)";
+}
+
+// Returns whether all Serf handlers for member events handle the same ones. If not, one handler may
+// act on a failure, so another must not skip the recovery.
+bool handlers_share_member_events(const std::vector<Spec>& specs) {
+    std::set<history::KindBits> sets;
+    for (const Spec& spec : specs) {
+        history::KindBits kinds = 0;
+        for (const history::KindInfo& info : history::all_kinds()) {
+            if (info.category == history::Category::Member && spec.on.contains(info.kind, {}))
+                kinds |= history::bit_of(info.kind);
+        }
+        if (spec.serf && kinds != 0)
+            sets.insert(kinds);
+    }
+    return sets.size() <= 1;
+}
+
+// Limits the work of one tick behind a slow handler. The earliest event is in the oldest batch,
+// which has far fewer groups than this, so some handler can always run.
+constexpr std::size_t max_groups_examined = 32;
 
 std::string seconds_text(Duration duration) {
     return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
@@ -99,6 +137,9 @@ void Scheduler::configure(const std::vector<Spec>& specs) {
         }
     }
     hooks_ = std::move(hooks);
+    const bool may_cancel = handlers_share_member_events(specs);
+    for (const auto& hook : hooks_)
+        hook->queue.set_may_cancel(may_cancel);
     std::erase_if(running_, [&](const auto& run) { return !has_hook(run.second.hook); });
 }
 
@@ -106,6 +147,21 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     HookState* const hook = find(delivery.hook);
     if (hook == nullptr)
         return;
+    if (is_interrupted_for_good(delivery, hook->queue.spec())) {
+        const std::string why = "the agent exited while the hook was running";
+        ++hook->stats.given_up;
+        out.outcomes.push_back({.hook = delivery.hook,
+                                .seq = delivery.seq,
+                                .type = history::DeliveryOutcome::Type::Dead,
+                                .attempts = delivery.attempts,
+                                .why = why,
+                                .at_ns = timestamp.wall_ns});
+        out.warnings.push_back({Notice::Level::Warning,
+                                "hook " + delivery.hook + ": " + why +
+                                    dead_letter_text(delivery.seq, delivery.attempts),
+                                delivery.hook + ":dead"});
+        return;
+    }
     // The wall clock may have been stepped, so cap the wait at the longest possible retry delay.
     constexpr Duration max_delay = std::chrono::seconds(375);
     const Duration delay = delivery.next_ns == 0
@@ -156,11 +212,36 @@ Scheduler::Actions Scheduler::skip_deliveries(Timestamp timestamp, RunId run,
     return out;
 }
 
+// Returns the next group that a Serf handler may run. A member must wait while another handler has
+// an earlier event about it. Such members are split off, because two calls could otherwise wait for
+// each other.
+std::optional<std::uint64_t> Scheduler::next_in_handler_order(HookState& handler) const {
+    DeliveryQueue::GroupId after = 0;
+    for (std::size_t examined = 0; examined < max_groups_examined; ++examined) {
+        const auto id = handler.queue.next(after);
+        if (!id || *id <= after)
+            break;
+        const auto& merged = handler.queue.group(*id).merged;
+        std::vector<Bytes> blocked;
+        for (const auto& member : merged) {
+            const auto is_earlier = [&](const auto& other) {
+                return other.get() != &handler && other->queue.spec().serf &&
+                       other->queue.has_event_before(member.first, member.second.back().seq);
+            };
+            if (std::any_of(hooks_.begin(), hooks_.end(), is_earlier))
+                blocked.push_back(member.first);
+        }
+        if (blocked.empty())
+            return id;
+        if (blocked.size() < merged.size())
+            return handler.queue.split_off(*id, blocked);
+        after = *id;
+    }
+    return std::nullopt;
+}
+
 void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
                           Actions& out) {
-    std::vector<std::uint64_t> coalesced;
-    hook.queue.close_batch(timestamp.monotonic, coalesced);
-    skip(hook, coalesced, timestamp, out);
     hook.queue.promote_due(timestamp.monotonic);
     if (hook.stats.unreported > 0 && !hook.resyncing &&
         hook.queue.waiting() <= hook.queue.spec().queue / 2) {
@@ -179,7 +260,8 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
            hook.queue.running() < hook.queue.spec().concurrency) {
         // Each trial takes a different delivery, so one that always fails cannot keep the breaker
         // open.
-        const auto id = hook.queue.next(trial ? hook.last_trial : 0);
+        const auto id = hook.queue.spec().serf ? next_in_handler_order(hook)
+                                               : hook.queue.next(trial ? hook.last_trial : 0);
         if (!id)
             break;
         const DeliveryQueue::Group& group = hook.queue.group(*id);
@@ -205,12 +287,20 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
                               .spec = hook.queue.shared_spec(),
                               .kind = group.kind,
                               .seqs = group.seqs,
-                              .attempt = group.attempts + 1});
+                              .attempt = group.attempts + 1,
+                              .merge = !group.merged.empty(),
+                              .counts_as_attempt = !trial});
     }
 }
 
 Scheduler::Actions Scheduler::tick(Timestamp timestamp, const Conditions& conditions) {
     Actions out;
+    // Close all batches first, because a skipped event may unblock another handler.
+    for (const auto& hook : hooks_) {
+        std::vector<std::uint64_t> coalesced;
+        hook->queue.close_batch(timestamp.monotonic, coalesced);
+        skip(*hook, coalesced, timestamp, out);
+    }
     for (const auto& hook : hooks_)
         tick_hook(timestamp, conditions, *hook, out);
     return out;
@@ -249,9 +339,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
         outcome.type = history::DeliveryOutcome::Type::Dead;
         outcome.output = result.output;
         hook.stats.given_up += seqs.size();
-        warning += "; change " + std::to_string(seqs.front()) + " became a dead letter after " +
-                   std::to_string(attempts) + (attempts == 1 ? " attempt" : " attempts") +
-                   " (see `muster hooks list --dead`, then `muster hooks replay`)";
+        warning += dead_letter_text(seqs.front(), attempts);
         hook.queue.finish(id);
     } else {
         const Duration delay = retry_delay(std::max(1U, attempts), random_);

@@ -5,16 +5,19 @@
 // Invariants, per hook:
 // - Deliveries with the same subject run in sequence order, also within a call. They never overlap
 //   unless they are in the same call.
-// - A delivery that waits for a retry blocks only deliveries with the same subject.
+// - A delivery that waits for a retry blocks only deliveries with the same subject, and a resync.
 // - At most Spec::concurrency calls run at once.
 // - Every added delivery is still pending, was dropped, or got exactly one final outcome (Done or
 //   Dead).
 // - Only a crash undoes an outcome. The delivery then runs again.
+//
+// Across Serf handlers, the events about one member run in sequence order.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -88,13 +91,16 @@ public:
         TimePoint monotonic;
         std::int64_t wall_ns = 0;  // Unix time
     };
-    // A request to run a hook for the changes in `seqs`, which all have the same kind.
+    // A request to run a hook for the changes in `seqs`, which all have the same kind once merged.
     struct Start {
         RunId run = 0;
         std::shared_ptr<const Spec> spec;
         history::Kind kind{};
         std::vector<std::uint64_t> seqs;  // never empty
         unsigned attempt = 1;
+        bool merge = false;  // pass the changes through net_changes()
+        // The caller must store `attempt` before it starts the process. False for a trial run.
+        bool counts_as_attempt = true;
     };
     struct Actions {
         std::vector<Start> starts;
@@ -112,7 +118,8 @@ public:
     void configure(const std::vector<Spec>& specs);
 
     // Adds a delivery, or ignores it if the hook is unknown. Deliveries must be added in sequence
-    // order. Appends an outcome to `out` for each delivery that this one supersedes.
+    // order. Appends an outcome to `out` for each delivery that this one supersedes. A delivery
+    // whose last allowed attempt was interrupted by the agent's exit becomes a dead letter.
     void add(Timestamp timestamp, const history::Delivery& delivery, Actions& out);
     // Sets how many events the hook has lost to a full queue since its last resync. The count is 0
     // once the resync has been queued.
@@ -142,6 +149,7 @@ private:
                      Actions& out);
     void handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
                         const RunResult& result, Actions& out);
+    std::optional<std::uint64_t> next_in_handler_order(HookState& handler) const;
     void tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
                    Actions& out);
 

@@ -338,6 +338,14 @@ void Journal::record_outcome(history::DeliveryOutcome outcome) {
         outcomes_.push_back(std::move(outcome));
 }
 
+bool Journal::flush_outcomes(TimePoint now) {
+    if (!outcomes_.empty()) {
+        next_write_at_ = {};
+        flush(now);
+    }
+    return outcomes_.empty() && retry_at_ == never;
+}
+
 void Journal::resync(const std::string& hook) {
     if (worker_ && std::find(resync_.begin(), resync_.end(), hook) == resync_.end())
         resync_.push_back(hook);

@@ -105,6 +105,9 @@ public:
     // the operator have no such bound, so the caller must reject them while last_error() is set.
     void record_outcome(history::DeliveryOutcome outcome);
     void resync(const std::string& hook);
+    // Starts writing the queued outcomes without waiting for `batch_interval`. If it returns true,
+    // any later read completes after that write. Otherwise call it again from on_put().
+    [[nodiscard]] bool flush_outcomes(TimePoint now);
 
     // These read on the worker thread, like read(). Hooks and watches each have their own limit on
     // pending reads, so history requests cannot starve them. The result of waiting() may include

@@ -270,6 +270,8 @@ bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook)
     delivery.kind = change.kind;
     delivery.subject = change.subject;
     delivery.event_ns = change.wall_ns;
+    if (history::is_member_event(change.kind))
+        delivery.details = change.endpoint.to_string() + ' ' + change.tags;
     if (!insert(*insert_, delivery))
         return false;
     ++hook_counts_[hook].waiting;

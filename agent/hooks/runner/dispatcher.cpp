@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "agent/hooks/net_change.h"
 #include "agent/hooks/runner/command.h"
 #include "agent/journal/journal.h"
 
@@ -208,6 +209,8 @@ void Dispatcher::apply(Scheduler::Actions actions) {
         journal_.record_outcome(std::move(outcome));
     for (const std::string& hook : actions.resync)
         journal_.resync(hook);
+    for (const Scheduler::Start& start : actions.starts)
+        record_attempts(start, start.attempt);
     if (!actions.outcomes.empty() || !actions.resync.empty())
         journal_.flush(clock_.now());
     starts_.insert(starts_.end(), std::make_move_iterator(actions.starts.begin()),
@@ -216,13 +219,26 @@ void Dispatcher::apply(Scheduler::Actions actions) {
     deps_.on_deadline_changed();
 }
 
+// An attempt is counted when it starts, so a hook that ends the agent does not run forever.
+void Dispatcher::record_attempts(const Scheduler::Start& start, unsigned attempts) {
+    if (!start.counts_as_attempt)
+        return;
+    for (const std::uint64_t seq : start.seqs) {
+        journal_.record_outcome({.hook = start.spec->name,
+                                 .seq = seq,
+                                 .type = history::DeliveryOutcome::Type::Retry,
+                                 .attempts = attempts});
+    }
+}
+
 // Reads the changes of queued runs and starts them. The journal rejects too many concurrent reads,
-// so further runs wait until a read completes.
+// so further runs wait until a read completes. The read follows the write of the attempt count.
 void Dispatcher::start_pending() {
     // A read can complete synchronously. Guard against recursion.
     if (std::exchange(starting_, true))
         return;
-    while (pending_reads_ < max_concurrent_reads && !starts_.empty() && !finished_) {
+    while (pending_reads_ < max_concurrent_reads && !starts_.empty() && !finished_ &&
+           journal_.flush_outcomes(clock_.now())) {
         const Scheduler::Start start = std::move(starts_.front());
         starts_.pop_front();
         ++pending_reads_;
@@ -231,10 +247,9 @@ void Dispatcher::start_pending() {
             if (finished_)
                 return;
             if (!found)
-                on_run_finished(start.run, {.ran = false,
-                                            .why = "cannot read its event: " + found.error().text});
+                on_start_failed(start, "cannot read its event: " + found.error().text);
             else
-                invoke(start, filter_changes(start, *found));
+                prepare_call(start, filter_changes(start, *found));
             start_pending();
         });
     }
@@ -271,13 +286,35 @@ std::vector<history::Change> Dispatcher::filter_changes(const Scheduler::Start& 
     return changes;
 }
 
-void Dispatcher::invoke(const Scheduler::Start& start, std::vector<history::Change> changes) {
+// Merges the changes or adds the member list, and then invokes the hook.
+void Dispatcher::prepare_call(const Scheduler::Start& start, std::vector<history::Change> changes) {
+    if (start.merge && !changes.empty()) {
+        changes = net_changes(changes, hooks_.at(start.spec->name).filter);
+        // A call has one kind. A member's differs only if the operator dropped its deciding event.
+        if (changes.size() > 1)
+            std::erase_if(changes,
+                          [&](const history::Change& each) { return each.kind != start.kind; });
+    }
     if (changes.empty())  // all were filtered out or dropped
         return on_run_finished(start.run, {.ok = true, .ran = false});
     Call call;
     call.changes = std::move(changes);
-    if (start.kind == history::Kind::Start || start.kind == history::Kind::Gap)
-        call.members = deps_.members();
+    if (start.kind != history::Kind::Start && start.kind != history::Kind::Gap)
+        return invoke(start, std::move(call));
+    history::PointInTime latest;
+    latest.seq = journal_.newest();
+    journal_.read(latest, [this, start,
+                           call](const Result<history::PastSnapshot>& recorded) mutable {
+        if (finished_)
+            return;
+        if (!recorded)
+            return on_start_failed(start, "cannot read the member list: " + recorded.error().text);
+        call.members = history::with_recorded_members(deps_.members(), recorded->members);
+        invoke(start, std::move(call));
+    });
+}
+
+void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     call.attempt = start.attempt;
     call.journal_id = journal_.journal_id();
     const Duration timeout = start.spec->timeout;
@@ -287,7 +324,13 @@ void Dispatcher::invoke(const Scheduler::Start& start, std::vector<history::Chan
                 on_run_finished(run, to_run_result(result, timeout));
             });
     if (error)
-        on_run_finished(start.run, {.ran = false, .why = "cannot be started: " + error->text});
+        on_start_failed(start, "cannot be started: " + error->text);
+    deps_.on_deadline_changed();
+}
+
+void Dispatcher::on_start_failed(const Scheduler::Start& start, const std::string& why) {
+    record_attempts(start, start.attempt - 1);
+    on_run_finished(start.run, {.ran = false, .why = why});
 }
 
 void Dispatcher::on_run_finished(Scheduler::RunId run, const RunResult& result) {

@@ -4,8 +4,9 @@ muster_test(hooks_tests
     hostile_test.cpp
     invocation_json_test.cpp
     invocation_test.cpp
+    net_change_test.cpp
     replay_test.cpp
     scheduler_test.cpp
     LIBS muster_hooks muster_json)
 
-muster_test(hook_runner_tests dispatcher_test.cpp LIBS muster_hook_runner THREADED)
+muster_test(hook_runner_tests dispatcher_test.cpp member_table_test.cpp LIBS muster_hook_runner THREADED)

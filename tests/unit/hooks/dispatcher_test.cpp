@@ -229,6 +229,32 @@ TEST_CASE("what was not done before a restart is done after it, with the same ke
     CHECK(keys[0] == keys[1]);
 }
 
+TEST_CASE("Dispatcher: a handler that the agent's exit interrupts becomes a dead letter") {
+    const store::Directory directory;
+    const std::string out = directory.path + "/out";
+    Spec spec = shell_hook("h", "user", "echo $MUSTER_ATTEMPT >> " + out + "; exec sleep 1000");
+    spec.serf = true;
+    for (std::size_t attempt = 1; attempt <= 3; ++attempt) {
+        HookWorld world(directory.path, {spec});  // ends like a crash, without a final write
+        if (attempt == 1)
+            world.happens(fired("restart"));
+        world.until([&] { return lines_of(out).size() == attempt; });
+    }
+    HookWorld world(directory.path, {spec});
+    world.until([&] { return world.status().dead == 1; });
+    CHECK(lines_of(out) == std::vector<std::string>{"1", "2", "3"});
+}
+
+TEST_CASE("Dispatcher: the list at start has the members that are not yet reached again") {
+    const store::Directory directory;
+    const std::string out = directory.path + "/out";
+    HookWorld world(directory.path, {shell_hook("h", "start", "cut -f1 > " + out)});
+    world.happens(joined("n1"));
+    world.happens(Change{});
+    world.until([&] { return world.status().done == 1; });
+    CHECK(lines_of(out) == std::vector<std::string>{"n1"});
+}
+
 TEST_CASE("a hook that does not end is ended with all that it has started, and another one runs") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";

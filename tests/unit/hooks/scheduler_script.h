@@ -45,6 +45,7 @@ public:
         delivery.kind = kind;
         delivery.subject = subject;
         delivery.event_ns = wall_ns();
+        delivery.details = "address and tags";
         return delivery;
     }
 

@@ -238,7 +238,7 @@ TEST_CASE("only with a quorum, only in the majority: judged when it is to run") 
     CHECK(script.outcomes() == std::vector<std::string>{"majority 1 done"});
 }
 
-TEST_CASE("debounce: a member is told when it has been quiet, and only its last change") {
+TEST_CASE("Scheduler: debounce merges a member's events once it has been quiet") {
     Spec spec = hook("h");
     spec.debounce = 2s;
     DeskScript script({spec});
@@ -246,10 +246,10 @@ TEST_CASE("debounce: a member is told when it has been quiet, and only its last 
     script.pass(1s);
     script.add("h", 2, Kind::MemberJoin, "n1");
     script.add("h", 3, Kind::MemberJoin, "n2");
-    CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
+    CHECK(script.outcomes().empty());
     CHECK(script.turn().empty());
     CHECK(script.wait_until_due() == 2s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});
+    CHECK(script.turn() == std::vector<std::string>{"h: 1 2"});
 }
 
 TEST_CASE("debounce after a reload: what waits does so for no longer than the new one says") {
@@ -423,7 +423,7 @@ TEST_CASE("a batch in Serf's form is full after three seconds, however much come
         if (seq < 7)
             script.pass(500ms);
     }
-    CHECK(script.turn() == std::vector<std::string>{"h: 7"});
+    CHECK(script.turn() == std::vector<std::string>{"h: 1 7"});
 }
 
 TEST_CASE("a hook that lost events is told so once its queue has room") {
