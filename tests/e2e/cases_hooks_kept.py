@@ -96,8 +96,11 @@ def no_change_is_lost_to_a_hook_though_its_agent_is_killed_at_any_moment(run):
     record, batches = Record(run.directory), Recorder(run.directory, "batches")
     slow = "sleep 0.0$(( $MUSTER_SEQ % 7 )); " + record.shell
     cluster = run.cluster()
-    agent = cluster.add("muster", data=True, log_level="warn", config=hook("serial", ON, shell=record.shell) +
-                        hook("wide", ON, shell=slow, concurrency=8) + hook("batched", CHANGES, run=batches.words, batch="50ms", json="stdin"))
+    # A kill uses up an attempt of each running call.
+    config = (hook("serial", ON, shell=record.shell, retries=100) +
+              hook("wide", ON, shell=slow, concurrency=8, retries=100) +
+              hook("batched", CHANGES, run=batches.words, batch="50ms", json="stdin", retries=100))
+    agent = cluster.add("muster", data=True, log_level="warn", config=config)
     other, changing, coming = (cluster.add("muster", log_level="warn") for _ in range(3))
     agent.start()
     for each in (other, changing, coming):
