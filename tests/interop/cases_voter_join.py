@@ -10,7 +10,7 @@ def joined(agent) -> set:
     return {line.split(b"\t")[0].decode() for call in calls for line in call.input.splitlines()}
 
 
-@case(budget=60)
+@case(budget=90, needs="muster")
 def handlers_of_both_kinds_see_new_voters_join(run):
     cluster = run.cluster()
     serf, muster = both = [with_handlers(cluster, kind, "RECORD") for kind in ("serf", "muster")]

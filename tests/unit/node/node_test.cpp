@@ -127,7 +127,7 @@ TEST_CASE("Node: a new voter keeps its tags until Serf agents have reported its 
     const TimePoint start{1000s};
     const Effects started = node.start(start);
     REQUIRE(started.election_write);
-    const Bytes first_tags = node.member("n1")->tags;
+    const Bytes first_tags(node.member("n1")->tags);
     const Endpoint seed[] = {endpoint(2)};
     const Effects joining = node.join(start, 1, seed);
     (void)node.stored(start, started.election_write->ticket);
