@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "agent/history/member_snapshot.h"
+
 namespace muster::hooks {
 
 namespace {

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/history/member_snapshot.h"
 #include "tests/unit/hooks/scheduler_script.h"
 #include "tests/unit/hooks/support.h"
 
