@@ -114,6 +114,9 @@ public:
     // Calls `callback` once all work queued so far is written, or with an error if a write fails or
     // stalls first.
     void when_written(std::function<void(const std::string& error)> callback);
+    // Starts writing the queued outcomes without waiting for `batch_interval`. If it returns true,
+    // any later read completes after that write. Otherwise call it again from on_put().
+    [[nodiscard]] bool flush_outcomes(TimePoint now);
 
     // These read on the worker thread, like read(). Hooks and watches each have their own limit on
     // pending reads, so history requests cannot starve them. The result of waiting() may include

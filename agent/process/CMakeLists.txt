@@ -3,6 +3,7 @@ add_library(muster_process STATIC
     child.cpp
     command_cgroup.cpp
     descendants.cpp
+    exit_watch.cpp
     kill_switch.cpp
     program.cpp
     supervisor.cpp
