@@ -414,6 +414,21 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     return out;
 }
 
+void Scheduler::requeue(TimePoint now, RunId run) {
+    const auto entry = running_.extract(run);
+    if (entry.empty())
+        return;
+    HookState* const hook = find(entry.mapped().hook);
+    MUSTER_ASSERT(hook != nullptr);
+    const DeliveryQueue::GroupId id = entry.mapped().group;
+    if (id == hook->on_trial)
+        hook->on_trial = 0;
+    if (hook->queue.group(id).seqs.empty())
+        hook->queue.finish(id);
+    else
+        hook->queue.postpone(id, now, hook->queue.group(id).attempts);
+}
+
 TimePoint Scheduler::next_deadline(TimePoint now) const {
     TimePoint next = never;
     for (const auto& hook : hooks_) {

@@ -165,6 +165,7 @@ void Dispatcher::on_journal_write(const history::AppendResult& written) {
     }
     // The journal was replaced, and its pending deliveries were lost with it.
     if (journal_.journal_id() != journal_id_) {
+        starts_.clear();
         scheduler_.configure({});
         scheduler_.configure(specs_);
         return load();
@@ -184,6 +185,11 @@ void Dispatcher::tick(TimePoint now) {
     if (finished_)
         return;
     processes_.tick(now);
+    // Return the queued runs to the scheduler, which checks `only` again once the journal works.
+    if (!journal_.last_error().empty()) {
+        for (const Scheduler::Start& start : std::exchange(starts_, {}))
+            requeue(start);
+    }
     // Start nothing while the journal is failing, because the outcome could not be recorded.
     if (loading_ == Loading::Done && scheduler_.has_work() && journal_.last_error().empty())
         apply(scheduler_.tick(timestamp(), deps_.conditions()));
@@ -248,6 +254,8 @@ void Dispatcher::start_pending() {
                 return;
             if (!found)
                 on_start_failed(start, "cannot read its event: " + found.error().text);
+            else if (!journal_.last_error().empty())  // the attempt count was not stored
+                requeue(start);
             else
                 prepare_call(start, filter_changes(start, *found));
             start_pending();
@@ -326,6 +334,11 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     if (error)
         on_start_failed(start, "cannot be started: " + error->text);
     deps_.on_deadline_changed();
+}
+
+void Dispatcher::requeue(const Scheduler::Start& start) {
+    record_attempts(start, start.attempt - 1);
+    scheduler_.requeue(clock_.now(), start.run);
 }
 
 void Dispatcher::on_start_failed(const Scheduler::Start& start, const std::string& why) {

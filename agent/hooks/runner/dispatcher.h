@@ -96,6 +96,7 @@ private:
     void record_attempts(const Scheduler::Start& start, unsigned attempts);
     void prepare_call(const Scheduler::Start& start, std::vector<history::Change> changes);
     void invoke(const Scheduler::Start& start, Call call);
+    void requeue(const Scheduler::Start& start);
     void on_start_failed(const Scheduler::Start& start, const std::string& why);
     void on_run_finished(Scheduler::RunId run, const RunResult& result);
     Invocation make_test_invocation(const Spec& spec, const Caller& caller) const;

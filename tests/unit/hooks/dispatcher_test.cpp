@@ -16,6 +16,7 @@
 
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/store/directory.h"
+#include "tests/unit/store/full_disk.h"
 
 namespace muster::test {
 namespace {
@@ -243,6 +244,26 @@ TEST_CASE("Dispatcher: a handler that the agent's exit interrupts becomes a dead
     HookWorld world(directory.path, {spec});
     world.until([&] { return world.status().dead == 1; });
     CHECK(lines_of(out) == std::vector<std::string>{"1", "2", "3"});
+}
+
+TEST_CASE("Dispatcher: a hook does not start until its attempt can be stored") {
+    const store::Directory directory;
+    const std::string out = directory.path + "/out";
+    const Spec spec = shell_hook("h", "user", "echo $MUSTER_ATTEMPT >> " + out);
+    HookWorld world(directory.path, {spec});
+    REQUIRE(world.dead().empty());  // also completes the initial reads
+    world.happens(fired("x"));
+    world.posts.await_one();
+    {
+        const store::FullDisk full;
+        world.until(
+            [&] { return !world.journaling->last_error().empty() && world.status().running == 0; });
+    }
+    CHECK_FALSE(std::filesystem::exists(out));
+    CHECK(world.status().failed == 0);
+    world.pass(1s);
+    world.until([&] { return world.status().done == 1; });
+    CHECK(lines_of(out) == std::vector<std::string>{"1"});
 }
 
 TEST_CASE("Dispatcher: the list at start has the members that are not yet reached again") {
