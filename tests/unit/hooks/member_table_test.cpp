@@ -130,8 +130,9 @@ public:
                 const cluster::Tags tags = cluster::decode_tags(entry.tags);
                 const Bytes& role = tags.at("role");
                 if (history::is_live(entry.state) && (!script.only_web || role == "web")) {
-                    expected[name] = entry.endpoint.ip_text() + "\t" + role + "\trole=" + role +
-                                     ",v=" + tags.at("v");
+                    expected[name] = entry.endpoint.ip_text();
+                    expected[name].append("\t").append(role).append("\trole=").append(role);
+                    expected[name].append(",v=").append(tags.at("v"));
                 }
             }
             INFO("hook " << script.hooks.front().name);
