@@ -74,6 +74,7 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
         return;
     }
     has_met_peer_ = true;
+    has_merged_state_ = true;
     first_join_done_ = true;
     for (const cluster::SavedMember& member : std::exchange(left_behind_, {})) {
         snapshot_tracker_.mark_member_dirty(member.name);
@@ -94,6 +95,7 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
         }
         cluster_.joined(now, /*announce=*/!result.rest_follows, cluster_out);
     }
+    state_follows_ = state_follows_ || result.rest_follows;
     first_join_done_ = first_join_done_ || joins_.has_ended() || rejoin_.has_succeeded();
     if (handled) {
         return;

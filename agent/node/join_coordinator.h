@@ -74,6 +74,11 @@ public:
     bool has_join_targets() const { return has_seeds_ || rejoin_.had_targets(); }
     // Returns true once the node has met another member, or a join had no address to contact.
     bool first_join_done() const { return first_join_done_; }
+    // Like first_join_done(), but stays false until the peer's Lamport clocks have been merged. In
+    // a large cluster, they are merged after the rejoin has completed.
+    bool has_peer_clocks() const {
+        return has_merged_state_ || (first_join_done_ && !state_follows_);
+    }
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
     // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
@@ -99,6 +104,8 @@ private:
     bool rejoin_skipped_ = false;
     bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
     bool first_join_done_ = false;
+    bool state_follows_ = false;     // a push/pull has completed before its user state was merged
+    bool has_merged_state_ = false;  // this run has merged another member's user state
     // The rejoin's push/pull, while its user state is outstanding. The join intent waits for it.
     std::optional<swim::StreamId> announce_after_;
     std::uint64_t push_pulls_ = 0;

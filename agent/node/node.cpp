@@ -187,7 +187,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     bool again = true;
     while (again) {
         drain_swim_output(now, effects);
-        deferred_events.release(now, joins.first_join_done() || has_left, cluster_out);
+        deferred_events.release(now, joins.has_peer_clocks() || has_left, cluster_out);
         election.send_announcement(now, cluster_out);
         const bool feeds_swim =
             !cluster_out.broadcasts.empty() || cluster_out.attempt || cluster_out.leave_wire;

@@ -495,6 +495,33 @@ TEST_CASE("who is back in a large cluster announces its new life after the last 
     CHECK(has_announced());
 }
 
+TEST_CASE("Node: a user event waits for the peer's clock when a large state is merged in parts") {
+    cluster::PushPull peer;
+    peer.event_ltime = 9000;
+    Bytes user_state;
+    cluster::encode(peer, user_state);
+    swim::PushPullMessage state;
+    state.user_state = user_state;
+    std::vector<Bytes> peers;
+    peers.reserve(1500);
+    const Endpoint there = endpoint(9);
+    for (int i = 0; i < 1500; ++i) {
+        const Bytes& name = peers.emplace_back("m" + std::to_string(i));
+        state.nodes.push_back({name, there.ip(), 7946, Life::no_tags, 1, /*state=*/0, Life::vsn});
+    }
+    Snapshot memory = memory_of("n1", 1);
+    memory.members = {one("m0", Status::Alive)};
+    Life life(config(memory));
+    Result<Effects> deferred = life.node.user_event(life.at, 1, "early", "", /*coalesce=*/false);
+    REQUIRE(deferred);
+    life.keep(*std::move(deferred));
+    life.hear(swim::Ack{life.pings().at(0).second, {}}, 9);
+    REQUIRE(life.opens.size() == 1);
+    life.keep(life.node.receive_stream(life.at, life.opens.front().id, there, state));
+    life.pass(100ms);
+    CHECK(life.node.stats().event_time == 9001);
+}
+
 TEST_CASE("a machine that was stopped with its clock tells nobody of those who may have left") {
     Life life(config());
     life.hear_alive("n2", 2);
