@@ -62,6 +62,8 @@ void SeenEvents::advance(LamportTime clock) {
 void SeenEvents::start(LamportTime ltime) {
     if (!std::exchange(started_, true)) {
         horizon_ = std::max(horizon_, ltime);
+        // A peer's buffer can still contain older events, which predate this agent.
+        raise_floor(ltime > window_ ? ltime - window_ : 0);
     }
 }
 
@@ -79,14 +81,15 @@ SavedEvents SeenEvents::save(LamportTime clock) const {
     SavedEvents saved;
     saved.clock = clock;
     saved.oldest = std::max(floor_, clock > window_ ? clock - window_ : 0);
-    saved.counted = horizon_;
+    saved.counted = started_ ? horizon_ : 0;
     saved.missed = missed_;
     saved.digests.assign(events_.lower_bound({saved.oldest, 0}), events_.end());
     return saved;
 }
 
 void SeenEvents::restore(const SavedEvents& saved, LamportTime delivered) {
-    skip_to(saved.oldest);
+    raise_floor(saved.oldest);
+    started_ = saved.counted != 0;
     horizon_ = std::max(horizon_, saved.counted);
     missed_ = saved.missed;
     for (const EventDigest& event : saved.digests) {

@@ -29,6 +29,7 @@ struct Clocks {
 struct EventDigest {
     LamportTime ltime = 0;
     std::uint64_t hash = 0;  // of the name and the payload
+    // NOLINTNEXTLINE(modernize-use-nullptr): the defaulted operator compares with a literal 0
     auto operator<=>(const EventDigest&) const = default;
 };
 
@@ -37,7 +38,7 @@ struct EventDigest {
 struct SavedEvents {
     LamportTime clock = 0;     // the event clock's next unused time
     LamportTime oldest = 0;    // earlier events are ignored
-    LamportTime counted = 0;   // unused times below this are not counted as missed events again
+    LamportTime counted = 0;   // unused times below this have been counted; 0 before the first peer
     std::uint64_t missed = 0;  // missed events that have not been reported yet
     std::vector<EventDigest> digests;  // of all received events from `oldest` on
     bool operator==(const SavedEvents&) const = default;

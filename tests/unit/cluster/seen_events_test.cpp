@@ -108,3 +108,19 @@ TEST_CASE("SeenEvents: a restart keeps the unreported count") {
     EventBuffers buffers = restarted(first, 9);
     CHECK(buffers.take_missed_events() == 5);
 }
+
+TEST_CASE("SeenEvents: events that predate the first contact are not missed if they share a time") {
+    EventBuffers buffers(small_window, small_window);
+    buffers.witness(1000, 1, /*joining=*/false);
+    CHECK_FALSE(deliver(buffers, 500));
+    CHECK_FALSE(deliver(buffers, 500, "other"));
+    CHECK(buffers.take_missed_events() == 0);
+}
+
+TEST_CASE("SeenEvents: a restart before the first contact does not start the count") {
+    EventBuffers buffers = restarted(EventBuffers(small_window, small_window), 0);
+    buffers.witness(1000, 1, /*joining=*/false);
+    CHECK(buffers.take_missed_events() == 0);
+    buffers.witness(1005, 1, /*joining=*/false);
+    CHECK(buffers.take_missed_events() == 1);
+}
