@@ -464,8 +464,7 @@ void add_run_command(CommandTable& table) {
          "signal N), or with --lost-status if leadership is lost. Exits with code 4 if the command "
          "did not run because this host was not the leader, the name was in use, or the --once key "
          "was already claimed. Exits with code 1 if the key could not be recorded, or if a process "
-         "of "
-         "the command could not be killed."});
+         "of the command could not be killed."});
 }
 
 }  // namespace muster::cli
