@@ -26,6 +26,8 @@ const char* to_string(CauseKind kind) {
             return "reaped";
         case CauseKind::Relapsing:
             return "relapsing";
+        case CauseKind::CrashLoop:
+            return "crash-loop";
     }
     return "unknown";
 }

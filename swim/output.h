@@ -64,6 +64,7 @@ enum class CauseKind : std::uint8_t {
     Updated,       // its tags changed
     Reaped,        // removed long after it failed or left (cluster::Config, reconnect_timeout)
     Relapsing,     // it keeps refuting suspicions, which indicates heavy packet loss
+    CrashLoop,     // it keeps restarting
 };
 // Returns the name that `muster history` prints, such as "probe-failed" or "accused".
 const char* to_string(CauseKind kind);

@@ -33,6 +33,8 @@ public:
         decays_at_ = now + std::clamp<Duration>(remaining, decay_intervals * interval,
                                                 max_count * decay_intervals * interval);
     }
+    // Sets the count to zero.
+    void reset() { decays_at_ = {}; }
     // Returns true if the count exceeds seven, which general packet loss does not explain.
     bool is_degraded(TimePoint now, Duration interval) const {
         return decays_at_ - now > 7 * decay_intervals * interval;

@@ -268,6 +268,12 @@ TimePoint Swim::next_deadline() const {
                      address_change_retries_.next_deadline()});
 }
 
+void Swim::forget_refutations(BytesView name) {
+    if (Member* member = table_.find(name)) {
+        member->refutation_rate.reset();
+    }
+}
+
 StreamId Swim::push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out) {
     return push_pull_.open(now, peer, join, out);
 }

@@ -90,6 +90,8 @@ public:
     // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule needs it.
     void set_wall(TimePoint now, Duration wall_offset);
     void set_user_population(std::size_t n) { sender_.set_user_population(n); }
+    // Resets a member's refutation rate. SWIM itself cannot tell a restart from a refutation.
+    void forget_refutations(BytesView name);
 
     const MemberTable& table() const { return table_; }
     const Member& self() const { return membership_.self(); }

@@ -72,10 +72,12 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
             break;
         case Kind::Cleared:
             members_.cleared(event, out.events);
+            hold_if_crash_loop(now, event.name, out);
             hold_if_degraded(now, event, record, out);
             break;
         case Kind::Refreshed:
             members_.refreshed(event);
+            hold_if_crash_loop(now, event.name, out);
             hold_if_degraded(now, event, record, out);
             break;
         case Kind::Conflict: {
@@ -191,13 +193,14 @@ bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output&
         return false;
     }
     intent.prune = intent.prune && !is_self;
+    const bool is_first = member->status_ltime == 0;
     const Verdict verdict = members_.apply(
         now, name, intent, config_.broadcast_timeout + config_.leave_propagate_delay, out.events);
     if (verdict.applied && leaves) {
         reconnect_list_.forget(name);
     }
     if (verdict.applied && !is_self) {
-        note_intent(now, name, intent, out);
+        note_intent(now, name, intent, is_first, out);
     }
     return verdict.rebroadcast;
 }
@@ -643,6 +646,15 @@ void Cluster::hold_if_degraded(TimePoint now, const swim::WireEvent& event,
     }
 }
 
+// Holds out a member that restarts so quickly that SWIM never declares it dead.
+void Cluster::hold_if_crash_loop(TimePoint now, BytesView name, Output& out) {
+    const Member* const member = members_.find(name);
+    if (config_.hold_out && member != nullptr && is_present(member->status) &&
+        flap_damper_.hold_crash_loop(now, name, latest_intent(*member))) {
+        members_.hold(now, name, {swim::CauseKind::CrashLoop, {}, {}}, out.events);
+    }
+}
+
 // Returns the time that a join intent must exceed to count as a restart of `member`. The member
 // clock is not suitable. While any member is listed as left, each Serf agent advances its clock
 // with every push/pull, so the join intent of a restarted member may be behind the receiver's
@@ -651,14 +663,24 @@ LamportTime Cluster::latest_intent(const Member& member) const {
     return std::max(latest_intent_, member.status_ltime);
 }
 
-void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, Output& out) {
+// `is_first` is true if no earlier intent about the member is known.
+void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, bool is_first,
+                          Output& out) {
     const Member* member = members_.find(name);
     if (member == nullptr || member->status == Status::Left) {
         return flap_damper_.forget(name);
     }
-    if (intent.kind == Intent::Kind::Join && flap_damper_.joined(now, name, intent.ltime)) {
+    if (intent.kind != Intent::Kind::Join) {
+        return;
+    }
+    if (!is_first) {
+        flap_damper_.note_join_intent(now, name);
+        out.rate_resets.emplace_back(name);
+    }
+    if (flap_damper_.joined(now, name, intent.ltime)) {
         members_.release(now, name, out.events);
     }
+    hold_if_crash_loop(now, name, out);
 }
 
 void Cluster::forget_erased(std::size_t events_before, const Output& out) {

@@ -174,7 +174,9 @@ private:
     void track_flapping(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
     void hold_if_degraded(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                           Output& out);
-    void note_intent(TimePoint now, BytesView name, const Intent& intent, Output& out);
+    void hold_if_crash_loop(TimePoint now, BytesView name, Output& out);
+    void note_intent(TimePoint now, BytesView name, const Intent& intent, bool is_first,
+                     Output& out);
     void forget_erased(std::size_t events_before, const Output& out);
     void release_held(TimePoint now, Output& out);
     static void reject(swim::RejectReason reason, std::string detail, Output& out);

@@ -10,6 +10,9 @@ namespace {
 
 // More rises than this do not lengthen a hold.
 constexpr std::size_t max_counted_rises = 7;
+// A restarted member may have to refute suspicions of its previous run. More refutations than this
+// have another cause.
+constexpr std::size_t max_rises_after_start = 2;
 
 // Appends `now` to `times`, keeping only the latest `max_size` entries.
 void note(std::vector<TimePoint>& times, TimePoint now, std::size_t max_size) {
@@ -86,7 +89,24 @@ void FlapDamper::note_return(TimePoint now, BytesView name, std::size_t members)
 }
 
 Duration FlapDamper::hold_duration(TimePoint now, const Record& record) const {
-    return record.healed ? heal_hold : hold_time(base_hold_, recent(record.rises, now));
+    if (record.healed) {
+        return heal_hold;
+    }
+    return record.crash_loop ? std::min(base_hold_, max_crash_loop_hold)
+                             : hold_time(base_hold_, recent(record.rises, now));
+}
+
+// Records an incarnation rise. Returns true if it counts as a refutation, and false if it belongs
+// to a start.
+bool FlapDamper::note_rise(TimePoint now, Record& record) {
+    if (record.starts.note_rise(now)) {
+        return false;
+    }
+    note(record.rises, now, max_counted_rises);
+    if (recent(record.rises, now) > max_rises_after_start) {
+        record.crash_loop = false;
+    }
+    return true;
 }
 
 // ---- member changes ----
@@ -105,7 +125,7 @@ bool FlapDamper::returned(TimePoint now, BytesView name, const Return& info) {
     }
     Record& record = position->second;
     if (info.incarnation_rose) {
-        note(record.rises, now, max_counted_rises);
+        note_rise(now, record);
     }
     const bool in_time = now - record.imported_at <= max_hold_time;
     const Duration imported = in_time ? record.imported : Duration::zero();
@@ -135,8 +155,7 @@ void FlapDamper::incarnation_rose(TimePoint now, BytesView name, bool tags_chang
         return;
     }
     Record& record = position->second;
-    if (!tags_changed) {
-        note(record.rises, now, max_counted_rises);
+    if (!tags_changed && note_rise(now, record)) {
         loss_detector_.record_refutation(now, record.loss_entry);
     }
     if (!record.held) {
@@ -173,10 +192,38 @@ bool FlapDamper::hold_degraded(TimePoint now, BytesView name, LamportTime latest
     return true;
 }
 
+void FlapDamper::note_join_intent(TimePoint now, BytesView name) {
+    Record& record = records_.try_emplace(Bytes(name)).first->second;
+    record.starts.note_intent(now);
+    record.rises.clear();
+    LossDetector::forget(record.loss_entry);
+}
+
+bool FlapDamper::hold_crash_loop(TimePoint now, BytesView name, LamportTime latest_intent) {
+    const auto position = records_.find(name);
+    if (position == records_.end() || position->second.held ||
+        !position->second.starts.is_crash_loop(now)) {
+        return false;
+    }
+    Record& record = position->second;
+    record.held = true;
+    record.held_since = now;
+    record.crash_loop = true;
+    record.run_ltime = latest_intent;
+    start(now, *position, hold_duration(now, record));
+    return true;
+}
+
 bool FlapDamper::joined(TimePoint now, BytesView name, LamportTime status_ltime) {
     const auto position = records_.find(name);
     if (position == records_.end() || !position->second.held ||
-        !accept_restart(now, position->second, status_ltime)) {
+        status_ltime <= position->second.run_ltime) {
+        return false;
+    }
+    if (!accept_restart(now, position->second, status_ltime)) {
+        if (position->second.clean_since != never) {
+            start(now, *position, hold_duration(now, position->second));
+        }
         return false;
     }
     end(*position);
@@ -184,7 +231,8 @@ bool FlapDamper::joined(TimePoint now, BytesView name, LamportTime status_ltime)
 }
 
 // Records a restart if there was one, and returns true if it exempts the member from a hold. At
-// most max_trusted_restarts per flap_window do.
+// most max_trusted_restarts per flap_window do. Any other restart marks a crash loop, and the
+// caller must hold the member.
 //
 // A new address counts as a restart even without a newer join intent. The member restarted or its
 // network changed, and its intent may have arrived before it was declared failed at the old
@@ -196,7 +244,10 @@ bool FlapDamper::accept_restart(TimePoint now, Record& record, LamportTime statu
     }
     record.run_ltime = std::max(record.run_ltime, status_ltime);
     note(record.restarts, now, max_trusted_restarts + 1);
-    return recent(record.restarts, now) <= max_trusted_restarts;
+    record.degraded = false;
+    record.crash_loop = record.crash_loop || record.starts.is_crash_loop(now) ||
+                        recent(record.restarts, now) > max_trusted_restarts;
+    return !record.crash_loop;
 }
 
 void FlapDamper::forget(BytesView name) {
@@ -235,6 +286,7 @@ void FlapDamper::set_release(Entry& entry, TimePoint release) {
 
 void FlapDamper::end(Entry& entry) {
     entry.second.held = false;
+    entry.second.crash_loop = false;
     entry.second.degraded = false;
     entry.second.healed = false;
     entry.second.clean_since = never;
@@ -256,7 +308,7 @@ void FlapDamper::sweep(TimePoint now) {
         const bool imported =
             record.imported > Duration::zero() && now - record.imported_at <= max_hold_time;
         return !record.failed && !record.held && !imported && recent(record.rises, now) == 0 &&
-               recent(record.restarts, now) == 0;
+               recent(record.restarts, now) == 0 && record.starts.is_idle(now);
     });
 }
 
@@ -265,6 +317,17 @@ void FlapDamper::sweep(TimePoint now) {
 bool FlapDamper::held(BytesView name) const {
     const auto position = records_.find(name);
     return position != records_.end() && position->second.held;
+}
+
+std::optional<HoldReason> FlapDamper::reason(BytesView name) const {
+    const auto position = records_.find(name);
+    if (position == records_.end() || !position->second.held) {
+        return std::nullopt;
+    }
+    if (position->second.crash_loop) {
+        return HoldReason::CrashLoop;
+    }
+    return position->second.degraded ? HoldReason::Degraded : HoldReason::Returned;
 }
 
 std::optional<Duration> FlapDamper::remaining(TimePoint now, BytesView name) const {
@@ -309,7 +372,7 @@ void FlapDamper::check() const {
         MUSTER_ASSERT(record.held || record.clean_since == never);
         MUSTER_ASSERT((record.clean_since == never) == (record.release == never));
         MUSTER_ASSERT(!record.held || !record.failed);
-        MUSTER_ASSERT(record.held || (!record.degraded && !record.healed));
+        MUSTER_ASSERT(record.held || (!record.degraded && !record.healed && !record.crash_loop));
         MUSTER_ASSERT(record.rises.size() <= max_counted_rises);
         MUSTER_ASSERT(record.restarts.size() <= max_trusted_restarts + 1);
         if (record.release != never) {

@@ -5,8 +5,9 @@
 // and at the same incarnation for the hold time. Any suspicion or rise in incarnation restarts the
 // timer. The hold time doubles with each recent rise.
 //
-// A hold starts only if the local wire table had the member dead, if the member is degraded, or if
-// the peer in a local join holds it. Holds affect what is reported, never what SWIM sends.
+// A hold starts only if the local wire table had the member dead, if the member is degraded or in a
+// crash loop, or if the peer in a local join holds it. Holds affect what is reported, never what
+// SWIM sends.
 //
 // Cluster reports member changes to this class and applies its decisions to the member table. It
 // never passes the local node's name. Pure and single-threaded.
@@ -24,8 +25,10 @@
 #include <vector>
 
 #include "agent/cluster/config.h"
+#include "agent/cluster/hold.h"
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/loss_detector.h"
+#include "agent/cluster/recent_starts.h"
 #include "agent/cluster/wire/messages.h"
 #include "swim/base/bytes.h"
 #include "swim/base/time.h"
@@ -36,6 +39,9 @@ namespace muster::cluster {
 inline constexpr Duration flap_window = std::chrono::minutes(10);
 inline constexpr std::size_t max_trusted_restarts =
     3;  // per flap_window; further restarts are held
+// The longest hold for a crash loop. It leaves gossip 5 s, so that the hold ends within a minute of
+// the member's last start.
+inline constexpr Duration max_crash_loop_hold = std::chrono::seconds(55);
 // A heal is the return of many members at once, as at the end of a partition. Those members are
 // held only for heal_hold.
 inline constexpr Duration heal_window = std::chrono::seconds(5);
@@ -96,6 +102,12 @@ public:
     // `latest_intent` is as in failed().
     bool hold_degraded(TimePoint now, BytesView name, LamportTime latest_intent,
                        std::size_t members);
+    // Records a join intent from a member that has sent one before. The member starts a new run, so
+    // its incarnation rises so far no longer count as refutations. Call before joined().
+    void note_join_intent(TimePoint now, BytesView name);
+    // Starts a hold for a live member that is in a crash loop, and returns true. Returns false if
+    // it is not, or is already held. `latest_intent` is as in failed().
+    bool hold_crash_loop(TimePoint now, BytesView name, LamportTime latest_intent);
     // Records that a join intent set the member's status time to `status_ltime`. Returns true if
     // that counts as a trusted restart and ends a hold.
     bool joined(TimePoint now, BytesView name, LamportTime status_ltime);
@@ -119,6 +131,8 @@ public:
     // ---- accessors ----
 
     bool held(BytesView name) const;
+    // Returns why the member is held, or nullopt if it is not.
+    std::optional<HoldReason> reason(BytesView name) const;
     struct Hold {
         BytesView name;
         Duration remaining{};  // assuming that the timer is not restarted
@@ -143,9 +157,11 @@ private:
         LamportTime run_ltime = 0;        // a greater status time indicates a restart
         std::vector<TimePoint> rises;     // recent incarnation rises, oldest first
         std::vector<TimePoint> restarts;  // recent restarts after a failure, oldest first
+        RecentStarts starts;
         bool held = false;
-        bool degraded = false;  // held for refuting too often, not for failing
-        bool healed = false;    // returned in a heal, so the hold time stays heal_hold
+        bool crash_loop = false;  // held for restarting too often
+        bool degraded = false;    // held for refuting too often, not for failing
+        bool healed = false;      // returned in a heal, so the hold time stays heal_hold
         TimePoint held_since;
         LossDetector::Entry loss_entry;
         TimePoint clean_since = never;  // start of the timer; `never` while suspected
@@ -158,6 +174,7 @@ private:
 
     bool accept_restart(TimePoint now, Record& record, LamportTime status_ltime,
                         bool moved = false);
+    static bool note_rise(TimePoint now, Record& record);
     void note_return(TimePoint now, BytesView name, std::size_t members);
     Duration hold_duration(TimePoint now, const Record& record) const;
     void start(TimePoint now, Entry& entry, Duration duration);

@@ -32,6 +32,12 @@ public:
             ++current_count_;
         }
     }
+    // Discards the member's first refutation of this minute, which turned out to be a restart.
+    static void forget(Entry& entry) {
+        if (!entry.counted) {
+            entry = {};
+        }
+    }
     bool is_lossy(TimePoint now, std::size_t members) {
         constexpr std::size_t min_members = 3;  // fewer prove nothing, even in a small cluster
         advance(now);

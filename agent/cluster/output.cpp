@@ -25,6 +25,7 @@ void Output::clear() {
     notices.clear();
     rejected.clear();
     pruned.clear();
+    rate_resets.clear();
     attempt.reset();
     resolve_seeds = false;
     leave_wire = false;

@@ -47,7 +47,8 @@ struct Output {
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
     std::vector<swim::PacketError> rejected;  // rejected messages, to count and log
-    std::vector<Bytes> pruned;  // pruned while alive; replay the Join of any that still is
+    std::vector<Bytes> pruned;       // pruned while alive; replay the Join of any that still is
+    std::vector<Bytes> rate_resets;  // reset SWIM's refutation rate for these members
     // Ping this member by name, then call Cluster::reconnect_acked() or reconnect_timed_out().
     std::optional<ReconnectAttempt> attempt;
     bool resolve_seeds = false;  // resolve the seeds and join them

@@ -35,6 +35,7 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.endpoint = view->endpoint;
     if (view->held_until)
         facts.held_until_ns = *view->held_until == never ? 0 : clock_.wall(*view->held_until);
+    facts.crash_loop = view->hold_reason == cluster::HoldReason::CrashLoop;
     if (const std::optional<swim::LastHeard> contact = node.last_heard(member)) {
         facts.direct_ns = wall(contact->direct());
         facts.relayed_ns = wall(contact->relayed());

@@ -47,6 +47,8 @@ std::string reason(const Cause& cause, BytesView self) {
             return "it refuted the suspicion";
         case CauseKind::Relapsing:
             return "held out because it keeps refuting suspicions, which indicates packet loss";
+        case CauseKind::CrashLoop:
+            return "held out because it keeps restarting (crash loop)";
         case CauseKind::Left:
             return "it shut down before its leave intent arrived";
         case CauseKind::Alive:

@@ -179,8 +179,10 @@ private:
                      time_text(explanation_.since_ns) + ".");
         if (live_.held_until_ns)
             add_sentence(
-                "It is held out because it recently failed or kept refuting suspicions. It stays "
-                "listed as failed " +
+                std::string("It is held out because it ") +
+                (live_.crash_loop ? "keeps restarting (crash loop)"
+                                  : "recently failed or kept refuting suspicions") +
+                ". It stays listed as failed " +
                 (*live_.held_until_ns == 0
                      ? std::string("until it is no longer suspected and its hold time has passed.")
                      : "until " + timestamp_text(*live_.held_until_ns) +
@@ -228,6 +230,8 @@ private:
         if (change.cause == "relapsing")
             return "it was held out because it kept refuting suspicions, which indicates packet "
                    "loss";
+        if (change.cause == "crash-loop")
+            return "it was held out because it kept restarting (crash loop)";
         if (change.from == MemberState::Left)
             return "it rejoined, but was held out";
         if (change.cause == "declared-dead")
@@ -385,6 +389,10 @@ private:
         if (live_.state == MemberState::Suspect)
             return add_sentence(
                 "What to do: wait. It will either refute the suspicion or be marked as failed.");
+        if (live_.crash_loop)
+            return add_sentence(
+                "What to do: read its agent's log to find out why it restarts. The hold ends "
+                "automatically.");
         if (live_.held_until_ns)
             return add_sentence(
                 "What to do: check the load and network of its host (run muster doctor there). The "

@@ -37,6 +37,7 @@ struct LiveStatus {
     // When the hold ends, or nullopt if the member is not held out. It is 0 while the member is
     // suspected, because the hold timer does not run then.
     std::optional<std::int64_t> held_until_ns;
+    bool crash_loop = false;  // it is held out because it keeps restarting
     // When the member last acknowledged one of our probes: directly over UDP, indirectly or late,
     // and over TCP. Each is nullopt if that has not happened since the SWIM layer added the member.
     std::optional<std::int64_t> direct_ns;

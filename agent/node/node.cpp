@@ -66,6 +66,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
         view.suspect = false;
         view.since = member.reported_since;
         view.held_until = damper.release_time(name);
+        view.hold_reason = damper.reason(name);
     }
     return view;
 }
@@ -322,6 +323,9 @@ void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
 void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
     for (const Bytes& name : cluster_out.pruned) {
         report_again(now, name);
+    }
+    for (const Bytes& name : cluster_out.rate_resets) {
+        swim.forget_refutations(name);
     }
     send_cluster_messages(now, effects.wire);
     observe_events(now, effects);

@@ -21,6 +21,7 @@
 
 #include "agent/cluster/config.h"
 #include "agent/cluster/coordinates/coordinate.h"
+#include "agent/cluster/hold.h"
 #include "agent/cluster/messaging.h"
 #include "agent/cluster/tags.h"
 #include "agent/election/leader_status.h"
@@ -74,6 +75,7 @@ struct MemberView {
     // Set if the member is held out: SWIM considers it live, but it is reported as failed until
     // this time unless it has further problems. The value is `never` while it is suspected.
     std::optional<TimePoint> held_until = {};
+    std::optional<cluster::HoldReason> hold_reason = {};  // set together with `held_until`
 };
 
 struct NodeStats {

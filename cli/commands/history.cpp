@@ -38,6 +38,7 @@ std::string cause_phrase(const ChangeRecord& change) {
         {"declared-dead", "declared dead", " by "},
         {"push-pull", "learned by push/pull", " with "},
         {"relapsing", "suspected repeatedly"},
+        {"crash-loop", "crash loop"},
         {history::cause_restart, "noticed after this agent restarted"},
         {history::cause_resync, "noticed after a gap in the history"}};
     Phrase phrase{change.cause, change.cause.c_str()};

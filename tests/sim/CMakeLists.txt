@@ -20,6 +20,7 @@ muster_test(sim_tests
     gossip_test.cpp
     heal_test.cpp
     hidden_test.cpp
+    hold_test.cpp
     join_test.cpp
     leave_test.cpp
     machine_test.cpp
@@ -35,7 +36,7 @@ muster_test(sim_tests
     storm_test.cpp
     LIBS muster_sim_vocabulary
     APART rules_test storm_test queries_test ring_test seal_test detection_test machine_test
-        memory_test gossip_test scenarios_test events_test join_test leave_test)
+        memory_test gossip_test scenarios_test events_test join_test leave_test hold_test)
 
 # Whole nodes that elect a leader.
 muster_test(leader_sim_tests leader_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary)

@@ -56,6 +56,7 @@ const causes = {
     "declared-dead": (cause) => `declared failed by ${by_whom(cause)}`,
     "push-pull": (cause) => (cause.by ? `learned by push/pull with ${shown(cause.by)}` : "learned by push/pull"),
     relapsing: () => "it keeps refuting suspicions, which indicates heavy packet loss",
+    "crash-loop": () => "it keeps restarting (crash loop)",
     refuted: () => "it announced that it is alive",
     restart: () => "noticed after this agent restarted",
     resync: () => "noticed after a gap in the history",
