@@ -229,6 +229,7 @@ void Swim::detect_stall(TimePoint now) {
         now - expected_tick_ <= config_.probe_timeout / 2) {
         return;
     }
+    last_stall_ = now - expected_tick_;
     ++stalls_;
     if (now - expected_tick_ > config_.gossip_to_the_dead_time) {
         membership_.mark_all_unverified();

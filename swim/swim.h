@@ -103,6 +103,8 @@ public:
     const Prober& prober() const { return prober_; }
     std::uint64_t refutations() const { return membership_.refutations(); }
     std::uint64_t stalls() const { return stalls_; }
+    // Returns by how much the latest stall delayed a tick.
+    Duration last_stall() const { return last_stall_; }
     std::uint64_t rejected(RejectReason reason) const {
         return rejected_[static_cast<std::size_t>(reason)];
     }
@@ -148,6 +150,7 @@ private:
 
     std::uint64_t rejected_[reject_reason_count] = {};
     std::uint64_t stalls_ = 0;
+    Duration last_stall_{};
     std::uint64_t packets_in_ = 0;
     std::uint64_t bytes_in_ = 0;
     Bytes message_;

@@ -12,11 +12,14 @@ add_library(muster_cluster STATIC
     event_coalescer.cpp
     events.cpp
     flap_damper.cpp
+    hold_notice.cpp
+    hold_notifier.cpp
     intents.cpp
     leave.cpp
     members.cpp
     muster_tag.cpp
     output.cpp
+    own_hold.cpp
     queries/conflict_vote.cpp
     queries/incoming_queries.cpp
     queries/key_change.cpp

@@ -55,6 +55,7 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
             const std::size_t before = out.events.size();
             const bool held = hold_on_return(now, event, record);
             members_.joined(now, event, record, intents_.find(event.name), out.events, held);
+            log_crash_loop(event.name, out);
             forget_erased(before, out);
             reconnect_list_.forget(event.name);
             pruned_.erase(event.name);
@@ -320,7 +321,11 @@ void Cluster::tick(TimePoint now, Output& out) {
     prune(now, out);
     reap(now, out);
     release_held(now, out);
+    if (now >= own_hold_.next_deadline()) {
+        update_own_hold(now, out);
+    }
     count_members(now);
+    hold_notifier_.tick(now, name_, members_, flap_damper_, out);
     forced_.tick(now, out.done);
     coalescer_.tick(now, out.user_events);
     queries_.tick(now, out);
@@ -342,9 +347,10 @@ void Cluster::tick(TimePoint now, Output& out) {
 }
 
 TimePoint Cluster::next_deadline() const {
-    const TimePoint deadline = std::min({reap_due_, members_.next_prune(), forced_.next_deadline(),
-                                         leave_.next_deadline(), coalescer_.next_deadline(),
-                                         queries_.next_deadline(), flap_damper_.next_deadline()});
+    const TimePoint deadline = std::min(
+        {reap_due_, members_.next_prune(), forced_.next_deadline(), leave_.next_deadline(),
+         coalescer_.next_deadline(), queries_.next_deadline(), flap_damper_.next_deadline(),
+         hold_notifier_.next_deadline(), own_hold_.next_deadline()});
     return running() ? std::min({deadline, reconnect_list_.next_deadline(), seeds_.next_deadline(),
                                  beacon_.next_deadline()})
                      : deadline;
@@ -395,6 +401,7 @@ void Cluster::count_members(TimePoint now) {
     const std::size_t alive = members_.count(Status::Alive);
     reconnect_list_.set_alive_count(alive);
     seeds_.set_counts(now, alive, reconnect_list_.size());
+    hold_notifier_.set_held_count(now, members_.count_held());
 }
 
 // ---- user events and queries ----
@@ -473,6 +480,9 @@ void Cluster::receive_query(TimePoint now, const Endpoint& from, BytesView messa
         return reject(swim::RejectReason::Body, "query message, field SourceNode: " + name_too_long,
                       out);
     }
+    if (const std::optional<HoldNotice> notice = decode_hold_notice(*query)) {
+        return receive_hold_notice(now, *notice, out);
+    }
     if (query->name == beacon_query && is_credible(buffers_.query_time(), query->ltime)) {
         beacon_.receive(now, query->ltime, query->source, query->timeout);
     }
@@ -481,6 +491,9 @@ void Cluster::receive_query(TimePoint now, const Endpoint& from, BytesView messa
     }
     if ((query->flags & query_is_not_rebroadcast) == 0 && !crashes_serf(*query)) {
         out.broadcasts.push_back({Tier::Query, no_broadcast, Bytes(message)});
+    }
+    if (query->name == release_query) {
+        apply_release(now, query->payload.value_or(BytesView()), out);
     }
     queries_.receive(now, from, *query, members_, out);
 }
@@ -655,6 +668,15 @@ void Cluster::hold_if_crash_loop(TimePoint now, BytesView name, Output& out) {
     }
 }
 
+// Logs a crash loop of a member that is already reported as failed, and so gets no event.
+void Cluster::log_crash_loop(BytesView name, Output& out) const {
+    if (flap_damper_.reason(name) == HoldReason::CrashLoop) {
+        out.notices.push_back(
+            {Notice::Level::Warning,
+             "member " + Bytes(name) + " is held out because " + describe(HoldReason::CrashLoop)});
+    }
+}
+
 // Returns the time that a join intent must exceed to count as a restart of `member`. The member
 // clock is not suitable. While any member is listed as left, each Serf agent advances its clock
 // with every push/pull, so the join intent of a restarted member may be behind the receiver's
@@ -677,8 +699,11 @@ void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, b
         flap_damper_.note_join_intent(now, name);
         out.rate_resets.emplace_back(name);
     }
+    const std::optional<HoldReason> before = flap_damper_.reason(name);
     if (flap_damper_.joined(now, name, intent.ltime)) {
         members_.release(now, name, out.events);
+    } else if (before != HoldReason::CrashLoop) {
+        log_crash_loop(name, out);
     }
     hold_if_crash_loop(now, name, out);
 }
@@ -697,6 +722,82 @@ void Cluster::release_held(TimePoint now, Output& out) {
     failures_refuted_ += released.size();
     for (const Bytes& name : released) {
         members_.release(now, name, out.events);
+    }
+}
+
+std::optional<Error> Cluster::release_hold(TimePoint now, BytesView name, Output& out) {
+    const Member* member = members_.find(name);
+    if (member == nullptr) {
+        return Error{"no member is named " + Bytes(name) + " (see `muster members`)"};
+    }
+    if (!is_present(member->status)) {
+        return Error{Bytes(name) + " is not held out: it has " + to_string(member->status) +
+                     " (see `muster explain`)"};
+    }
+    if (auto error = queries_.send_release(now, name, members_, buffers_, out)) {
+        return error;
+    }
+    // Gossip occasionally misses a member, and push/pull does not repair a query. Direct copies
+    // cover that, unless they would be too large a burst.
+    constexpr std::size_t max_direct_copies = 1000;
+    if (members_.count(Status::Alive) <= max_direct_copies) {
+        for (const auto& [other_name, other] : members_.table()) {
+            if (other_name != name_ && is_live_musterd(other)) {
+                out.directs.push_back({other.endpoint, out.broadcasts.back().message});
+            }
+        }
+    }
+    apply_release(now, name, out);
+    return std::nullopt;
+}
+
+void Cluster::apply_release(TimePoint now, BytesView name, Output& out) {
+    if (name == name_) {
+        own_hold_.release(now);
+        return update_own_hold(now, out);
+    }
+    out.rate_resets.emplace_back(name);
+    if (flap_damper_.release(now, name)) {
+        ++failures_refuted_;
+        members_.release(now, name, out.events);
+        count_members(now);
+    }
+}
+
+void Cluster::receive_hold_notice(TimePoint now, const HoldNotice& notice, Output& out) {
+    if (notice.member != name_) {
+        return;
+    }
+    if (notice.remaining > Duration::zero() && notice.reason == HoldReason::Returned && running() &&
+        pause_allowance_.take(now) && !release_hold(now, name_, out)) {
+        out.notices.push_back({Notice::Level::Info,
+                               "this agent was marked as failed while it was paused; it has asked "
+                               "the other members to end its hold"});
+        return;
+    }
+    own_hold_.receive(now, notice, members_);
+    update_own_hold(now, out);
+}
+
+void Cluster::update_own_hold(TimePoint now, Output& out) {
+    if (!own_hold_.update(now, name_, members_)) {
+        return;
+    }
+    members_.touch(name_);  // the rings must add or drop this agent
+    const std::optional<OwnHold>& hold = own_hold_.hold();
+    if (!hold) {
+        out.notices.push_back({Notice::Level::Info, "this agent is no longer held out"});
+        return;
+    }
+    out.notices.push_back({Notice::Level::Warning,
+                           std::string("this agent is held out by the other members because ") +
+                               describe(hold->reason) + " (see `muster doctor`)"});
+    // The majority shows that the fault was here, not at the watchers. If this agent kept holding
+    // them out, the rings of a small cluster would be empty here.
+    for (const Bytes& watcher : hold->watchers) {
+        if (flap_damper_.reason(watcher) == HoldReason::Returned) {
+            apply_release(now, watcher, out);
+        }
     }
 }
 

@@ -21,11 +21,14 @@
 #include "agent/cluster/event_buffers.h"
 #include "agent/cluster/event_coalescer.h"
 #include "agent/cluster/flap_damper.h"
+#include "agent/cluster/hold_notifier.h"
 #include "agent/cluster/intents.h"
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/leave.h"
 #include "agent/cluster/members.h"
 #include "agent/cluster/output.h"
+#include "agent/cluster/own_hold.h"
+#include "agent/cluster/pause_allowance.h"
 #include "agent/cluster/queries/queries.h"
 #include "agent/cluster/reconnect_list.h"
 #include "agent/cluster/seed_schedule.h"
@@ -72,6 +75,8 @@ public:
     void reconnect_timed_out(TimePoint now, BytesView name);
     // Reports that the SWIM leave requested by Output::leave_wire has completed.
     void wire_left(TimePoint now, Output& out);
+    // Reports that this agent has resumed after a pause that was long enough to make it fail.
+    void paused(TimePoint now) { pause_allowance_.note_pause(now); }
 
     // ---- time ----
 
@@ -112,6 +117,9 @@ public:
                               Output& out);
     // Broadcasts a leave intent for another member. With `prune`, all agents also erase the member.
     void force_leave(TimePoint now, RequestId request, BytesView name, bool prune, Output& out);
+    // Ends the hold of a live member, which may be the local node, on all agents. Returns an error,
+    // and has no effect, if the member is not live or the message cannot be sent.
+    std::optional<Error> release_hold(TimePoint now, BytesView name, Output& out);
 
     // ---- accessors ----
 
@@ -124,8 +132,10 @@ public:
     // were evicted from the reconnect list.
     std::vector<Bytes> take_touched();
     const FlapDamper& flap_damper() const { return flap_damper_; }
-    // Returns the number of holds that expired, that is, how often a failed member came back
-    // without restarting and then stayed alive.
+    // Returns the hold that the other members have placed on this agent, if any.
+    const std::optional<OwnHold>& own_hold() const { return own_hold_.hold(); }
+    // Returns the number of holds that expired or were released, that is, how often a failed member
+    // came back without restarting and then stayed alive.
     std::uint64_t failures_refuted() const { return failures_refuted_; }
     const ReconnectList& reconnect_list() const { return reconnect_list_; }
     // Returns the failed members that are no longer in the member table but are still on the
@@ -179,6 +189,10 @@ private:
                      Output& out);
     void forget_erased(std::size_t events_before, const Output& out);
     void release_held(TimePoint now, Output& out);
+    void log_crash_loop(BytesView name, Output& out) const;
+    void apply_release(TimePoint now, BytesView name, Output& out);
+    void receive_hold_notice(TimePoint now, const HoldNotice& notice, Output& out);
+    void update_own_hold(TimePoint now, Output& out);
     static void reject(swim::RejectReason reason, std::string detail, Output& out);
     void prune(TimePoint now, Output& out);
     void reap(TimePoint now, Output& out);
@@ -195,6 +209,9 @@ private:
     EventCoalescer coalescer_;
     Members members_;
     FlapDamper flap_damper_;
+    HoldNotifier hold_notifier_;
+    OwnHoldTracker own_hold_;
+    PauseAllowance pause_allowance_;
     std::uint64_t failures_refuted_ = 0;
     Queries queries_;
     Beacon beacon_;

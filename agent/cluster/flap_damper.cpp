@@ -14,6 +14,8 @@ constexpr std::size_t max_counted_rises = 7;
 // have another cause.
 constexpr std::size_t max_rises_after_start = 2;
 
+constexpr Duration early_release_lifetime = std::chrono::seconds(30);
+
 // Appends `now` to `times`, keeping only the latest `max_size` entries.
 void note(std::vector<TimePoint>& times, TimePoint now, std::size_t max_size) {
     if (times.size() == max_size) {
@@ -137,7 +139,9 @@ bool FlapDamper::returned(TimePoint now, BytesView name, const Return& info) {
     if (failed_here) {
         note_return(now, name, info.members);
     }
-    if (accept_restart(now, record, info.status_ltime, info.moved)) {
+    const auto released_at = std::exchange(record.released_at, std::nullopt);
+    if ((released_at && now - *released_at <= early_release_lifetime) ||
+        accept_restart(now, record, info.status_ltime, info.moved)) {
         record.healed = false;
         return false;
     }
@@ -248,6 +252,24 @@ bool FlapDamper::accept_restart(TimePoint now, Record& record, LamportTime statu
     record.crash_loop = record.crash_loop || record.starts.is_crash_loop(now) ||
                         recent(record.restarts, now) > max_trusted_restarts;
     return !record.crash_loop;
+}
+
+bool FlapDamper::release(TimePoint now, BytesView name) {
+    const auto position = records_.find(name);
+    if (position == records_.end()) {
+        return false;
+    }
+    Record& record = position->second;
+    const bool was_held = record.held;
+    end(*position);
+    record.rises.clear();
+    record.restarts.clear();
+    record.starts = {};
+    record.imported = Duration::zero();
+    if (record.failed) {
+        record.released_at = now;
+    }
+    return was_held;
 }
 
 void FlapDamper::forget(BytesView name) {

@@ -112,6 +112,10 @@ public:
     // that counts as a trusted restart and ends a hold.
     bool joined(TimePoint now, BytesView name, LamportTime status_ltime);
 
+    // Ends the member's hold and discards its history. Returns true if it was held. A release can
+    // overtake the member's alive message, so a failed member that returns within 30 s is not held.
+    bool release(TimePoint now, BytesView name);
+
     // Discards the history of a member that left or was erased.
     void forget(BytesView name);
 
@@ -168,6 +172,7 @@ private:
         TimePoint release = never;
         Duration imported{};  // remaining time of a hold imported from a peer, or zero
         TimePoint imported_at;
+        std::optional<TimePoint> released_at;  // a release that arrived while it was failed
     };
     using Records = std::map<Bytes, Record, std::less<>>;
     using Entry = Records::value_type;

@@ -19,6 +19,10 @@ namespace muster::cluster {
 inline constexpr BytesView trace_query = "muster:trace";
 // Measures gossip lag. See agent/cluster/beacon.h.
 inline constexpr BytesView beacon_query = "muster:beacon";
+// Tells a member that it is held out. See agent/cluster/hold_notice.h.
+inline constexpr BytesView hold_query = "muster:hold";
+// Ends the hold of the member that the payload names.
+inline constexpr BytesView release_query = "muster:release";
 
 // These return an entry for QueryRequest::filter_tags.
 inline std::pair<Bytes, Bytes> all_musterds_filter() {

@@ -126,6 +126,7 @@ public:
     // count() uses the true status. count_reported() counts held members as failed.
     std::size_t count(Status status) const { return counts_[static_cast<std::size_t>(status)]; }
     std::size_t count_reported(Status status) const;
+    std::size_t count_held() const { return held_; }
     // Returns the number of members that have not left.
     std::size_t expected() const { return table().size() - count(Status::Left); }
     // Returns the names of the members that changed since the last call, in order of change. The

@@ -24,8 +24,10 @@ public:
     bool note_rise(TimePoint now) { return pair(now, rise_, intent_); }
     bool note_intent(TimePoint now) { return pair(now, intent_, rise_); }
 
+    // Returns true if the member has just started, and that start belongs to a crash loop.
     bool is_crash_loop(TimePoint now) const {
-        return starts_.size() == crash_loop_starts && now - starts_.front() < crash_loop_window;
+        return starts_.size() == crash_loop_starts && now - starts_.back() <= max_gap &&
+               starts_.back() - starts_.front() < crash_loop_window;
     }
     // Returns true if nothing that was recorded can still matter.
     bool is_idle(TimePoint now) const {

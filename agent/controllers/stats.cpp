@@ -205,7 +205,8 @@ api::Stats describe(const StatsSource& source) {
                         {"cpu_count", std::to_string(source.cpus)}};
     stats["life"] = {{"joined", source.joined ? "true" : "false"},
                      {"ending", source.ending ? "true" : "false"},
-                     {"drained", source.drained ? "true" : "false"}};
+                     {"drained", source.drained ? "true" : "false"},
+                     {"held_out", source.held_out ? "true" : "false"}};
     stats["serf"] = serf(node, source.encrypted);
     Section& tags = stats["tags"];
     for (const auto& [key, value] : source.tags)

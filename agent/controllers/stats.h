@@ -47,6 +47,7 @@ struct StatsSource {
     bool joined = false;  // as in AgentStatus
     bool ending = false;
     bool drained = false;
+    bool held_out = false;
     std::span<const hooks::Spec> hooks = {};
     cluster::Tags tags;
     unsigned cpus = 1;

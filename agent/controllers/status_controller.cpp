@@ -112,6 +112,7 @@ api::Stats StatusController::stats() const {
                                 .joined = status.joined,
                                 .ending = status.shutting_down,
                                 .drained = node.draining(),
+                                .held_out = node.own_hold().has_value(),
                                 .hooks = agent_.hooks.specs(),
                                 .tags = node.tags(),
                                 .cpus = usable_cpus(),
@@ -179,6 +180,8 @@ diagnostics::Facts StatusController::shared_facts() const {
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
     facts.health = agent_.driver.node().health();
     facts.missing_since = partition_warning();
+    if (const auto& hold = agent_.driver.node().own_hold())
+        facts.held_out = {hold->reason, hold->watchers, hold->until - now()};
     facts.store_error = agent_.snapshotter.last_error();
     facts.vote_error = agent_.leader.store_error();
     facts.journal_error = agent_.journal.last_error();

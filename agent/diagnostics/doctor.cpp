@@ -53,6 +53,20 @@ void check_missing_members(const Facts& facts, Report& out) {
              "run muster force-leave NAME for members that are gone permanently"});
 }
 
+void check_held_out(const Facts& facts, Report& out) {
+    if (!facts.held_out)
+        return;
+    const Facts::HeldOut& hold = *facts.held_out;
+    const std::string problem = "this agent is held out: the other members list it as failed";
+    const auto remaining = std::chrono::ceil<std::chrono::seconds>(hold.remaining);
+    out.warn(Rank::Partition, problem);
+    out.add({problem,
+             cluster::describe(hold.reason) + (" (reported by " + join_names(hold.reported_by)) +
+                 "); it is not ready and owns no ring keys",
+             "the hold ends in " + format::duration_to_string(remaining) +
+                 " if the problem does not recur; to end it now, run muster release"});
+}
+
 void check_seeds(const Facts& facts, Report& out) {
     const std::string prefix = facts.alone ? "this agent is alone: " : "";
     for (const std::string& seed : facts.unresolved_seeds)
@@ -373,6 +387,7 @@ Report apply_rules(const Facts& facts) {
                             check_refutations,
                             check_probe_failures,
                             check_health_score,
+                            check_held_out,
                             check_missing_members,
                             check_keys,
                             check_leader,

@@ -37,6 +37,13 @@ struct Facts {
     unsigned health = 0;
     // Set if fewer than half of the members are reachable. Describes how many are, and since when.
     std::optional<std::string> missing_since;
+    // The other members hold this agent out.
+    struct HeldOut {
+        cluster::HoldReason reason;
+        std::vector<std::string> reported_by;
+        Duration remaining;
+    };
+    std::optional<HeldOut> held_out;
     ProbePaths paths;
     HealthCounters recent;
     Duration worst_lag{};  // the recent maximum of the event loop's lag

@@ -54,6 +54,8 @@ std::string_view readiness_problem(const api::StatsReply& stats) {
         return "the agent has not joined any other member yet (see `muster doctor`)";
     if (api::stat(stats, "life", "drained") == "true")
         return "this host is drained (run `muster drain off` to undo that)";
+    if (api::stat(stats, "life", "held_out") == "true")
+        return "the other members hold this host out (see `muster doctor`)";
     return {};
 }
 
@@ -343,8 +345,8 @@ void Routes::serve_metrics(const Done& done) {
 }
 
 // Live succeeds if the agent's event loop responds. It ignores the cluster's state, which a restart
-// would not fix. Ready succeeds if the agent has joined and is neither leaving nor drained. Startup
-// succeeds once the agent has joined or has run for startup_timeout.
+// would not fix. Ready succeeds if the agent has joined and is not leaving, drained or held out.
+// Startup succeeds once the agent has joined or has run for startup_timeout.
 void Routes::serve_health(Health check, const Done& done) {
     if (check == Health::Startup && started_)
         return done(health_response({}));

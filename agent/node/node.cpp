@@ -46,6 +46,11 @@ bool has_unknown_election_version(BytesView payload) {
            octet(payload[1]) != election::message_version;
 }
 
+// Returns true if a pause is as long as the shortest suspicion timeout.
+bool can_cause_failure(Duration pause, const swim::Config& config) {
+    return pause >= config.probe_interval * static_cast<Duration::rep>(config.suspicion_mult);
+}
+
 template <class T>
 void move_append(std::vector<T>& from, std::vector<T>& to) {
     to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
@@ -195,7 +200,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     }
     for (const Bytes& name : cluster.take_touched()) {
         snapshot_tracker.mark_member_dirty(name);
-        rings.update_member(now, name);
+        rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
         failure_peak.reset();
     }
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
@@ -611,7 +616,12 @@ Effects Node::start(TimePoint now) {
 
 Effects Node::tick(TimePoint now) {
     Effects effects = impl_->acquire_effects();
+    const std::uint64_t stalls = impl_->swim.stalls();
     impl_->swim.tick(now, effects.wire);
+    if (impl_->swim.stalls() != stalls &&
+        can_cause_failure(impl_->swim.last_stall(), impl_->config.swim)) {
+        impl_->cluster.paused(now);
+    }
     impl_->cluster.tick(now, impl_->cluster_out);
     impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
     if (impl_->metadata.expire_drain(now, effects)) {
@@ -690,6 +700,14 @@ Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool
     impl_->cluster.force_leave(now, request, name, prune, impl_->cluster_out);
     impl_->run_to_quiescence(now, effects);
     return effects;
+}
+
+Result<Effects> Node::release_hold(TimePoint now, RequestId request, BytesView name) {
+    std::optional<Error> error = impl_->cluster.release_hold(now, name, impl_->cluster_out);
+    if (!error) {
+        cluster::finish(request, "", impl_->cluster_out.done);
+    }
+    return impl_->finish_request(now, std::move(error));
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
@@ -853,6 +871,10 @@ const ring::Rings& Node::rings() const {
 
 const std::optional<TimePoint>& Node::drained_until() const {
     return impl_->metadata.drained_until();
+}
+
+const std::optional<cluster::OwnHold>& Node::own_hold() const {
+    return impl_->cluster.own_hold();
 }
 
 Endpoint Node::advertise() const {

@@ -167,6 +167,9 @@ public:
     // objection.
     std::string force_leave_error(BytesView name) const;
     Effects force_leave(TimePoint now, RequestId request, BytesView name, bool prune);
+    // Ends the hold of a member, which may be this node, on all agents. The request completes at
+    // once. Returns an error, and changes nothing, if the member is unknown, failed or left.
+    Result<Effects> release_hold(TimePoint now, RequestId request, BytesView name);
     // Replaces this node's tags. Returns an error, and changes nothing, if they are too large or
     // contain the reserved muster tag.
     Result<Effects> set_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
@@ -236,6 +239,9 @@ public:
     // drained_until() is `never` for a drain without a deadline.
     bool draining() const { return drained_until().has_value(); }
     const std::optional<TimePoint>& drained_until() const;
+    // Returns the hold that the other members have placed on this node, if any. A held-out node is
+    // not in its own rings.
+    const std::optional<cluster::OwnHold>& own_hold() const;
     // Returns the seeds that could not be joined on the last attempt.
     const std::vector<RequestDone::Failure>& unreachable_seeds() const;
     // Returns true if the node has no seeds and did not look for its saved members, because its

@@ -37,9 +37,12 @@ void RingUpdater::start(TimePoint now, const std::vector<ring::RingSettings>& se
     }
 }
 
-void RingUpdater::update_member(TimePoint now, BytesView name) {
+void RingUpdater::update_member(TimePoint now, BytesView name, bool held_out) {
     const cluster::Member* member = members_.find(name);
-    const ring::Eligibility eligibility = eligibility_of(member);
+    ring::Eligibility eligibility = eligibility_of(member);
+    if (held_out && eligibility == ring::Eligibility::Eligible) {
+        eligibility = ring::Eligibility::Unavailable;
+    }
     cluster::Tags tags;
     if (eligibility == ring::Eligibility::Eligible) {
         tags = cluster::decode_tags(member->meta);

@@ -242,6 +242,12 @@ RequestId World::leave(HostId id) {
     return request;
 }
 
+std::optional<RequestId> World::release_hold(HostId id, BytesView name) {
+    return submit(id, "is told to end a hold", [&](Node& node, TimePoint now, RequestId request) {
+        return node.release_hold(now, request, name);
+    });
+}
+
 RequestId World::force_leave(HostId id, BytesView name, bool prune) {
     const RequestId request = ++last_request_;
     requests_[request];

@@ -92,6 +92,8 @@ public:
     RequestId join_endpoints(HostId id, const std::vector<Endpoint>& peers);
     RequestId leave(HostId id);
     RequestId force_leave(HostId id, BytesView name, bool prune);
+    // Returns nullopt if the node rejects the request.
+    std::optional<RequestId> release_hold(HostId id, BytesView name);
     // Returns nullopt if the node rejects the tags.
     std::optional<RequestId> set_tags(HostId host, const cluster::Tags& tags);
     void set_advertise(HostId id, const Endpoint& endpoint);

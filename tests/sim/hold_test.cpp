@@ -1,7 +1,6 @@
 // How holds treat restarts and pauses, and how they are announced and ended
 // (docs/internals/detection.md, "Held out").
-#include <algorithm>
-
+#include "agent/ring/rings.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -82,6 +81,117 @@ TEST_CASE("holds: repeated joins without a restart are not a crash loop") {
         sim.run_for(1s);
     }
     CHECK(sim.count(Status::Failed) == 0);
+}
+
+bool is_in_own_ring(const Sim& sim, HostId host) {
+    return sim.node(host).rings().all().front().in_use()->find(sim.name(host)) != ring::no_rank;
+}
+
+TEST_CASE("holds: a paused member is back within 3 s, twice in ten minutes") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const std::size_t size = GENERATE(2U, 3U, 12U);
+    const bool suspends = GENERATE(false, true);  // a suspended machine loses its packets
+    CAPTURE(size, suspends);
+    Sim sim{seed};
+    sim.start(size);
+    const auto is_back_after_pause = [&] {
+        sim.run_for(20s);
+        suspends ? sim.suspend(1) : sim.pause(1);
+        REQUIRE(sim.run_until([&] { return sim.all_see(1, Status::Failed); }, 1min));
+        sim.run_for(10s);
+        suspends ? sim.wake_up(1) : sim.resume(1);
+        return sim.run_until([&] { return sim.all_see(1, Status::Alive); }, 3s);
+    };
+    CHECK(is_back_after_pause());
+    CHECK(is_back_after_pause());
+    CHECK_FALSE(is_back_after_pause());
+    CHECK(sim.node(1).own_hold());
+    sim.run_for(10min);
+    CHECK(is_back_after_pause());
+}
+
+TEST_CASE("holds: a held-out member finds out, and leaves its own ring until it is released") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const std::size_t size = GENERATE(3U, 12U);
+    CAPTURE(size);
+    Options options = lan();
+    options.node.cluster.hold_time = 2min;
+    Sim sim{seed, options};
+    sim.start(size);
+    fail_and_return(sim, 2);
+    REQUIRE(sim.run_until([&] { return sim.node(2).own_hold().has_value(); }, 5s));
+    CHECK(sim.node(2).own_hold()->reason == HoldReason::Returned);
+    sim.run_for(1min);
+    CHECK(sim.node(2).own_hold());
+    CHECK_FALSE(is_in_own_ring(sim, 2));
+    CHECK(sim.sees(2, 0, Status::Alive));
+    CHECK_FALSE(sim.node(0).own_hold());
+    REQUIRE(sim.run_until([&] { return sim.all_see(2, Status::Alive); }, 10min));
+    sim.run_for(1s);
+    CHECK_FALSE(sim.node(2).own_hold());
+    sim.run_for(30s);
+    CHECK(is_in_own_ring(sim, 2));
+}
+
+TEST_CASE("holds: a member with a bad link finds out, and misleads no healthy member") {
+    const auto seed = GENERATE(from_range(seeds(2)));
+    const std::size_t size = GENERATE(3U, 12U);
+    const bool inbound = GENERATE(false, true);
+    CAPTURE(size, inbound);
+    Sim sim{seed};
+    sim.start(size);
+    sim.network().set_host_loss(0, inbound ? 0.8 : 0, inbound ? 0 : 0.8);
+    bool found_out = false;
+    bool was_held = false;
+    bool misled = false;
+    sim.watch([&](HostId host, const Effects&) {
+        (host == 0 ? found_out : misled) |= sim.node(host).own_hold().has_value();
+        was_held |= hold_reason(sim, 1, 0) && hold_reason(sim, 2, 0);
+    });
+    sim.run_for(5min);
+    CHECK(found_out == was_held);
+    CHECK_FALSE(misled);
+}
+
+TEST_CASE("holds: equal sides of a healed partition both keep their keys") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const bool pairs = GENERATE(false, true);
+    Sim sim{seed};
+    sim.start(pairs ? 4 : 2);
+    pairs ? sim.partition({0, 2}, {1, 3}) : sim.cut_off(1);
+    sim.run_for(2min);
+    sim.heal();
+    bool gave_up = false;
+    sim.watch(
+        [&](HostId host, const Effects&) { gave_up |= sim.node(host).own_hold().has_value(); });
+    sim.settle(repair);
+    CHECK_FALSE(gave_up);
+}
+
+TEST_CASE("holds: a release on any agent ends the hold on all") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const HostId operator_host = GENERATE(0U, 7U);
+    CAPTURE(operator_host);
+    Sim sim{seed};
+    sim.start(12);
+    sim.network().set_host_loss(7, 0, 0.8);
+    sim.run_for(2min);
+    sim.network().set_host_loss(7, 0, 0);
+    sim.run_for(1min);
+    REQUIRE(sim.all_see(7, Status::Failed));
+    REQUIRE(sim.node(7).own_hold());
+    REQUIRE(sim.release_hold(operator_host, sim.name(7)));
+    sim.run_for(1s);
+    CHECK(sim.all_see(7, Status::Alive));
+    CHECK_FALSE(sim.node(7).own_hold());
+    sim.run_for(10s);
+    CHECK(sim.all_see(7, Status::Alive));
+    CHECK_FALSE(sim.node(7).own_hold());
+
+    CHECK_FALSE(sim.release_hold(0, "unknown"));
+    sim.kill(7);
+    REQUIRE(sim.run_until([&] { return sim.all_see(7, Status::Failed); }, 1min));
+    CHECK_FALSE(sim.release_hold(0, sim.name(7)));
 }
 
 }  // namespace

@@ -20,7 +20,7 @@
 namespace muster::cluster {
 
 // Why a query was started.
-enum class Purpose : std::uint8_t { Client, Keys, Conflict, Beacon };
+enum class Purpose : std::uint8_t { Client, Keys, Conflict, Beacon, Release };
 
 struct OutgoingQuery {
     LamportTime ltime = 0;

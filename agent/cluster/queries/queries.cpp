@@ -84,6 +84,15 @@ void Queries::send_beacon(TimePoint now, Duration interval, const Members& membe
     (void)publish(now, Purpose::Beacon, 0, spec, members, buffers, out);
 }
 
+std::optional<Error> Queries::send_release(TimePoint now, BytesView name, const Members& members,
+                                           EventBuffers& buffers, Output& out) {
+    QueryRequest spec;
+    spec.name = release_query;
+    spec.payload = name;
+    spec.filter_tags = {known_query_filter()};
+    return publish(now, Purpose::Release, 0, spec, members, buffers, out);
+}
+
 std::optional<Error> Queries::validate(const QueryRequest& spec,
                                        const EventBuffers& buffers) const {
     if (outgoing_.full()) {
@@ -184,6 +193,7 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
             vote_->add_response(payload);
             return;
         case Purpose::Beacon:
+        case Purpose::Release:
             return;
     }
 }
@@ -211,6 +221,7 @@ void Queries::finish_query(const OutgoingQuery& query, Output& out) {
             finish_conflict_vote(out);
             return;
         case Purpose::Beacon:
+        case Purpose::Release:
             return;
     }
 }

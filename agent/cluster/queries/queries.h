@@ -65,6 +65,10 @@ public:
     // Broadcasts a beacon. `interval` is the time until the next one.
     void send_beacon(TimePoint now, Duration interval, const Members& members,
                      EventBuffers& buffers, Output& out);
+    // Broadcasts a release of the held-out member `name`. On success, the message is the last entry
+    // of Output::broadcasts.
+    std::optional<Error> send_release(TimePoint now, BytesView name, const Members& members,
+                                      EventBuffers& buffers, Output& out);
     // Handles an ack or a response to an outgoing query.
     void receive_response(TimePoint now, const QueryResponse& response, Output& out);
 
