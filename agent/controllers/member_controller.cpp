@@ -54,6 +54,10 @@ void MemberController::force_leave(const Bytes& name, bool prune, Done done) {
     driver_.force_leave(name, prune, passing_error_to(std::move(done)));
 }
 
+void MemberController::release_hold(const Bytes& name, Done done) {
+    driver_.release_hold(name, passing_error_to(std::move(done)));
+}
+
 void MemberController::set_tags(const cluster::Tags& tags, Done done) {
     driver_.set_tags(tags, passing_error_to(std::move(done)));
 }

@@ -26,6 +26,7 @@ public:
               std::function<void(api::JoinOutcome)> done) override;
     void leave(bool for_good, Done done) override;
     void force_leave(const Bytes& name, bool prune, Done done) override;
+    void release_hold(const Bytes& name, Done done) override;
     void set_tags(const cluster::Tags& tags, Done done) override;
 
 private:

@@ -121,9 +121,18 @@ void NodeDriver::force_leave(const Bytes& name, bool prune, Done done) {
     apply(node_->force_leave(loop_.now(), add_request(std::move(done)), name, prune));
 }
 
+void NodeDriver::release_hold(const Bytes& name, Done done) {
+    const RequestId request = add_request(std::move(done));
+    apply_or_fail(request, node_->release_hold(loop_.now(), request, name));
+}
+
 void NodeDriver::set_tags(const cluster::Tags& tags, Done done) {
     const RequestId request = add_request(std::move(done));
-    Result<Effects> effects = node_->set_tags(loop_.now(), request, tags);
+    apply_or_fail(request, node_->set_tags(loop_.now(), request, tags));
+}
+
+// Completes `request` with the error if the node has rejected it.
+void NodeDriver::apply_or_fail(RequestId request, Result<Effects> effects) {
     if (effects)
         return apply(*std::move(effects));
     RequestDone failure;

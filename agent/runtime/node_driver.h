@@ -71,6 +71,7 @@ public:
     void join(const std::vector<Endpoint>& peers, bool replay, Done done);
     void leave(bool for_good, Done done);
     void force_leave(const Bytes& name, bool prune, Done done);
+    void release_hold(const Bytes& name, Done done);
     void set_tags(const cluster::Tags& tags, Done done);
     // Replaces the tags that come from the configuration.
     std::optional<Error> configure_tags(const cluster::Tags& tags);
@@ -92,6 +93,7 @@ public:
 private:
     void apply(Effects effects);
     RequestId add_request(Done done);
+    void apply_or_fail(RequestId request, Result<Effects> effects);
     Result<cluster::LamportTime> apply_broadcast(RequestId request, Result<Effects> effects);
     void deliver_response(const cluster::QueryReply& response);
 

@@ -172,6 +172,23 @@ struct ForceLeave final : Command {
     }
 };
 
+struct ReleaseHold final : Command {
+    api::ReleaseHoldRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("MEMBER", request.node, "the held-out member (default: this agent)");
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (const auto reply = context.request(commands::release_hold, request); !reply)
+            return context.fail(reply.error());
+        const std::string member = request.node.empty() ? "this agent" : printable(request.node);
+        return context.print(context.json()
+                                 ? "{\"released\":true}\n"
+                                 : "asked all agents to stop holding " + member + " out\n");
+    }
+};
+
 struct ChangeTags final : Command {
     explicit ChangeTags(bool is_set) : sets(is_set) {}
     bool sets;
@@ -280,6 +297,9 @@ void add_member_commands(CommandTable& table) {
                              "leave\nleave --for-good"});
     table.add<ForceLeave>({"force-leave", Topic::Members, "Mark a failed member as left",
                            "force-leave web-3\nforce-leave web-3 --prune"});
+    table.add<ReleaseHold>({"release", Topic::Members, "End the hold of a held-out member",
+                            "release web-3\nrelease",
+                            "The member is held out again if its problem recurs."});
     table.add_group({"tags", Topic::Members, "Change this agent's tags", "tags set role=web"});
     table.add<ChangeTags, true>(
         {"tags set", Topic::Members, "Add or change tags", "tags set role=web zone=eu-1"});

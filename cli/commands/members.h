@@ -1,4 +1,4 @@
-// The commands `members`, `join`, `leave`, `force-leave`, `tags` and `rtt`.
+// The commands `members`, `join`, `leave`, `force-leave`, `release`, `tags` and `rtt`.
 #pragma once
 
 #include <string>

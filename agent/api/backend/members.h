@@ -54,6 +54,8 @@ public:
     // replaced.
     virtual void leave(bool for_good, Done done) = 0;
     virtual void force_leave(const Bytes& name, bool prune, Done done) = 0;
+    // Ends the member's hold on all agents. The member may be this agent.
+    virtual void release_hold(const Bytes& name, Done done) = 0;
     virtual void set_tags(const cluster::Tags& tags, Done done) = 0;
 };
 

@@ -94,6 +94,12 @@ void force_leave(MemberBackend& members, const ForceLeaveRequest& request,
                         call.then([call](const std::string& error) { call.reply({}, {error}); }));
 }
 
+void release_hold(MemberBackend& members, const ReleaseHoldRequest& request,
+                  const Call<NoBody>& call) {
+    members.release_hold(request.node.empty() ? members.self() : request.node,
+                         call.then([call](const std::string& error) { call.reply({}, {error}); }));
+}
+
 TagsReply current_tags(const MemberBackend& members) {
     return {members.index(), members.tags()};
 }
@@ -135,6 +141,7 @@ void add_member_handlers(Router& router, Backend& backend) {
         Router::error_body_of(join_reply({}));
     router.add(commands::leave, leave_cluster, members);
     router.add(commands::force_leave, force_leave, members);
+    router.add(commands::release_hold, release_hold, members);
     router.add(commands::tags, set_tags, members).error_body =
         [&members](format::Encoding encoding) { return encode(current_tags(members), encoding); };
     router.add(commands::get_coordinate, get_coordinate, members);

@@ -79,6 +79,12 @@ struct ForceLeaveRequest {
     Fields fields() { return {{"Node", node}, {"Prune", prune}}; }
 };
 
+struct ReleaseHoldRequest {
+    Bytes node = {};  // empty means this agent
+
+    Fields fields() { return {{"Node", node}}; }
+};
+
 // A tag that is both removed and set ends up set.
 struct TagsRequest {
     format::TextMap set = {};
@@ -141,6 +147,7 @@ inline constexpr Command<FilterRequest, MembersReply> members_filtered{"members-
 inline constexpr Command<JoinRequest, JoinReply> join{"join", Write, Serf};
 inline constexpr Command<NoBody, NoBody> leave{"leave", Write, Serf};
 inline constexpr Command<ForceLeaveRequest, NoBody> force_leave{"force-leave", Write, Serf};
+inline constexpr Command<ReleaseHoldRequest, NoBody> release_hold{"release-hold", Write};
 inline constexpr Command<TagsRequest, TagsReply> tags{"tags", Write, Serf | ExtendedReply};
 inline constexpr Command<CoordinateRequest, CoordinateReply> get_coordinate{"get-coordinate", Read,
                                                                             Serf};

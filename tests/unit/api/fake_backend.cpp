@@ -152,6 +152,11 @@ void FakeBackend::force_leave(const Bytes& member, bool prune,
     finish([this, done = std::move(done)] { done(error); });
 }
 
+void FakeBackend::release_hold(const Bytes& member, std::function<void(std::string)> done) {
+    calls.push_back("release-hold " + member);
+    finish([this, done = std::move(done)] { done(error); });
+}
+
 void FakeBackend::set_tags(const cluster::Tags& tags, std::function<void(std::string)> done) {
     calls.emplace_back("tags");
     if (error.empty())

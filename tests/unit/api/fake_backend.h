@@ -126,6 +126,7 @@ public:
     void leave(bool for_good, std::function<void(std::string)> done) override;
     std::string force_leave_refusal(const Bytes& member) const override;
     bool is_held_out(const Bytes& member) const override;
+    void release_hold(const Bytes& member, std::function<void(std::string)> done) override;
     void force_leave(const Bytes& member, bool prune,
                      std::function<void(std::string)> done) override;
     void set_tags(const cluster::Tags& tags, std::function<void(std::string)> done) override;
