@@ -146,19 +146,23 @@ struct CheckReachability final : Command {
         for (const api::MemberInfo& member : list->members) {
             if (member.status == "alive")
                 result.live.push_back(member.name);
+            else if (member.status == "left")
+                ++result.left;
         }
-        // Stop at the last expected ack. Only a silent member makes the query run to its timeout.
+        // Stop as soon as the check has passed. Members that are not listed as alive may respond
+        // too, for example while they are held out.
         std::set<Bytes> pending(result.live.begin(), result.live.end());
+        const auto passed = [&] { return pending.empty() && !result.is_cut_off(); };
         const auto on_record = [&](const api::QueryResponse& record) {
             if (record.type == "ack")
                 pending.erase(result.acks.emplace_back(record.from));
-            return !pending.empty();
+            return !passed();
         };
         if (const auto error =
                 stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record))
             return context.fail(*error);
         return context.print(context.json() ? reachability_json(result) : reachability_text(result),
-                             pending.empty() ? ExitStatus::Done : ExitStatus::No);
+                             passed() ? ExitStatus::Done : ExitStatus::No);
     }
 };
 
@@ -211,6 +215,10 @@ std::string reachability_text(const Reachability& result) {
     if (const auto unexpected = names_except(result.acks, result.live); !unexpected.empty())
         text += "responded but not listed as alive: " + name_list(unexpected) +
                 " (check that this host can reach them)\n";
+    if (result.is_cut_off())
+        text += "this host reaches fewer than half of the " +
+                std::to_string(result.total - result.left) +
+                " members that have not left (check for a network partition)\n";
     return text;
 }
 
@@ -231,7 +239,8 @@ void add_messaging_commands(CommandTable& table) {
                           "query uptime\nquery load 15m --filter-tag role=web --timeout 2s"});
     table.add<CheckReachability>({"reachability", Topic::Diagnostics,
                                   "Check that every live member responds", "reachability",
-                                  "Exits with 4 if a live member does not respond."});
+                                  "Exits with 4 if a live member does not respond, or if fewer "
+                                  "than half of the members that have not left do."});
 }
 
 }  // namespace muster::cli

@@ -27,6 +27,10 @@ struct Reachability {
     std::size_t total = 0;  // members of any status
     std::vector<Bytes> live = {};
     std::vector<Bytes> acks = {};
+    std::size_t left = 0;  // members that have left
+
+    // Returns true if fewer than half of the members that have not left responded.
+    bool is_cut_off() const { return 2 * acks.size() < total - left; }
 };
 std::string reachability_text(const Reachability& result);
 std::string reachability_json(const Reachability& result);

@@ -179,3 +179,17 @@ TEST_CASE("reachability: returns as soon as all live members have responded") {
     CHECK(some.status == ExitStatus::No);
     CHECK_THAT(some.output, Contains("no response from n2 ("));
 }
+
+TEST_CASE("reachability: fails if fewer than half of the members that have not left respond") {
+    Agent agent;
+    agent.backend.add("n3", "10.0.0.3:7946");
+    agent.backend.table[1].status = cluster::Status::Failed;
+    const bool has_left = GENERATE(false, true);
+    agent.backend.table[2].status = has_left ? cluster::Status::Left : cluster::Status::Failed;
+    answer_all(agent, {ack("n1"), done()});
+    agent.start();
+    const Outcome outcome = muster_at(agent, {"reachability"});
+    CHECK(outcome.status == (has_left ? ExitStatus::Done : ExitStatus::No));
+    CHECK((outcome.output.find("fewer than half of the 3 members") == std::string::npos) ==
+          has_left);
+}
