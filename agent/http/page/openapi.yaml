@@ -93,7 +93,7 @@ paths:
         "200": {description: Events, content: {text/event-stream: {schema: {type: string}}}}
         default: {$ref: "#/components/responses/Refused"}
   /healthz/live: {get: {summary: Check that the event loop responds, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
-  /healthz/ready: {get: {summary: Check that the agent has joined and is neither leaving nor drained, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
+  /healthz/ready: {get: {summary: Check that the agent has joined and is neither leaving nor drained nor held out, responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
   /healthz/startup: {get: {summary: "Check that the agent has joined or has tried for a minute", responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
   /metrics: {get: {summary: "Get metrics in the Prometheus text format", responses: {"200": {description: Metrics, content: {text/plain: {schema: {type: string}}}}}}}
 components:

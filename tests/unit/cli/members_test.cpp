@@ -204,6 +204,17 @@ TEST_CASE("leave, force-leave: report success or the agent's error") {
     CHECK(failed.errors == "muster: timed out\n");
 }
 
+TEST_CASE("release: names the member, or this agent, and reports the agent's error") {
+    Agent agent;
+    agent.start();
+    CHECK(muster_at(agent, {"release", "n2"}).output ==
+          "asked all agents to stop holding n2 out\n");
+    CHECK(muster_at(agent, {"release", "--format", "json"}).output == "{\"released\":true}\n");
+    CHECK(agent.backend.calls == std::vector<std::string>{"release-hold n2", "release-hold n1"});
+    agent.later([&] { agent.backend.error = "no member is named x"; });
+    CHECK(muster_at(agent, {"release", "x"}).errors == "muster: no member is named x\n");
+}
+
 TEST_CASE("tags: the text and the JSON show what the agent reports") {
     CHECK(own_tags_text({.index = 42, .tags = format::TextMap{{"dc", "e"}, {"role", "w\n"}}}) ==
           "tags updated: dc=e,role=w\\x0a\n");

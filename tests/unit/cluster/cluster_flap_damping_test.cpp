@@ -1,6 +1,8 @@
 // Members held out, as the whole Serf layer reports them (docs/internals/detection.md, "Held out").
 #include <catch2/catch.hpp>
 
+#include "agent/cluster/hold_notice.h"
+#include "agent/cluster/queries/query_filters.h"
 #include "tests/unit/cluster/support.h"
 
 namespace muster::cluster::test {
@@ -252,6 +254,52 @@ TEST_CASE("one that is pruned while it is held is forgotten, and its hold with i
     CHECK(agent.cluster.members().find("n") == nullptr);
     CHECK_FALSE(agent.cluster.flap_damper().held("n"));
     agent.cluster.flap_damper().check();
+}
+
+TEST_CASE("FlapDamper: a release that overtakes the member's return counts for 30 s") {
+    const bool late = GENERATE(false, true);
+    FlapDamper damper(30s);
+    const TimePoint now(1h);
+    damper.failed("n", 0);
+    CHECK_FALSE(damper.release(now, "n"));
+    CHECK(damper.returned(now + (late ? 31s : 1s), "n", {0, true, 5}) == late);
+    damper.check();
+}
+
+TEST_CASE("hold notices: agents that do not know them neither deliver nor forward them") {
+    const Bytes message =
+        encode_hold_notice({"w", "n", HoldReason::CrashLoop, 7s}, record(2).endpoint);
+    swim::Scratch scratch;
+    const Result<Query> query = decode_query(message, scratch);
+    REQUIRE(query);
+    CHECK(query->flags == query_is_not_rebroadcast);
+    std::uint64_t cost = 0;
+    CHECK_FALSE(filters_match(query->filters, "n", {}, cost));
+    CHECK_FALSE(filters_match(query->filters, "n", {{"muster", "1"}}, cost));
+    const std::optional<HoldNotice> notice = decode_hold_notice(*query);
+    REQUIRE(notice);
+    CHECK(notice->watcher == "w");
+    CHECK(notice->member == "n");
+    CHECK(notice->reason == HoldReason::CrashLoop);
+    CHECK(notice->remaining == 7s);
+}
+
+TEST_CASE("hold notices: only those about this agent from known members count, and they expire") {
+    Agent agent;
+    agent.see(Kind::Join, "w", 2);
+    const auto receive = [&](BytesView watcher, BytesView about) {
+        const Endpoint from = record(2).endpoint;
+        agent.cluster.user_message(
+            agent.now, from,
+            encode_hold_notice({watcher, about, HoldReason::Degraded, 10min}, from), agent.out);
+    };
+    receive("w", "other");
+    receive("unknown", "self");
+    CHECK_FALSE(agent.cluster.own_hold());
+    receive("w", "self");
+    CHECK(agent.cluster.own_hold());
+    agent.pass(30s);
+    CHECK_FALSE(agent.cluster.own_hold());
 }
 
 }  // namespace

@@ -158,6 +158,14 @@ TEST_CASE("a bad health score") {
     CHECK_THAT(only(facts).evidence, Contains("no answer to probes"));
 }
 
+TEST_CASE("doctor: reports that this agent is held out, why and by whom") {
+    diagnostics::Facts facts = healthy();
+    facts.held_out = {cluster::HoldReason::CrashLoop, {"n1", "n2"}, std::chrono::seconds(25)};
+    CHECK_THAT(only(facts).finding, Contains("this agent is held out"));
+    CHECK_THAT(only(facts).evidence, Contains("crash loop") && Contains("n1, n2"));
+    CHECK_THAT(only(facts).remedy, Contains("ends in 25s") && Contains("muster release"));
+}
+
 TEST_CASE("members that are missing") {
     diagnostics::Facts facts = healthy();
     facts.missing_since = "3 of 10 known members reachable since 03:12";
