@@ -94,6 +94,7 @@ struct Node::Impl final : swim::Delegate {
     Effects acquire_effects();
     Result<Effects> finish_request(TimePoint now, std::optional<Error> error);
     void run_to_quiescence(TimePoint now, Effects& effects);
+    void resume_after_pause(TimePoint now, swim::Output& wire);
 
     void drain_swim_output(TimePoint now, Effects& effects);
     void deliver_wire_events(TimePoint now, swim::Output& wire);
@@ -133,6 +134,7 @@ struct Node::Impl final : swim::Delegate {
     cluster::Output cluster_out;  // empty between inputs
     std::vector<Effects> spare_effects;
     TimePoint last_input;
+    std::optional<Duration> wall_offset;     // wall time minus `now`, as of the last set_wall()
     bool has_left = false;                   // set as soon as leave() is called
     std::optional<RequestId> leave_request;  // waits here until election.may_leave()
     std::uint64_t rejected_messages[swim::reject_reason_count] = {};  // by the layers above SWIM
@@ -207,6 +209,19 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
     effects.snapshot_dirty = snapshot_tracker.is_dirty(snapshot_counters());
+}
+
+// A suspended machine has lost the messages that declared it dead, so it would not refute them. A
+// push/pull repeats them. The table is in random order, so this picks a random peer.
+void Node::Impl::resume_after_pause(TimePoint now, swim::Output& wire) {
+    cluster.paused(now);
+    const auto& entries = swim.table().entries();
+    const auto peer = std::find_if(entries.begin(), entries.end(), [this](const auto& member) {
+        return member->state == swim::State::Alive && member->name != config.swim.name;
+    });
+    if (peer != entries.end() && config.swim.push_pull_interval > Duration::zero() && !has_left) {
+        swim.push_pull(now, (*peer)->endpoint, /*join=*/false, wire);
+    }
 }
 
 // ---- output of SWIM ----
@@ -620,7 +635,7 @@ Effects Node::tick(TimePoint now) {
     impl_->swim.tick(now, effects.wire);
     if (impl_->swim.stalls() != stalls &&
         can_cause_failure(impl_->swim.last_stall(), impl_->config.swim)) {
-        impl_->cluster.paused(now);
+        impl_->resume_after_pause(now, effects.wire);
     }
     impl_->cluster.tick(now, impl_->cluster_out);
     impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
@@ -793,6 +808,13 @@ Effects Node::leader_request(TimePoint now, RequestId request, const election::R
 void Node::set_wall(TimePoint now, Duration wall) {
     impl_->swim.set_wall(now, wall - now.time_since_epoch());
     impl_->metadata.set_wall(wall - now.time_since_epoch());
+    // A virtual machine's clock may stand still while it is paused. The pause then shows only when
+    // the wall clock is corrected.
+    const Duration offset = wall - now.time_since_epoch();
+    const Duration step = offset - std::exchange(impl_->wall_offset, offset).value_or(offset);
+    if (can_cause_failure(step, impl_->config.swim)) {
+        impl_->cluster.paused(now);
+    }
     impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
 }
 
