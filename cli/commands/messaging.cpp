@@ -237,10 +237,11 @@ void add_messaging_commands(CommandTable& table) {
         {"event", Topic::Messages, "Send a user event to all members", "event deploy v1.4.2"});
     table.add<SendQuery>({"query", Topic::Messages, "Send a query and print the responses",
                           "query uptime\nquery load 15m --filter-tag role=web --timeout 2s"});
-    table.add<CheckReachability>({"reachability", Topic::Diagnostics,
-                                  "Check that every live member responds", "reachability",
-                                  "Exits with 4 if a live member does not respond, or if fewer "
-                                  "than half of the members that have not left do."});
+    table.add<CheckReachability>(
+        {"reachability", Topic::Diagnostics, "Check that every live member responds",
+         "reachability",
+         "Exits with code 4 if a live member does not respond, or if this host reaches fewer than "
+         "half of the members that have not left."});
 }
 
 }  // namespace muster::cli
