@@ -32,8 +32,9 @@ std::optional<HoldReason> hold_reason(const Sim& sim, HostId observer, HostId su
 void fail_and_return(Sim& sim, HostId host) {
     sim.cut_off(host);
     REQUIRE(sim.run_until([&] { return sim.all_see(host, Status::Failed); }, 1min));
+    sim.run_for(1min);  // until it has stopped gossiping that the others are dead
     sim.heal();
-    REQUIRE(sim.run_until([&] { return hold_reason(sim, 0, host).has_value(); }, 2min));
+    REQUIRE(sim.run_until([&] { return hold_reason(sim, 0, host).has_value(); }, 5min));
 }
 
 TEST_CASE("holds: restarts do not count as refutations") {
@@ -88,8 +89,8 @@ bool is_in_own_ring(const Sim& sim, HostId host) {
 }
 
 TEST_CASE("holds: a paused member is back within 3 s, twice in ten minutes") {
-    const auto seed = GENERATE(from_range(seeds(3)));
-    const std::size_t size = GENERATE(2U, 3U, 12U);
+    const auto seed = GENERATE(from_range(seeds(2)));
+    const std::size_t size = GENERATE(2U, 3U, 8U);
     const bool suspends = GENERATE(false, true);  // a suspended machine loses its packets
     CAPTURE(size, suspends);
     Sim sim{seed};

@@ -242,7 +242,15 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
     Sim sim{seed, small_rings()};
     Answers answers(sim);
     sim.start(6);
+    // The first two pauses are exempt.
+    for (int i = 0; i < 2; ++i) {
+        sim.pause(5);
+        REQUIRE(sim.run_until([&] { return sim.all_see(5, Status::Failed); }, 1min));
+        sim.resume(5);
+        sim.settle(10s);
+    }
     sim.run_for(quiet);
+    const std::size_t failures = sim.count(5, MemberEvent::Kind::Failed);
     const std::map<HostId, std::size_t> before = answers.adoptions;
     // It stands still for longer than a suspicion lasts, and is back for a few seconds.
     for (int i = 0; i < 5; ++i) {
@@ -260,7 +268,7 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
     for (HostId host = 0; host < 5; ++host) {
         CHECK(answers.adoptions[host] == before.at(host) + 1);
     }
-    CHECK(sim.count(5, MemberEvent::Kind::Failed) == 5);  // once for each of the others
+    CHECK(sim.count(5, MemberEvent::Kind::Failed) == failures + 5);  // once for each of the others
     // Quiet: it comes back to all of them, and they agree.
     sim.settle(cluster::max_hold_time + repair);
     sim.run_for(quiet);
