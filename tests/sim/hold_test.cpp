@@ -28,13 +28,14 @@ std::optional<HoldReason> hold_reason(const Sim& sim, HostId observer, HostId su
     return sim.node(observer).member(sim.name(subject))->hold_reason;
 }
 
-// Cuts `host` off until all others report it as failed, and returns once n0 holds it out.
+// Cuts `host` off until both sides have given up on each other, and returns once n0 holds it out.
 void fail_and_return(Sim& sim, HostId host) {
     sim.cut_off(host);
-    REQUIRE(sim.run_until([&] { return sim.all_see(host, Status::Failed); }, 1min));
-    sim.run_for(1min);  // until it has stopped gossiping that the others are dead
+    REQUIRE(sim.run_until([&] { return sim.node(host).stats().alive == 1; }, 10min));
+    sim.run_for(2min);  // until it has stopped gossiping that the others are dead
+    REQUIRE(sim.all_see(host, Status::Failed));
     sim.heal();
-    REQUIRE(sim.run_until([&] { return hold_reason(sim, 0, host).has_value(); }, 5min));
+    REQUIRE(sim.run_until([&] { return hold_reason(sim, 0, host).has_value(); }, 10min));
 }
 
 TEST_CASE("holds: restarts do not count as refutations") {
