@@ -229,6 +229,7 @@ void Swim::detect_stall(TimePoint now) {
         now - expected_tick_ <= config_.probe_timeout / 2) {
         return;
     }
+    last_stall_ = now - expected_tick_;
     ++stalls_;
     if (now - expected_tick_ > config_.gossip_to_the_dead_time) {
         membership_.mark_all_unverified();
@@ -266,6 +267,12 @@ TimePoint Swim::next_deadline() const {
                                push_pull_.next_deadline(), membership_.next_suspicion_deadline()});
     return std::min({next, join_forwarder_.next_deadline(), address_change_.next_deadline(),
                      address_change_retries_.next_deadline()});
+}
+
+void Swim::forget_refutations(BytesView name) {
+    if (Member* member = table_.find(name)) {
+        member->refutation_rate.reset();
+    }
 }
 
 StreamId Swim::push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out) {

@@ -47,6 +47,11 @@ bool has_unknown_election_version(BytesView payload) {
            octet(payload[1]) != election::message_version;
 }
 
+// Returns true if a pause is as long as the shortest suspicion timeout.
+bool can_cause_failure(Duration pause, const swim::Config& config) {
+    return pause >= config.probe_interval * static_cast<Duration::rep>(config.suspicion_mult);
+}
+
 template <class T>
 void move_append(std::vector<T>& from, std::vector<T>& to) {
     to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
@@ -67,6 +72,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
         view.suspect = false;
         view.since = member.reported_since;
         view.held_until = damper.release_time(name);
+        view.hold_reason = damper.reason(name);
     }
     return view;
 }
@@ -89,6 +95,7 @@ struct Node::Impl final : swim::Delegate {
     Effects acquire_effects();
     Result<Effects> finish_request(TimePoint now, std::optional<Error> error);
     void run_to_quiescence(TimePoint now, Effects& effects);
+    void resume_after_pause(TimePoint now, swim::Output& wire);
 
     void drain_swim_output(TimePoint now, Effects& effects);
     void deliver_wire_events(TimePoint now, swim::Output& wire);
@@ -129,6 +136,7 @@ struct Node::Impl final : swim::Delegate {
     cluster::Output cluster_out;  // empty between inputs
     std::vector<Effects> spare_effects;
     TimePoint last_input;
+    std::optional<Duration> wall_offset;     // wall time minus `now`, as of the last set_wall()
     bool has_left = false;                   // set as soon as leave() is called
     std::optional<RequestId> leave_request;  // waits here until election.may_leave()
     std::uint64_t rejected_messages[swim::reject_reason_count] = {};  // by the layers above SWIM
@@ -200,13 +208,26 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     }
     for (const Bytes& name : cluster.take_touched()) {
         snapshot_tracker.mark_member_dirty(name);
-        rings.update_member(now, name);
+        rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
         failure_peak.reset();
     }
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
     effects.snapshot_dirty = snapshot_tracker.is_dirty(snapshot_counters());
+}
+
+// A suspended machine has lost the messages that declared it dead, so it would not refute them. A
+// push/pull repeats them. The table is in random order, so this picks a random peer.
+void Node::Impl::resume_after_pause(TimePoint now, swim::Output& wire) {
+    cluster.paused(now);
+    const auto& entries = swim.table().entries();
+    const auto peer = std::find_if(entries.begin(), entries.end(), [this](const auto& member) {
+        return member->state == swim::State::Alive && member->name != config.swim.name;
+    });
+    if (peer != entries.end() && config.swim.push_pull_interval > Duration::zero() && !has_left) {
+        swim.push_pull(now, (*peer)->endpoint, /*join=*/false, wire);
+    }
 }
 
 // ---- output of SWIM ----
@@ -328,6 +349,9 @@ void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
 void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
     for (const Bytes& name : cluster_out.pruned) {
         report_again(now, name);
+    }
+    for (const Bytes& name : cluster_out.rate_resets) {
+        swim.forget_refutations(name);
     }
     send_cluster_messages(now, effects.wire);
     observe_events(now, effects);
@@ -622,7 +646,12 @@ Effects Node::start(TimePoint now) {
 
 Effects Node::tick(TimePoint now) {
     Effects effects = impl_->acquire_effects();
+    const std::uint64_t stalls = impl_->swim.stalls();
     impl_->swim.tick(now, effects.wire);
+    if (impl_->swim.stalls() != stalls &&
+        can_cause_failure(impl_->swim.last_stall(), impl_->config.swim)) {
+        impl_->resume_after_pause(now, effects.wire);
+    }
     impl_->cluster.tick(now, impl_->cluster_out);
     impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
     if (impl_->metadata.expire_drain(now, effects)) {
@@ -702,6 +731,14 @@ Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool
     impl_->cluster.force_leave(now, request, name, prune, impl_->cluster_out);
     impl_->run_to_quiescence(now, effects);
     return effects;
+}
+
+Result<Effects> Node::release_hold(TimePoint now, RequestId request, BytesView name) {
+    std::optional<Error> error = impl_->cluster.release_hold(now, name, impl_->cluster_out);
+    if (!error) {
+        cluster::finish(request, "", impl_->cluster_out.done);
+    }
+    return impl_->finish_request(now, std::move(error));
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
@@ -787,6 +824,13 @@ Effects Node::leader_request(TimePoint now, RequestId request, const election::R
 void Node::set_wall(TimePoint now, Duration wall) {
     impl_->swim.set_wall(now, wall - now.time_since_epoch());
     impl_->metadata.set_wall(wall - now.time_since_epoch());
+    // A virtual machine's clock may stand still while it is paused. The pause then shows only when
+    // the wall clock is corrected.
+    const Duration offset = wall - now.time_since_epoch();
+    const Duration step = offset - std::exchange(impl_->wall_offset, offset).value_or(offset);
+    if (can_cause_failure(step, impl_->config.swim)) {
+        impl_->cluster.paused(now);
+    }
     impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
 }
 
@@ -865,6 +909,10 @@ const ring::Rings& Node::rings() const {
 
 const std::optional<TimePoint>& Node::drained_until() const {
     return impl_->metadata.drained_until();
+}
+
+const std::optional<cluster::OwnHold>& Node::own_hold() const {
+    return impl_->cluster.own_hold();
 }
 
 Endpoint Node::advertise() const {

@@ -510,7 +510,7 @@ TEST_CASE(
     const LeaderStatus view = election.view(3);
     CHECK(view.mode == Mode::Quorum);
     CHECK_FALSE(view.leader);
-    CHECK(view.reason.find("last known " + sim.name(leader)) != std::string::npos);
+    CHECK(view.reason.find("last known leader " + sim.name(leader)) != std::string::npos);
 }
 
 TEST_CASE("the reserved tag belongs to the node, and leaves users the rest") {

@@ -218,7 +218,7 @@ TEST_CASE("a script that names no interpreter is the shell's") {
 TEST_CASE("what cannot be started is an error that says what, and what to do") {
     CHECK(Child::start({}).error().text == "cannot run the command: the program name is empty");
     CHECK(Child::start(words({"cat", std::string("a\0b", 3)})).error().text ==
-          "cannot run cat: its word 2 of the command contains a NUL byte (encode it)");
+          "cannot run cat: word 2 of the command contains a NUL byte (encode it)");
     Command command = words({"cat"});
     command.environment = {std::string("TAG=a\0b", 7)};
     CHECK(Child::start(command).error().text ==
