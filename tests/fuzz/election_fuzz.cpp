@@ -234,11 +234,21 @@ private:
             case 4:
             case 5: {
                 const Record given = record(script);
-                return Append{script.byte(), 818, given.key, given, given.key, {}};
+                return Append{script.byte(),
+                              818,
+                              given.key,
+                              given,
+                              given.key,
+                              {},
+                              yes ? std::optional(std::vector<std::uint64_t>{term}) : std::nullopt};
             }
             case 6:
             case 7:
-                return AppendAnswer{script.byte(), state.key(), yes, true, !yes, !yes, 1000};
+                return AppendAnswer{
+                    script.byte(), state.key(),
+                    yes,           true,
+                    !yes,          !yes,
+                    1000,          yes ? std::optional(std::vector<Bytes>{"job"}) : std::nullopt};
             case 8:
                 return yes ? Body(Release{}) : Body(TransferNow{});
             case 9:
