@@ -1,5 +1,6 @@
 #include "cli/commands/watch/hook_environment.h"
 
+#include "agent/api/protocol/history.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/status.h"
 #include "agent/cluster/tags.h"
@@ -18,6 +19,20 @@ MemberState snapshot_state(const api::MemberInfo& member) {
     if (status == "left")
         return MemberState::Left;
     return status == "failed" ? MemberState::Failed : MemberState::Alive;
+}
+
+history::MemberSnapshot snapshot_of(const api::MembersReply& reply) {
+    history::MemberSnapshot snapshot;
+    for (const api::MemberInfo& member : reply.members) {
+        const Result<Bytes> tags = cluster::encode_tags(member.tags);
+        snapshot[member.name] = {.state = snapshot_state(member),
+                                 .endpoint = member.endpoint,
+                                 .tags = tags ? *tags : Bytes(),
+                                 .versions = member.versions,
+                                 .incarnation = member.incarnation.value_or(0),
+                                 .since_ns = member.since_ns.value_or(0)};
+    }
+    return snapshot;
 }
 
 }  // namespace
@@ -45,17 +60,15 @@ Result<history::MemberSnapshot> fetch_member_snapshot(Client& client) {
     const Result<api::MembersReply> members = client.members();
     if (!members)
         return members.error();
-    history::MemberSnapshot snapshot;
-    for (const api::MemberInfo& member : members->members) {
-        const Result<Bytes> tags = cluster::encode_tags(member.tags);
-        snapshot[member.name] = {.state = snapshot_state(member),
-                                 .endpoint = member.endpoint,
-                                 .tags = tags ? *tags : Bytes(),
-                                 .versions = member.versions,
-                                 .incarnation = member.incarnation.value_or(0),
-                                 .since_ns = member.since_ns.value_or(0)};
-    }
-    return snapshot;
+    // A restarted agent records no join for a member that was alive before, so add those that it
+    // has not reached yet. If the journal cannot be read, the watch itself reports that.
+    const auto page = client.exchange(commands::history, {.limit = 1});
+    if (!page)
+        return page.error();
+    const auto recorded = client.exchange(commands::members_at, {.seq = page->reply.newest});
+    if (!recorded)
+        return recorded.error();
+    return history::with_recorded_members(snapshot_of(*members), snapshot_of(recorded->reply));
 }
 
 }  // namespace muster::cli

@@ -343,6 +343,22 @@ TEST_CASE("watch: the command gets the member list and a distinct key for a gap"
           Lines{"j1:watch:12 resync 6 n1 web n2 db ", "j1:watch:13 user  "});
 }
 
+TEST_CASE("watch: a start list includes recorded members that the agent has not reached yet") {
+    Agent agent;
+    Journal journal(agent);
+    journal.newest = journal.start = 4;
+    history::PastSnapshot recorded;
+    recorded.members["n3"].state = history::MemberState::Alive;
+    recorded.members["n3"].tags = *cluster::encode_tags({{"role", "cache"}});
+    recorded.members["n3"].endpoint = *Endpoint::from_bytes(Bytes{10, 0, 0, 3}, 7946);
+    agent.backend.past_view = recorded;
+    agent.start();
+    const Folder folder;
+    muster_at(agent, Lines{"watch", "--from=4", "--retries=0"} +
+                         noting(folder / "record", "$(cut -f1,3 | tr '\\t\\n' '  ')", "4"));
+    CHECK(lines_of(folder / "record") == Lines{"n1 web n2 db n3 cache "});
+}
+
 TEST_CASE("watch: the command gets the member list for a start event") {
     Agent agent;
     Journal journal(agent);
