@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <list>
 #include <optional>
 #include <set>
@@ -26,9 +27,10 @@ using muster::fuzz::Script;
 
 namespace {
 
-constexpr const char* internal_names[8] = {
+constexpr const char* internal_names[] = {
     "_serf_ping",      "_serf_conflict",   "_serf_install-key", "_serf_use-key",
     "_serf_list-keys", "_serf_remove-key", "_serf_new",         "load",
+    "muster:hold",     "muster:release",
 };
 
 const Bytes vsn{"\x01\x05\x02\x02\x05\x05", 6};
@@ -209,7 +211,8 @@ private:
             cluster::Query query;
             query.ip = keep(script.endpoint()).ip();
             query.port = 7946;
-            query.name = names_.emplace_back(internal_names[script.byte() % 8]);
+            query.name =
+                names_.emplace_back(internal_names[script.byte() % std::size(internal_names)]);
             query.payload = script.text();
             query.flags = script.byte();
             query.id = script.byte();

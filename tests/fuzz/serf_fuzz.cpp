@@ -6,6 +6,8 @@
 #include <cstdint>
 
 #include "agent/cluster/coordinates/coordinate.h"
+#include "agent/cluster/hold_notice.h"
+#include "agent/cluster/internal_queries.h"
 #include "agent/cluster/queries/query_filters.h"
 #include "agent/cluster/tags.h"
 #include "agent/cluster/wire/internal_messages.h"
@@ -74,6 +76,17 @@ void queries(BytesView bytes) {
     filters_match({bytes}, "n0", {{"role", "web"}, {"", Bytes(bytes.substr(0, 64))}}, effort);
 }
 
+// Any bytes as the payload of a hold notice.
+void hold_notice(BytesView bytes) {
+    Query query;
+    query.name = hold_query;
+    query.flags = query_is_not_rebroadcast;
+    query.payload = bytes;
+    if (const auto notice = decode_hold_notice(query)) {
+        MUSTER_ASSERT(notice->reason <= HoldReason::CrashLoop && notice->member == bytes.substr(1));
+    }
+}
+
 void internal(BytesView bytes) {
     if (const auto record = decode_conflict_response(bytes)) {
         Bytes once;
@@ -117,6 +130,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     intents(input);
     push_pull(input);
     queries(input);
+    hold_notice(input);
     internal(input);
     tags(input);
     coordinates(input);
