@@ -27,13 +27,14 @@ void HoldNotifier::tick(TimePoint now, BytesView self, const Members& members,
     if (now < next_round_) {
         return;
     }
+    const Member* own = members.find(self);  // null once this agent has left and been reaped
     const auto send = [&](BytesView name, HoldReason reason, Duration remaining) {
         const Member* member = members.find(name);
-        if (member == nullptr || !is_live_musterd(*member)) {
+        if (own == nullptr || member == nullptr || !is_live_musterd(*member)) {
             return false;
         }
-        out.directs.push_back({member->endpoint, encode_hold_notice({self, name, reason, remaining},
-                                                                    members.find(self)->endpoint)});
+        out.directs.push_back(
+            {member->endpoint, encode_hold_notice({self, name, reason, remaining}, own->endpoint)});
         return true;
     };
     std::set<BytesView> current;

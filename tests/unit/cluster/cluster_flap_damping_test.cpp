@@ -284,6 +284,22 @@ TEST_CASE("hold notices: agents that do not know them neither deliver nor forwar
     CHECK(notice->remaining == 7s);
 }
 
+TEST_CASE("HoldNotifier: sends nothing if this agent is not in the member table") {
+    const bool is_listed = GENERATE(false, true);
+    Agent agent;
+    const Bytes meta = *encode_tags({{"muster", "1"}});
+    agent.cluster.wire_event(agent.now, wire(Kind::Join, "n"), record(2, meta), agent.out);
+    FlapDamper damper(30s);
+    damper.failed("n", 0);
+    REQUIRE(damper.returned(agent.now, "n", {0, true, 2}));
+    HoldNotifier notifier;
+    notifier.set_held_count(agent.now, 1);
+    Output out;
+    notifier.tick(agent.now + 1s, is_listed ? "self" : "reaped", agent.cluster.members(), damper,
+                  out);
+    CHECK(out.directs.size() == (is_listed ? 1U : 0U));
+}
+
 TEST_CASE("hold notices: only those about this agent from known members count, and they expire") {
     Agent agent;
     agent.see(Kind::Join, "w", 2);
