@@ -95,6 +95,7 @@ struct Node::Impl final : swim::Delegate {
     Effects acquire_effects();
     Result<Effects> finish_request(TimePoint now, std::optional<Error> error);
     void run_to_quiescence(TimePoint now, Effects& effects);
+    void note_pause(TimePoint now);
     void resume_after_pause(TimePoint now, swim::Output& wire);
 
     void drain_swim_output(TimePoint now, Effects& effects);
@@ -217,10 +218,17 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     effects.snapshot_dirty = snapshot_tracker.is_dirty(snapshot_counters());
 }
 
+// A pause does not explain a hold that began before it, so it must not end that hold.
+void Node::Impl::note_pause(TimePoint now) {
+    if (!cluster.own_hold()) {
+        cluster.paused(now);
+    }
+}
+
 // A suspended machine has lost the messages that declared it dead, so it would not refute them. A
 // push/pull repeats them. The table is in random order, so this picks a random peer.
 void Node::Impl::resume_after_pause(TimePoint now, swim::Output& wire) {
-    cluster.paused(now);
+    note_pause(now);
     const auto& entries = swim.table().entries();
     const auto peer = std::find_if(entries.begin(), entries.end(), [this](const auto& member) {
         return member->state == swim::State::Alive && member->name != config.swim.name;
@@ -829,7 +837,7 @@ void Node::set_wall(TimePoint now, Duration wall) {
     const Duration offset = wall - now.time_since_epoch();
     const Duration step = offset - std::exchange(impl_->wall_offset, offset).value_or(offset);
     if (can_cause_failure(step, impl_->config.swim)) {
-        impl_->cluster.paused(now);
+        impl_->note_pause(now);
     }
     impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
 }

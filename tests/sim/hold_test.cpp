@@ -112,6 +112,21 @@ TEST_CASE("holds: a paused member is back within 3 s, twice in ten minutes") {
     CHECK(is_back_after_pause());
 }
 
+TEST_CASE("holds: a pause does not end a hold that began before it") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Options options = lan();
+    options.node.cluster.hold_time = 2min;
+    Sim sim{seed, options};
+    sim.start(3);
+    fail_and_return(sim, 2);
+    REQUIRE(sim.run_until([&] { return sim.node(2).own_hold().has_value(); }, 5s));
+    sim.pause(2);
+    sim.run_for(6s);
+    sim.resume(2);
+    sim.run_for(10s);
+    CHECK(sim.sees(0, 2, Status::Failed));
+}
+
 TEST_CASE("holds: a held-out member finds out, and leaves its own ring until it is released") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::size_t size = GENERATE(3U, 12U);
