@@ -38,7 +38,7 @@ struct CommandSpec {
 
     // Returns "ring" for "ring owners", and an empty string for a top-level command.
     std::string_view parent() const {
-        return name.find(' ') == name.npos ? "" : name.substr(0, name.find(' '));
+        return name.find(' ') == std::string_view::npos ? "" : name.substr(0, name.find(' '));
     }
     std::string_view word() const { return name.substr(name.find(' ') + 1); }
 };

@@ -98,7 +98,7 @@ concept Readable = requires(RecordReader& reader, T& value) {
 // Writing never changes a record, so it may use the table of a const one.
 template <class T>
 Fields const_fields(const T& record) {
-    return fields_of(const_cast<T&>(record));
+    return fields_of(const_cast<T&>(record));  // NOLINT(cppcoreguidelines-pro-type-const-cast)
 }
 
 template <class T>
