@@ -8,7 +8,7 @@ namespace {
 
 using cluster::HoldReason;
 
-Options with_snapshots() {
+Options saving_snapshots() {
     Options options = lan();
     options.disks = true;
     return options;
@@ -40,7 +40,7 @@ void fail_and_return(Sim& sim, HostId host) {
 
 TEST_CASE("holds: restarts do not count as refutations") {
     const auto seed = GENERATE(from_range(seeds(3)));
-    Sim sim{seed, with_snapshots()};
+    Sim sim{seed, saving_snapshots()};
     sim.start(4);
     for (int i = 0; i < 7; ++i) {
         sim.restart(3);
@@ -57,7 +57,7 @@ TEST_CASE("holds: a crash loop is named, and released within a minute of its las
     const bool detected = GENERATE(false, true);  // whether each crash is detected as a failure
     const Duration hold_time = GENERATE(Duration(30s), Duration(5min));
     CAPTURE(detected, hold_time.count());
-    Options options = with_snapshots();
+    Options options = saving_snapshots();
     options.node.cluster.hold_time = hold_time;
     Sim sim{seed, options};
     sim.start(4);
