@@ -197,7 +197,10 @@ std::optional<Error> Agent::Impl::create_node() {
     Result<Snapshot> snapshot = snapshotter.open(config.data_dir);
     if (!snapshot)
         return snapshot.error();
-    losses.note_keys(seal.has_keys(), config.keyring_was_lost ? config.keyring_file : "");
+    // Keys from anywhere else are named in the configuration, so they cannot vanish unnoticed.
+    const bool has_own_keyring =
+        seal.has_keys() && config.keyring_file == config.data_dir + "/keyring";
+    losses.note_keys(has_own_keyring, config.keyring_was_lost ? config.keyring_file : "");
     if (std::optional<Error> error = journal.open(snapshotter.directory(), config.retention))
         return error;
     if (!snapshot->empty() && snapshot->name != config.node.swim.name)
