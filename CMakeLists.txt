@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 
-# The one place of the version: the code is given it as MUSTER_VERSION (muster_version below).
+# The only definition of the version. The code gets it as MUSTER_VERSION.
 project(muster VERSION 0.1.0 DESCRIPTION "Gossip-based cluster membership daemon" LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
@@ -24,35 +24,34 @@ endif()
 
 include(GNUInstallDirs)
 
-# The newest ccache result is as good as a compilation: two cores build everything. Paths below this
-# tree are hashed as if relative: what was compiled once is, in any clone.
+# Use ccache if it is installed. Paths in this tree are hashed as relative ones, so that clones share
+# the cache.
 find_program(MUSTER_CCACHE ccache)
 if(MUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER
         env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${MUSTER_CCACHE})
 endif()
 
-# -O2, not CMake's -O3: an agent that sits in every host's memory gains nothing from unrolled loops.
+# -O2 instead of CMake's -O3: the agent runs on every host, so its size matters more than unrolled loops.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 
-# Position-independent executables (with the flags below, what Debian's own hardening asks for).
+# Position-independent executables. With the flags below, this meets Debian's hardening policy.
 include(CheckPIESupported)
 check_pie_supported(LANGUAGES CXX)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
-# What every target of ours is compiled with.
+# The options of all our targets.
 add_library(muster_options INTERFACE)
 target_include_directories(muster_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(muster_options INTERFACE
     # Keeps the checkout's path out of __FILE__, so that ccache can share unity builds between clones.
     -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
     -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow
-    # g++ 12 warns of moved variants at -O2 whose active member cannot be the one it names; the
-    # sanitizers watch for the real thing.
+    # g++ 12 reports false positives for moved variants at -O2. The sanitizers find the real cases.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
-    # It takes a source that is included by another one for a header.
+    # g++ treats the sources of a unity build as headers.
     $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${MUSTER_UNITY}>>:-Wno-subobject-linkage>
-    # Names of one source hide those of another; a build that keeps them apart still warns.
+    # In a unity build, one source's names shadow another's. Other builds still warn.
     $<$<AND:$<CXX_COMPILER_ID:Clang>,$<BOOL:${MUSTER_UNITY}>>:-Wno-shadow>
     $<$<BOOL:${MUSTER_WERROR}>:-Werror>)
 if(MUSTER_SANITIZE)
@@ -60,12 +59,12 @@ if(MUSTER_SANITIZE)
         -fsanitize=${MUSTER_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
     target_link_options(muster_options INTERFACE -fsanitize=${MUSTER_SANITIZE})
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND MUSTER_SANITIZE MATCHES "thread")
-        # g++ warns that TSan does not see Asio's fences; Asio's order rests on its mutexes.
+        # g++ warns that TSan ignores Asio's fences. Asio's ordering relies on its mutexes, not on those.
         target_compile_options(muster_options INTERFACE -Wno-tsan)
     endif()
     if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND MUSTER_SANITIZE MATCHES "undefined")
-        # clang 14 cannot call coroutines under the first; the second asks by a pipe whether memory can
-        # be read, and takes it for broken where a test leaves no descriptor.
+        # `function` breaks coroutines in clang 14. `vptr` probes memory through a pipe, and so fails in
+        # tests that exhaust the file descriptors.
         target_compile_options(muster_options INTERFACE -fno-sanitize=function,vptr)
     endif()
 endif()
@@ -73,8 +72,8 @@ if(MUSTER_FUZZ)
     target_compile_options(muster_options INTERFACE -fsanitize=fuzzer-no-link)
     target_link_options(muster_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
-# Release: unused functions are dropped, only what must be is exported, and hostile bytes meet the
-# compiler's and the library's checks (bounds of containers, of copies, of the stack).
+# Release builds drop unused functions, hide symbols, and check the bounds of containers, copies and
+# the stack.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_compile_options(muster_options INTERFACE
         -ffunction-sections -fdata-sections -fvisibility=hidden -fvisibility-inlines-hidden
@@ -87,14 +86,13 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     endif()
 endif()
 
-# MUSTER_VERSION, for those who say it: a change of the version compiles nobody else again.
+# A separate target, so that a new version recompiles only the sources that use it.
 add_library(muster_version INTERFACE)
 target_compile_definitions(muster_version INTERFACE MUSTER_VERSION="${PROJECT_VERSION}")
 
-# muster_program(TARGET): a program that is installed, with what completes its command line in a
-# shell, which it is asked for itself. Its C++ runtime is inside it: an idle agent has
-# some 0.4 MB less resident memory than with the shared one (2.8 against 3.2, as measured). C libraries
-# stay shared, so that the host's security updates reach them.
+# muster_program(TARGET) installs a program with shell completions generated from its help. The C++
+# runtime is linked statically, which saves an idle agent about 0.4 MB of resident memory. C libraries
+# stay shared, so that they get the host's security updates.
 function(muster_program target)
     target_link_libraries(${target} PRIVATE muster_version muster_options)
     if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT MUSTER_SANITIZE)
@@ -108,12 +106,12 @@ function(muster_program target)
     set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${script})
     install(FILES ${made}/${target}.bash RENAME ${target}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
-    # Where Debian's shells look for what comes with a package.
+    # Debian's directories for the completions of packages.
     install(FILES ${made}/_${target} DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
     install(FILES ${made}/${target}.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 endfunction()
 
-# Third parties, each behind one interface target. C++ libraries are header-only or static.
+# Each dependency is one interface target. C++ libraries are header-only or static.
 find_package(Threads REQUIRED)
 
 add_library(muster_asio INTERFACE)
@@ -130,7 +128,7 @@ add_library(muster_msgpack INTERFACE)
 target_compile_definitions(muster_msgpack INTERFACE MSGPACK_NO_BOOST)
 target_link_libraries(muster_msgpack INTERFACE msgpackc-cxx)
 
-# Debian's own targets for spdlog bring libfmt and libspdlog as shared libraries.
+# Debian's CMake targets for spdlog would link libfmt and libspdlog as shared libraries.
 add_library(muster_spdlog INTERFACE)
 target_compile_definitions(muster_spdlog INTERFACE SPDLOG_FMT_EXTERNAL FMT_HEADER_ONLY)
 target_link_libraries(muster_spdlog INTERFACE Threads::Threads)
@@ -142,7 +140,7 @@ add_library(muster_nettle INTERFACE)
 target_include_directories(muster_nettle SYSTEM INTERFACE ${MUSTER_NETTLE_INCLUDE})
 target_link_libraries(muster_nettle INTERFACE ${MUSTER_NETTLE_LIBRARY})
 
-# HTTP: evhttp and what it needs, without threads' locks, OpenSSL and DNS. C libraries, shared.
+# HTTP: evhttp without libevent's locking, OpenSSL and DNS. C libraries, shared.
 find_library(MUSTER_EVENT_CORE_LIBRARY event_core REQUIRED)
 find_library(MUSTER_EVENT_EXTRA_LIBRARY event_extra REQUIRED)
 find_path(MUSTER_EVENT_INCLUDE event2/http.h REQUIRED)
@@ -172,11 +170,11 @@ add_subdirectory(daemon)
 add_subdirectory(cli)
 set(CMAKE_UNITY_BUILD OFF)
 if(TARGET muster_client_shared)
-    add_dependencies(muster muster_client_shared)  # who builds what is installed builds all of it
+    add_dependencies(muster muster_client_shared)  # so that building the programs is enough to install
 endif()
 
-# What is not hot is compiled to be small, a third smaller than with -O2: an agent's pages count.
-# Not musterd's own source: of a template, std::string's too, the linker keeps the first copy.
+# Cold code is optimised for size, which makes it a third smaller than -O2. musterd's own source is
+# not, because the linker keeps the first copy of each template, including std::string's.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     foreach(target muster_daemon muster muster_cli muster_process)
         target_compile_options(${target} PRIVATE -Os)
