@@ -225,7 +225,7 @@ TEST_CASE("what compression held is refused as if it had come plain, but cannot 
 
 TEST_CASE("a node state that does not decode is named by its number") {
     CHECK(outcome(from_hex("0681a54e6f64657302c081a4506f7274a161")) ==
-          "body: pushPull: of 2 nodes number 2: node state Port: expected an integer from 0 to "
+          "body: pushPull: node 2 of 2: node state Port: expected an integer from 0 to "
           "65535, found a string of 1 bytes");
     CHECK(outcome(from_hex("0681a54e6f64657301c1")) ==
           "body: node state: expected msgpack, found the reserved byte 0xC1");
