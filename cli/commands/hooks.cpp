@@ -27,7 +27,8 @@ std::string hook_command_text(const api::HookInfo& hook) {
     std::string text;
     for (const Bytes& argument : hook.run) {
         const std::string word = printable(argument);
-        const char* quote = word.empty() || word.find_first_of(" '\"") != word.npos ? "'" : "";
+        const char* quote =
+            word.empty() || word.find_first_of(" '\"") != std::string::npos ? "'" : "";
         text.append(text.empty() ? "" : " ").append(quote).append(word).append(quote);
     }
     return text;

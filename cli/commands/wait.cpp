@@ -63,7 +63,8 @@ struct WaitForCluster final : Command {
     std::string validate(bool /*json*/) override {
         for (const std::string& text : member_flags) {
             const std::size_t equals = text.rfind('=');  // a name may contain '='
-            if (equals == 0 || equals == text.npos || !is_member_status(text.substr(equals + 1)))
+            if (equals == 0 || equals == std::string::npos ||
+                !is_member_status(text.substr(equals + 1)))
                 return "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
                        "left, failed or none, got '" +
                        text + "'";
