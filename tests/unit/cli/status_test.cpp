@@ -126,7 +126,7 @@ TEST_CASE("info --all: message counts and round trips are only in JSON") {
 }
 
 TEST_CASE("info: shows what a Serf agent reports") {
-    const api::StatsReply stats = from_serf<api::StatsReply>("stats", 1);
+    const auto stats = from_serf<api::StatsReply>("stats", 1);
     const std::string json = api::to_json(stats);
     CHECK_THAT(json, StartsWith("{\"node\":\"node-a\",\"version\":\"go1.19.8\",\"index\":null,"
                                 "\"members\":{\"alive\":3,\"failed\":0,\"left\":0},"
@@ -145,7 +145,7 @@ TEST_CASE("monitor: a record from musterd or Serf is one line") {
     CHECK(log_text(ours) == "1970-01-01T00:00:00.000Z warn a\\x0ab\n");
     CHECK(log_json(ours) ==
           "{\"time\":\"1970-01-01T00:00:00.000Z\",\"level\":\"warn\",\"text\":\"a\\nb\"}\n");
-    const api::LogLine serf = from_serf<api::LogLine>("monitor_twice", 3);
+    const auto serf = from_serf<api::LogLine>("monitor_twice", 3);
     CHECK_THAT(log_text(serf), StartsWith("2026/11/22 00:50:55 [ERR] agent.ipc: Failed"));
     CHECK_THAT(log_json(serf),
                StartsWith("{\"time\":null,\"level\":\"err\",\"text\":\"agent.ipc: Failed"));
