@@ -10,7 +10,7 @@
 
 namespace muster::store {
 
-// The last run had gossip keys.
+// The last run used the data directory's own keyring file.
 inline constexpr char encrypted_marker[] = "/encrypted";
 // election.state has been written.
 inline constexpr char voter_marker[] = "/voter";
