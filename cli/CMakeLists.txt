@@ -34,6 +34,7 @@ add_library(muster_cli STATIC
     context.cpp
     flag_set.cpp
     help.cpp
+    member_patterns.cpp
     table.cpp)
 target_link_libraries(muster_cli
     PUBLIC muster_api_client

@@ -39,12 +39,15 @@ ExitStatus run(const std::vector<std::string>& arguments, const api::SocketEnvir
                                                                : terminal.err(usage->text);
         return written ? usage->status : ExitStatus::Error;
     }
-    const auto& [options, command] = std::get<Invocation>(parsed);
+    const auto& [options, command, warnings] = std::get<Invocation>(parsed);
     Target target{
         .sockets = {options.api}, .rpc_addr = options.rpc_addr, .rpc_auth = options.rpc_auth};
     if (options.api.empty())
         target.sockets = api::sockets_to_try(environment);
-    return command->run(Context(std::move(target), terminal, options.json()));
+    const Context context(std::move(target), terminal, options.json());
+    for (const std::string& warning : warnings)
+        context.warn("warning: " + warning);
+    return command->run(context);
 }
 
 }  // namespace muster::cli

@@ -107,6 +107,17 @@ std::string apply_flags(const Level& level, const std::vector<std::string>& argu
     return {};
 }
 
+void add_warnings(const Level& level, std::vector<std::string>& warnings) {
+    const std::deque<Flag>& flags = level.flags.all();
+    for (std::size_t i = 0; i < flags.size(); ++i) {
+        for (const std::string& value : level.options[i]->results()) {
+            const std::string warning = flags[i].caution ? flags[i].caution(unmarked(value)) : "";
+            if (!warning.empty())
+                warnings.push_back(std::string(flags[i].label()) + ": " + warning);
+        }
+    }
+}
+
 std::string with_suggestion(std::string error, const std::string& word,
                             const std::vector<std::string>& known) {
     const std::string closest = format::closest_match(word, known);
@@ -272,7 +283,9 @@ std::variant<Invocation, Usage> Parser::parse() {
     const char* const token = std::getenv("MUSTER_RPC_AUTH");  // NOLINT(concurrency-mt-unsafe)
     if (token != nullptr && app_.count("--rpc-auth") == 0)
         options_.rpc_auth = token;
-    return Invocation{options_, std::move(level.command)};
+    Invocation invocation{options_, std::move(level.command)};
+    add_warnings(level, invocation.warnings);
+    return invocation;
 }
 
 }  // namespace

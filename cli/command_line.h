@@ -25,6 +25,7 @@ struct GlobalOptions {
 struct Invocation {
     GlobalOptions options;
     std::unique_ptr<Command> command;
+    std::vector<std::string> warnings = {};  // about values that may not mean what was intended
 };
 
 // There is nothing to run, because help was requested or the command line is wrong.

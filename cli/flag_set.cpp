@@ -1,8 +1,10 @@
 #include "cli/flag_set.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdlib>
+#include <ctime>
 #include <utility>
 
 #include "agent/format/duration.h"
@@ -32,10 +34,16 @@ std::string parse_value(const std::string& text, std::string& target) {
 
 std::string parse_value(const std::string& text, std::uint64_t& target) {
     // Scripts may rely on the C syntax, in which 0x10 is 16 and 010 is 8, and on "" being 0.
+    const std::string number(format::trim(text));
     char* end = nullptr;
-    target = std::strtoull(text.c_str(), &end, 0);
-    if (end != text.c_str() + text.size())
+    errno = 0;
+    target = std::strtoull(number.c_str(), &end, 0);
+    if (end == number.c_str() + number.size() && errno == 0 && !number.starts_with('-'))
+        return {};
+    const std::optional<std::uint64_t> decimal = format::parse_uint(number);  // such as 08
+    if (!decimal)
         return "expected a whole number of at least 0, got '" + text + "'";
+    target = *decimal;
     return {};
 }
 
@@ -51,13 +59,27 @@ std::string parse_value(const std::string& text, api::TimeSpec& target) {
     return store(api::parse_time_spec(text, wall_now()), target);
 }
 
-std::string parse_value(const std::string& text, format::TextMap& target) {
-    const std::size_t equals = text.find('=');
-    if (equals == std::string::npos || equals == 0)
-        return "expected KEY=VALUE, got '" + text + "'";
-    if (!target.emplace(text.substr(0, equals), text.substr(equals + 1)).second)
-        return "the key '" + text.substr(0, equals) + "' is given twice";
+std::string parse_pair(const std::string& text, std::string_view form, format::TextMap& target) {
+    const auto pair = format::split_pair(text);
+    if (!pair)
+        return "expected " + std::string(form) + ", got '" + text + "'";
+    if (!target.insert(*pair).second)
+        return "the key '" + pair->first + "' is given twice";
     return {};
+}
+
+std::string time_zone_warning(const std::string& text) {
+    const Result<api::TimeSpec> time = api::parse_range_end(text, wall_now(), api::RangeEnd::Until);
+    if (!time || !time->assumes_utc)
+        return {};
+    const std::time_t seconds = time->wall_ns / 1'000'000'000;
+    std::tm local{};
+    if (localtime_r(&seconds, &local) == nullptr || local.tm_gmtoff == 0)
+        return {};
+    char zone[8] = {};
+    std::strftime(zone, sizeof zone, "%z", &local);
+    return "'" + text + "' is read as UTC (end a time of day with " + zone +
+           " for this host's zone, or with Z for UTC)";
 }
 
 Flag& Flag::required() {
@@ -89,16 +111,33 @@ Flag& Flag::not_empty() {
 Flag& Flag::range(std::uint64_t min, std::uint64_t max) {
     return check([min, max](const std::string& text) -> std::string {
         std::uint64_t number = 0;
-        if (!text.empty() && parse_value(text, number).empty() && number >= min && number <= max)
+        if (!format::trim(text).empty() && parse_value(text, number).empty() && number >= min &&
+            number <= max)
             return {};
         return "expected a number from " + std::to_string(min) + " to " + std::to_string(max) +
                ", got '" + text + "'";
     });
 }
 
+Flag& Flag::comma_separated() {
+    assign = [assign_one = std::move(assign)](const std::string& text) {
+        std::vector<std::string> elements = format::split_list(text);
+        if (elements.empty())
+            elements.push_back(text);
+        std::string error;
+        for (const std::string& element : elements)
+            error = error.empty() ? assign_one(element) : error;
+        return error;
+    };
+    return *this;
+}
+
 Flag& Flag::one_of(std::vector<std::string> words) {
+    assign = [assign_word = std::move(assign)](const std::string& text) {
+        return assign_word(format::keyword(text));
+    };
     return check([words = std::move(words)](const std::string& text) -> std::string {
-        if (std::find(words.begin(), words.end(), text) != words.end())
+        if (std::find(words.begin(), words.end(), format::keyword(text)) != words.end())
             return {};
         std::string error = "expected ";
         for (const std::string& word : words)

@@ -13,6 +13,7 @@
 
 #include "agent/api/protocol/time_spec.h"
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 
@@ -26,7 +27,8 @@ std::string parse_value(const std::string& text, std::string& target);
 std::string parse_value(const std::string& text, std::uint64_t& target);
 std::string parse_value(const std::string& text, Duration& target);
 std::string parse_value(const std::string& text, api::TimeSpec& target);
-std::string parse_value(const std::string& text, format::TextMap& target);  // adds KEY=VALUE
+// Adds a pair. An error shows `form`, such as "KEY=REGEX".
+std::string parse_pair(const std::string& text, std::string_view form, format::TextMap& target);
 // An empty value leaves the duration unset.
 std::string parse_value(const std::string& text, std::optional<Duration>& target);
 template <class T>
@@ -36,6 +38,24 @@ std::string parse_value(const std::string& text, std::optional<T>& target) {
 template <class T>
 std::string parse_value(const std::string& text, std::vector<T>& target) {
     return parse_value(text, target.emplace_back());
+}
+
+// Returns a warning if a time has no zone and this host does not use UTC, or else an empty string.
+std::string time_zone_warning(const std::string& text);
+
+// Returns the check for values of this type that are valid but easily misread, or null.
+template <class T>
+Check caution_for() {
+    if constexpr (std::is_same_v<T, std::uint64_t>)
+        return format::octal_warning;
+    else if constexpr (std::is_same_v<T, format::TextMap>)
+        return format::pair_list_warning;
+    else if constexpr (std::is_same_v<T, api::TimeSpec>)
+        return time_zone_warning;
+    else if constexpr (!std::is_same_v<T, std::string> && requires { typename T::value_type; })
+        return caution_for<typename T::value_type>();
+    else
+        return {};
 }
 
 struct Flag {
@@ -50,6 +70,7 @@ struct Flag {
     std::vector<Check> checks = {};
     std::vector<std::string_view> needed = {};
     std::vector<std::string_view> excluded = {};
+    Check caution = {};  // returns a warning about a valid value; may be null
 
     // Returns the name of an option or the placeholder of an argument. needs() and excludes() refer
     // to other flags by this label.
@@ -62,7 +83,10 @@ struct Flag {
     // Rejects an empty value, so that an unset shell variable cannot turn a safeguard off.
     Flag& not_empty();
     Flag& range(std::uint64_t min, std::uint64_t max);
+    // Accepts these lower-case words in any letter case, and stores them in lower case.
     Flag& one_of(std::vector<std::string> words);
+    // Splits each value at commas.
+    Flag& comma_separated();
 };
 
 class FlagSet {
@@ -76,7 +100,13 @@ public:
     Flag& option(std::string_view name, std::string_view placeholder, T& target,
                  std::string_view help) {
         Flag& flag = flags_.emplace_back(Flag{name, placeholder, help});
-        flag.assign = [&target](const std::string& text) { return parse_value(text, target); };
+        if constexpr (std::is_same_v<T, format::TextMap>)
+            flag.assign = [&target, placeholder](const std::string& text) {
+                return parse_pair(text, placeholder, target);
+            };
+        else
+            flag.assign = [&target](const std::string& text) { return parse_value(text, target); };
+        flag.caution = caution_for<T>();
         flag.is_repeatable = !std::is_same_v<T, std::string> && requires {
             target.begin();
         };
@@ -86,6 +116,9 @@ public:
     Flag& argument(std::string_view placeholder, T& target, std::string_view help) {
         return option({}, placeholder, target, help);
     }
+
+    // Adds a flag that has its own conversion.
+    Flag& add(const Flag& flag) { return flags_.emplace_back(flag); }
 
     const std::deque<Flag>& all() const { return flags_; }
 

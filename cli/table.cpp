@@ -33,6 +33,18 @@ std::string name_list(std::span<const Bytes> names) {
     return text;
 }
 
+std::string tag_value_text(BytesView value) {
+    if (value.find(',') == BytesView::npos && !value.starts_with('"'))
+        return format::printable(value);
+    std::string text = "\"";
+    for (const char c : value) {
+        if (c == '"' || c == '\\')
+            text += '\\';
+        text += c;
+    }
+    return format::printable(text) + '"';
+}
+
 std::string fixed_ms(Duration time, int decimals) {
     char text[48];
     std::snprintf(text, sizeof text, "%.*f ms", decimals,

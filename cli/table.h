@@ -19,6 +19,9 @@ std::string render_table(const std::vector<Row>& rows);
 // Returns "n1, n2", with each name escaped.
 std::string name_list(std::span<const Bytes> names);
 
+// Escapes a tag's value, and quotes it if it contains a comma, which separates tags in a table.
+std::string tag_value_text(BytesView value);
+
 // Returns a duration in milliseconds with this many decimals, such as "1.20 ms".
 std::string fixed_ms(Duration time, int decimals);
 

@@ -7,13 +7,16 @@ add_library(muster_daemon STATIC
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
+    config/hook_warnings.cpp
     config/import_serf.cpp
     config/keyring_source.cpp
     config/load.cpp
+    config/normalize.cpp
     config/options.cpp
     config/origin.cpp
     config/ring_tables.cpp
     config/toml_file.cpp
+    config/toml_text.cpp
     config/validate.cpp
     directories.cpp
     lifecycle/sd_notify.cpp
@@ -22,7 +25,7 @@ add_library(muster_daemon STATIC
     lifecycle/status_reporter.cpp
     resident_memory.cpp)
 target_link_libraries(muster_daemon PUBLIC muster_api_protocol muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
-    muster_net muster_cli11 muster_json muster_toml)
+    muster_net muster_process muster_cli11 muster_json muster_toml)
 
 # `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)

@@ -87,7 +87,7 @@ LogConfig log_config(const Settings& settings) {
 // Loads the configuration again. Changes that a running agent cannot apply are listed as needing a
 // restart.
 Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
-                                     const LoadedConfig& running) {
+                                     const LoadedConfig& running, Log& log) {
     if (is_read_once(running.config_file))
         return Error{
             "the configuration was read from " +
@@ -100,6 +100,8 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
             all += (all.empty() ? "" : "; ") + error;
         return Error{"the configuration is invalid and was not applied: " + all};
     }
+    for (const std::string& warning : loaded.warnings)
+        log.warn(warning);
     const Settings& settings = loaded.settings;
     return ReloadedConfig{settings.agent.hooks, settings.agent.node.tags, settings.log.level,
                           changes_needing_restart(running, loaded), loaded.entries};
@@ -134,7 +136,7 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     config.entries = loaded.entries;
     config.reload = [&] {
         service.reloading();
-        return reload_config(arguments, loaded);
+        return reload_config(arguments, loaded, log);
     };
     Agent agent(std::move(config), log);
     if (!error)

@@ -2,6 +2,8 @@
 add_library(muster_api_protocol STATIC
     protocol/command.cpp
     protocol/history.cpp
+    protocol/history_range.cpp
+    protocol/member_filter.cpp
     protocol/member_record.cpp
     protocol/members.cpp
     protocol/socket_path.cpp
@@ -30,7 +32,6 @@ add_library(muster_api STATIC
     handlers/hooks.cpp
     handlers/key_text.cpp
     handlers/leader.cpp
-    handlers/member_filter.cpp
     handlers/member_list_cache.cpp
     handlers/member_search.cpp
     handlers/members.cpp

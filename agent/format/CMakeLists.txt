@@ -5,6 +5,7 @@ add_library(muster_format STATIC
     duration.cpp
     encoder.cpp
     escape.cpp
+    input.cpp
     msgpack_encoder.cpp
     regex.cpp
     suggest.cpp

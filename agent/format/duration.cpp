@@ -1,7 +1,10 @@
 #include "agent/format/duration.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
+
+#include "agent/format/input.h"
 
 namespace muster::format {
 
@@ -23,9 +26,26 @@ constexpr Unit units[] = {
     {"ns", 1},
 };
 
-const Unit* find_unit(std::string_view name) {
+// The units that are read but never written.
+constexpr Unit unit_aliases[] = {
+    {"w", 604'800'000'000'000},  {"week", 604'800'000'000'000},
+    {"day", 86'400'000'000'000}, {"hr", 3'600'000'000'000},
+    {"hour", 3'600'000'000'000}, {"min", 60'000'000'000},
+    {"minute", 60'000'000'000},  {"sec", 1'000'000'000},
+    {"second", 1'000'000'000},   {"msec", 1'000'000},
+    {"millisecond", 1'000'000},  {"\xc2\xb5s", 1'000},  // as Go writes "us"
+};
+
+const Unit* find_unit(std::string_view text) {
+    if (text == "M")
+        return nullptr;
+    const std::string name = keyword(text);
     for (const Unit& unit : units) {
         if (unit.name == name)
+            return &unit;
+    }
+    for (const Unit& unit : unit_aliases) {
+        if (unit.name == name || (unit.name.size() > 1 && std::string(unit.name) + "s" == name))
             return &unit;
     }
     return nullptr;
@@ -58,10 +78,8 @@ bool parse_component(std::string_view& text, std::int64_t& nanoseconds) {
             fraction_scale *= 10;
         }
     }
-    std::size_t end = at;
-    while (end < text.size() && text[end] >= 'a' && text[end] <= 'z')
-        ++end;
-    const Unit* unit = find_unit(text.substr(at, end - at));
+    const std::size_t end = std::min(text.find_first_of("0123456789.", at), text.size());
+    const Unit* unit = find_unit(trim(text.substr(at, end - at)));
     if (digits == 0 || unit == nullptr || integer_part > max / unit->nanoseconds)
         return false;
     const std::int64_t scaled = fraction * (unit->nanoseconds / fraction_scale) +
@@ -74,20 +92,31 @@ bool parse_component(std::string_view& text, std::int64_t& nanoseconds) {
     return true;
 }
 
+Error malformed_duration(std::string_view text) {
+    const std::string_view value = trim(text);
+    const std::string_view unit =
+        trim(value.substr(std::min(value.find_first_not_of("0123456789."), value.size())));
+    const bool has_number = !value.empty() && is_digit(value.front());
+    const char* const cause = has_number && unit.empty()  ? ": it has no unit"
+                              : has_number && unit == "M" ? ": M could mean minutes or months"
+                                                          : "";
+    return Error{"'" + std::string(text) + "' is not a duration" + cause +
+                 " (examples: 500ms, 3s, 2m, 1h or 1h30m)"};
+}
+
 }  // namespace
 
 Result<Duration> parse_duration(std::string_view text) {
-    const Error malformed{"'" + std::string(text) +
-                          "' is not a duration (examples: 500ms, 3s, 2m, 1h or 1h30m)"};
-    if (text == "0")
+    std::string_view rest = trim(text);
+    if (rest == "0")
         return Duration::zero();
-    if (text.empty())
-        return malformed;
+    if (rest.empty())
+        return malformed_duration(text);
     Duration total = Duration::zero();
-    for (std::string_view rest = text; !rest.empty();) {
+    while (!rest.empty()) {
         std::int64_t part = 0;
         if (!parse_component(rest, part) || Duration(part) > Duration::max() - total)
-            return malformed;
+            return malformed_duration(text);
         total += Duration(part);
     }
     return total;

@@ -10,9 +10,10 @@
 
 namespace muster::format {
 
-// Parses one or more NUMBER UNIT pairs. UNIT is ns, us, ms, s, m, h or d. NUMBER is non-negative
-// and may have a decimal fraction. "0" needs no unit. An error quotes the text and shows the
-// expected form.
+// Parses one or more NUMBER UNIT pairs, with or without spaces. UNIT is ns, us, ms, s, m, h, d or
+// w, or a name such as "min" or "seconds", in any letter case. "M" is refused, because it may mean
+// months. NUMBER is non-negative and may have a decimal fraction. "0" needs no unit. An error
+// quotes the text and shows the expected form.
 Result<Duration> parse_duration(std::string_view text);
 
 // Formats a duration without fractions, such as "1h30m", "1s500ms", "720h" or "0s".

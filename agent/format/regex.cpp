@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -10,10 +11,14 @@ namespace muster::format {
 namespace {
 
 // The memory limit for one regex's program and automata. It also bounds the compile time.
-constexpr std::int64_t max_memory = 128 * 1024;
+constexpr std::int64_t max_memory = 512 * 1024;
 
 re2::StringPiece piece(BytesView bytes) {
     return {bytes.data(), bytes.size()};
+}
+
+bool is_ascii(BytesView bytes) {
+    return std::all_of(bytes.begin(), bytes.end(), [](char c) { return octet(c) < 0x80; });
 }
 
 }  // namespace
@@ -25,6 +30,17 @@ Regex& Regex::operator=(Regex&&) noexcept = default;
 Regex::~Regex() = default;
 
 Result<Regex> Regex::compile(BytesView text, Matching matching) {
+    return compile(text, matching, Alphabet::Unicode);
+}
+
+// Latin-1 and UTF-8 agree on ASCII. A pattern with an escape above \xff needs Unicode.
+Result<Regex> Regex::compile_for(BytesView text, BytesView subject) {
+    const bool fits_latin1 =
+        is_ascii(subject) && is_ascii(text) && text.find("\\x{") == BytesView::npos;
+    return compile(text, Matching::Anywhere, fits_latin1 ? Alphabet::Latin1 : Alphabet::Unicode);
+}
+
+Result<Regex> Regex::compile(BytesView text, Matching matching, Alphabet alphabet) {
     if (text.size() > max_regex_size) {
         return Error{"has " + std::to_string(text.size()) + " bytes, the limit is " +
                      std::to_string(max_regex_size)};
@@ -32,6 +48,8 @@ Result<Regex> Regex::compile(BytesView text, Matching matching) {
     re2::RE2::Options options;
     options.set_log_errors(false);
     options.set_max_mem(max_memory);
+    if (alphabet == Alphabet::Latin1)
+        options.set_encoding(re2::RE2::Options::EncodingLatin1);
     const bool anchored = matching == Matching::Anchored;
     const std::string pattern = anchored ? "^" + std::string(text) + "$" : std::string(text);
     auto compiled = std::make_unique<re2::RE2>(pattern, options);

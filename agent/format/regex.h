@@ -17,7 +17,10 @@ class RE2;
 namespace muster::format {
 
 inline constexpr std::size_t max_regex_size = 1024;
-inline constexpr int max_regex_program_size = 4000;  // instructions in the compiled program
+// Limits on the instructions in one compiled regex, and in all regexes of one request. Compiling
+// takes less than a microsecond for each. `.{1,1000}`, the longest repetition, has 9000.
+inline constexpr int max_regex_program_size = 16'000;
+inline constexpr std::uint64_t max_filter_program_size = 64'000;
 
 class Regex {
 public:
@@ -27,6 +30,9 @@ public:
     // Compiles a pattern. The error text is meant to follow the pattern's name, for example "is not
     // valid: missing )".
     static Result<Regex> compile(BytesView text, Matching matching = Matching::Anywhere);
+    // Compiles a pattern for matches(subject) only. If `subject` is ASCII, Unicode classes shrink
+    // to a few instructions, so patterns such as `\pL{1,63}` fit that compile() refuses.
+    static Result<Regex> compile_for(BytesView text, BytesView subject);
     Regex(Regex&&) noexcept;
     Regex& operator=(Regex&&) noexcept;
     ~Regex();
@@ -37,6 +43,9 @@ public:
     std::uint64_t cost(std::size_t text_size) const;
 
 private:
+    enum class Alphabet : std::uint8_t { Unicode, Latin1 };
+
+    static Result<Regex> compile(BytesView text, Matching matching, Alphabet alphabet);
     Regex(std::unique_ptr<re2::RE2> compiled, Matching matching);
 
     std::unique_ptr<re2::RE2> compiled_;

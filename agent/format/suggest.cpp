@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "agent/format/input.h"
+
 namespace muster::format {
 
 std::size_t edit_distance(std::string_view a, std::string_view b) {
@@ -33,6 +35,9 @@ std::string closest_match(std::string_view word, const std::vector<std::string>&
     std::size_t best = std::max<std::size_t>(word.size() / 3, 1) + 1;
     std::string found;
     for (const std::string& candidate : words) {
+        // The distance is at least the difference in length, so an overlong word costs nothing.
+        if (word.size() >= candidate.size() + best)
+            continue;
         const std::size_t d = edit_distance(word, candidate);
         if (d < best) {
             best = d;
@@ -63,10 +68,9 @@ std::string missing_value_error(const std::vector<std::string>& arguments,
 }
 
 std::string whole_number_error(const std::string& text) {
-    const bool all_digits =
-        !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
-    return all_digits ? std::string()
-                      : std::string("'").append(text).append("' is not a non-negative integer");
+    return parse_uint(text)
+               ? std::string()
+               : std::string("'").append(text).append("' is not a non-negative integer");
 }
 
 }  // namespace muster::format

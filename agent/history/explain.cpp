@@ -41,6 +41,13 @@ std::string shell_quote(BytesView name) {
     return word + "'";
 }
 
+// Formats a configured period exactly, in days if it is a whole number of them.
+std::string period_text(Duration period) {
+    if (period.count() < day || period.count() % day != 0)
+        return format::duration_to_string(period);
+    return format::pluralize(static_cast<std::uint64_t>(period.count() / day), "day", "days");
+}
+
 bool is_relevant(const Change& change) {
     return is_member_event(change.kind) || change.kind == Kind::Conflict;
 }
@@ -401,7 +408,7 @@ private:
             return add_sentence(
                 "What to do: check that its host is up, its agent is running, and port " + port +
                 " is open for UDP and TCP. This agent tries to reconnect for at most " +
-                format::duration_to_string(live_.forget_after) +
+                period_text(live_.forget_after) +
                 " after a failure (cluster.forget_after). If it is gone permanently, run muster "
                 "force-leave " +
                 shell_quote(explanation_.member) + ".");

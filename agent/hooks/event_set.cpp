@@ -4,6 +4,7 @@
 #include <string>
 
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "agent/format/suggest.h"
 
 namespace muster::hooks {
@@ -12,13 +13,6 @@ namespace {
 
 using history::Kind;
 using history::KindInfo;
-
-std::string_view trimmed(std::string_view text) {
-    const std::size_t begin = text.find_first_not_of(" \t");
-    if (begin == std::string_view::npos)
-        return {};
-    return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
-}
 
 // Returns every filter that takes no name, wildcards first.
 std::vector<std::string> known_filters() {
@@ -32,7 +26,8 @@ std::vector<std::string> known_filters() {
 Error unknown_event_error(std::string_view filter) {
     const std::vector<std::string> known = known_filters();
     std::string text = "unknown event '" + format::printable(filter) + "' (";
-    if (const std::string suggestion = format::closest_match(filter, known); !suggestion.empty())
+    if (const std::string suggestion = format::closest_match(format::keyword(filter), known);
+        !suggestion.empty())
         text += "did you mean '" + suggestion + "'? ";
     text += "valid events: ";
     for (const std::string& name : known)
@@ -58,14 +53,7 @@ bool EventSet::Names::contains(BytesView name) const {
 }
 
 std::vector<std::string> EventSet::split(std::string_view text) {
-    std::vector<std::string> filters;
-    for (;;) {
-        const std::size_t comma = text.find(',');
-        filters.emplace_back(trimmed(text.substr(0, comma)));
-        if (comma == std::string_view::npos)
-            return filters;
-        text.remove_prefix(comma + 1);
-    }
+    return format::split_list(text);
 }
 
 Result<EventSet> EventSet::parse(std::string_view text) {
@@ -89,9 +77,18 @@ Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
 }
 
 bool EventSet::add(std::string_view filter) {
-    if (filter == "*" || filter == "all") {
+    const std::size_t colon = filter.find(':');
+    const std::string type = format::keyword(filter.substr(0, colon));
+    if (type == "user" || type == "query") {
+        (type == "user" ? user_events_ : queries_)
+            .add(colon == std::string_view::npos ? "" : filter.substr(colon + 1));
+        return true;
+    }
+    if (colon != std::string_view::npos)
+        return false;
+    if (type == "*" || type == "all") {
         for (const KindInfo& info : history::all_kinds()) {
-            const bool selected = filter == "all" || info.streams == history::Streams::Serf;
+            const bool selected = type == "all" || info.streams == history::Streams::Serf;
             if (selected && info.kind != Kind::UserEvent)
                 kinds_ |= history::bit_of(info.kind);
         }
@@ -99,17 +96,14 @@ bool EventSet::add(std::string_view filter) {
         queries_.add({});
         return true;
     }
-    for (auto& [prefix, names] : {std::pair(std::string_view("user"), &user_events_),
-                                  std::pair(std::string_view("query"), &queries_)}) {
-        if (filter == prefix || (filter.starts_with(prefix) && filter[prefix.size()] == ':')) {
-            names->add(filter.substr(std::min(prefix.size() + 1, filter.size())));
-            return true;
-        }
+    history::KindBits selected = 0;
+    for (const KindInfo& info : history::all_kinds()) {
+        const std::string_view name = info.name;
+        if (type.ends_with("-*") ? name.starts_with(type.substr(0, type.size() - 1)) : name == type)
+            selected |= history::bit_of(info.kind);
     }
-    const KindInfo* info = history::find_kind(filter);
-    if (info != nullptr)
-        kinds_ |= history::bit_of(info->kind);
-    return info != nullptr;
+    kinds_ |= selected;
+    return selected != 0;
 }
 
 bool EventSet::contains(history::Kind kind, BytesView subject) const {

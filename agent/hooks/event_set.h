@@ -1,6 +1,7 @@
 // EventSet is a set of event types, parsed from a hook's `on`, a Serf event filter or `muster watch
 // --on`. A filter is `*`, `all`, `query`, `query:NAME`, `user:NAME`, or the name of a kind in
-// agent/history/change.cpp.
+// agent/history/change.cpp. A prefix such as `member-*` selects every kind that starts with it.
+// Letter case matters only in NAME.
 //
 // As in Serf, `*` means member-join to member-reap, user and query, and `user:` means `user`. `all`
 // means every event.
@@ -21,7 +22,7 @@ class EventSet {
 public:
     static constexpr std::size_t max_filters = 64;
 
-    // Splits `text` at commas and trims the spaces around each part.
+    // Splits `text` at commas, trims each part and drops the empty ones.
     static std::vector<std::string> split(std::string_view text);
     // Parses comma-separated text, or a list in which each element is one filter and may contain
     // commas. For an unknown filter, the error lists the valid ones and suggests the closest.

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include "agent/api/protocol/history_range.h"
 #include "agent/api/protocol/watch.h"
+#include "agent/cluster/muster_tag.h"
 #include "agent/format/duration.h"
+#include "agent/format/input.h"
 #include "agent/format/suggest.h"
 #include "swim/base/endpoint.h"
 
@@ -17,28 +19,56 @@ namespace {
 constexpr std::string_view any_tag = "tag.KEY";
 constexpr std::string_view tag_prefix = "tag.";
 
-std::optional<std::uint64_t> parse_uint(std::string_view text) {
-    std::uint64_t value = 0;
-    const auto result = std::from_chars(text.data(), text.data() + text.size(), value);
-    const bool consumed_all = result.ec == std::errc() && result.ptr == text.data() + text.size();
-    return consumed_all ? std::optional(value) : std::nullopt;
-}
-
 std::optional<Error> set_members_at(const Argument& argument, MembersQuery& query) {
     return set_at(argument, query.at.emplace(api::MembersAtRequest{}));
 }
 
 std::optional<Error> set_status(const Argument& argument, MembersQuery& query) {
     static constexpr std::array statuses{"alive", "suspect", "leaving", "left", "failed"};
-    if (std::find(statuses.begin(), statuses.end(), argument.value) == statuses.end())
+    query.statuses = format::split_list(format::keyword(argument.value));
+    const auto is_known = [](const Bytes& status) {
+        return std::find(statuses.begin(), statuses.end(), status) != statuses.end();
+    };
+    if (query.statuses.empty() ||
+        !std::all_of(query.statuses.begin(), query.statuses.end(), is_known))
         return Error{"expected alive, suspect, leaving, left or failed, got '" + argument.value +
                      "'"};
-    query.status = argument.value;
     return std::nullopt;
 }
 
 std::optional<Error> add_tag(const Argument& argument, MembersQuery& query) {
+    if (argument.name == tag_prefix)
+        return Error{"the tag's key is missing (write tag.KEY=VALUE)"};
     query.tags.emplace_back(argument.name.substr(tag_prefix.size()), argument.value);
+    return std::nullopt;
+}
+
+// A '+' in a parameter's name is either itself or, from a form encoder, a space.
+bool has_tag(const api::MemberInfo& member, Bytes key, const Bytes& value) {
+    if (!member.tags.contains(key))
+        std::replace(key.begin(), key.end(), '+', ' ');
+    const auto found = member.tags.find(key);
+    return found != member.tags.end() && found->second == value;
+}
+
+bool matches_query(const api::MemberInfo& member, const MembersQuery& query) {
+    const auto has_status = [&](const Bytes& status) {
+        return member.shown_status() == status || member.status == status;
+    };
+    return (query.name.empty() || member.name == query.name) &&
+           (query.statuses.empty() ||
+            std::any_of(query.statuses.begin(), query.statuses.end(), has_status)) &&
+           (!query.drained.has_value() || cluster::is_drained(member.tags) == *query.drained) &&
+           std::all_of(query.tags.begin(), query.tags.end(),
+                       [&](const auto& tag) { return has_tag(member, tag.first, tag.second); });
+}
+
+template <api::RangeEnd End>
+std::optional<Error> set_range_end(const Argument& argument, HistoryQuery& query) {
+    const Result<api::TimeSpec> time = api::parse_range_end(argument.value, argument.now_ns, End);
+    if (!time)
+        return time.error();
+    (End == api::RangeEnd::Since ? query.since_ns : query.until_ns) = time->wall_ns;
     return std::nullopt;
 }
 
@@ -58,7 +88,7 @@ std::optional<Error> parse_value(const Argument& argument, Bytes& text) {
 }
 
 std::optional<Error> parse_value(const Argument& argument, std::uint64_t& number) {
-    const std::optional<std::uint64_t> value = parse_uint(argument.value);
+    const std::optional<std::uint64_t> value = format::parse_uint(argument.value);
     if (!value)
         return Error{"expected a non-negative 64-bit integer, got '" + argument.value + "'"};
     number = *value;
@@ -69,14 +99,10 @@ std::optional<Error> parse_value(const Argument& argument, std::optional<std::ui
     return parse_value(argument, number.emplace());
 }
 
-std::optional<Error> parse_value(const Argument& argument, std::optional<std::int64_t>& time_ns) {
-    const Result<api::TimeSpec> time = api::parse_time_spec(argument.value, argument.now_ns);
-    if (!time)
-        return time.error();
-    if (time->seq)
-        return Error{"expected a duration (10m) or a timestamp, got '" + argument.value +
-                     "' (use 'from' for a change number)"};
-    time_ns = time->wall_ns;
+std::optional<Error> parse_value(const Argument& argument, std::optional<bool>& value) {
+    value = format::parse_bool(argument.value);
+    if (!value.has_value())
+        return Error{"expected true or false, got '" + argument.value + "'"};
     return std::nullopt;
 }
 
@@ -95,6 +121,7 @@ Result<std::size_t> find_param(const std::string& name, const std::vector<std::s
 
 Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns) {
     const Params<MembersQuery> params{{"at", set_members_at},
+                                      param("drained", &MembersQuery::drained),
                                       param("index", &MembersQuery::after_index),
                                       param("name", &MembersQuery::name),
                                       {"status", set_status},
@@ -103,6 +130,22 @@ Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int
     Result<MembersQuery> query = parse_params(params, parameters, now_ns);
     if (query && query->at && query->after_index)
         return Error{"parameters 'at' and 'index' cannot be used together"};
+    return query;
+}
+
+Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int64_t now_ns) {
+    const Params<HistoryQuery> params{
+        param<HistoryQuery, std::uint64_t>("from", &HistoryQuery::from),
+        param<HistoryQuery, std::uint64_t>("limit", &HistoryQuery::limit),
+        param<HistoryQuery, Bytes>("member", &HistoryQuery::member),
+        {"since", set_range_end<api::RangeEnd::Since>},
+        {"until", set_range_end<api::RangeEnd::Until>}};
+    Result<HistoryQuery> query = parse_params(params, parameters, now_ns);
+    if (!query)
+        return query;
+    if (std::string error = api::empty_range_error(query->since_ns, query->until_ns);
+        !error.empty())
+        return Error{std::move(error)};
     return query;
 }
 
@@ -119,7 +162,7 @@ Result<WatchQuery> parse_watch_query(const QueryParams& parameters,
     WatchQuery query{.from = request->from, .journal = {}, .event_set = *std::move(event_set)};
     // A reconnecting client resumes after its last event. This overrides `from` in the URL.
     if (const std::size_t colon = last_event_id.rfind(':'); colon != std::string_view::npos) {
-        if (const auto seq = parse_uint(last_event_id.substr(colon + 1))) {
+        if (const auto seq = format::parse_uint(last_event_id.substr(colon + 1))) {
             query.from = *seq + 1;
             query.journal = last_event_id.substr(0, colon);
         }
@@ -131,15 +174,7 @@ api::MembersReply filter_members(const api::MembersReply& all, const MembersQuer
     api::MembersReply filtered;
     filtered.index = all.index;
     std::copy_if(all.members.begin(), all.members.end(), std::back_inserter(filtered.members),
-                 [&](const api::MemberInfo& member) {
-                     return (query.name.empty() || member.name == query.name) &&
-                            (query.status.empty() || member.shown_status() == query.status ||
-                             member.status == query.status) &&
-                            std::all_of(query.tags.begin(), query.tags.end(), [&](const auto& tag) {
-                                const auto found = member.tags.find(tag.first);
-                                return found != member.tags.end() && found->second == tag.second;
-                            });
-                 });
+                 [&](const api::MemberInfo& member) { return matches_query(member, query); });
     return filtered;
 }
 
@@ -150,11 +185,10 @@ std::string event_id(std::string_view journal, std::uint64_t seq) {
 bool is_allowed_host(std::string_view host, const std::vector<std::string>& names) {
     if (Endpoint::parse(host, 1))
         return true;
-    std::string name(host.substr(0, host.rfind(':')));
-    std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
-    return name == "localhost" || std::find(names.begin(), names.end(), name) != names.end();
+    const std::string name = format::keyword(host.substr(0, host.rfind(':')));
+    return name == "localhost" || std::any_of(names.begin(), names.end(), [&](const auto& each) {
+               return format::keyword(each) == name;
+           });
 }
 
 }  // namespace muster::http

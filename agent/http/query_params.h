@@ -42,8 +42,7 @@ using Params = std::vector<Param<Request>>;
 std::optional<Error> parse_value(const Argument& argument, Bytes& text);
 std::optional<Error> parse_value(const Argument& argument, std::uint64_t& number);
 std::optional<Error> parse_value(const Argument& argument, std::optional<std::uint64_t>& number);
-// Parses a timestamp or an age.
-std::optional<Error> parse_value(const Argument& argument, std::optional<std::int64_t>& time_ns);
+std::optional<Error> parse_value(const Argument& argument, std::optional<bool>& value);
 
 // Returns a parameter that sets one field. The field's type selects the overload of parse_value().
 template <class Request, class T>
@@ -95,12 +94,19 @@ struct MembersQuery {
     Duration wait = std::chrono::seconds(30);  // timeout for that wait
     // Exact-match filters. An empty filter matches every member.
     Bytes name;
-    Bytes status;
+    std::vector<Bytes> statuses;  // any of these
     std::vector<std::pair<Bytes, Bytes>> tags;
+    std::optional<bool> drained;
 
-    bool has_filters() const { return !name.empty() || !status.empty() || !tags.empty(); }
+    bool has_filters() const {
+        return !name.empty() || !statuses.empty() || !tags.empty() || drained.has_value();
+    }
 };
 inline constexpr Duration max_long_poll_wait = std::chrono::minutes(5);
+
+struct HistoryQuery : api::HistoryRequest {
+    std::optional<std::int64_t> until_ns;
+};
 
 struct WatchQuery {
     std::optional<std::uint64_t> from;  // nullopt: start with the next change
@@ -109,6 +115,7 @@ struct WatchQuery {
 };
 
 Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns);
+Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int64_t now_ns);
 // `last_event_id` is the Last-Event-ID header of a reconnecting client, or empty.
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters, std::string_view last_event_id);
 

@@ -2,12 +2,13 @@
 
 #include <event2/buffer.h>
 #include <event2/http.h>
-#include <event2/keyvalq_struct.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <new>
 #include <utility>
 
 namespace muster::http {
@@ -78,6 +79,15 @@ const char* reason_phrase(int status) {
     }
 }
 
+std::string percent_decode(std::string_view text, bool plus_is_space) {
+    std::size_t size = 0;
+    const std::unique_ptr<char, void (*)(void*)> decoded(
+        evhttp_uridecode(std::string(text).c_str(), plus_is_space ? 1 : 0, &size), &std::free);
+    if (!decoded)
+        throw std::bad_alloc();
+    return {decoded.get(), size};
+}
+
 }  // namespace
 
 Result<Target> read_target(evhttp_request* request) {
@@ -86,13 +96,8 @@ Result<Target> read_target(evhttp_request* request) {
     const char* const path = uri != nullptr ? evhttp_uri_get_path(uri) : nullptr;
     if (path == nullptr)
         return malformed;
-    std::size_t size = 0;
-    const std::unique_ptr<char, void (*)(void*)> decoded(evhttp_uridecode(path, 0, &size),
-                                                         &std::free);
-    if (!decoded)
-        return malformed;
     Target target;
-    target.path.assign(decoded.get(), size);
+    target.path = percent_decode(path, /*plus_is_space=*/false);
     if (target.path.find('\0') != std::string::npos)
         return malformed;
     // The path is empty for "//", "?a=b" and an absolute URI without a path.
@@ -101,17 +106,20 @@ Result<Target> read_target(evhttp_request* request) {
     const char* const query = evhttp_uri_get_query(uri);
     if (query == nullptr)
         return target;
-    evkeyvalq pairs{};
-    if (evhttp_parse_query_str(query, &pairs) != 0)
-        return malformed;
-    std::string repeated;
-    for (const evkeyval* each = pairs.tqh_first; each != nullptr; each = each->next.tqe_next) {
-        if (!target.parameters.emplace(each->key, each->value).second)
-            repeated = each->key;
+    // evhttp_parse_query_str() does not decode names, and truncates a value at %00.
+    for (std::string_view rest = query; !rest.empty();) {
+        const std::string_view pair = rest.substr(0, rest.find('&'));
+        rest.remove_prefix(std::min(pair.size() + 1, rest.size()));
+        if (pair.empty())
+            continue;
+        const std::size_t equals = pair.find('=');
+        const std::string name = percent_decode(pair.substr(0, equals), /*plus_is_space=*/false);
+        if (equals == std::string_view::npos)
+            return Error{"parameter '" + name + "' has no value (write " + name + "=VALUE)"};
+        std::string value = percent_decode(pair.substr(equals + 1), /*plus_is_space=*/true);
+        if (!target.parameters.emplace(name, std::move(value)).second)
+            return Error{"parameter '" + name + "' is given more than once"};
     }
-    evhttp_clear_headers(&pairs);
-    if (!repeated.empty())
-        return Error{"parameter '" + repeated + "' is given more than once"};
     return target;
 }
 
@@ -143,6 +151,11 @@ void send(evhttp_request* request, const Response& response) {
             pending.get()) == 0)
         (void)pending.release();
     send(request, response.status, body.get());
+}
+
+void refuse_method(evhttp_request* request, const char* allowed, std::string_view error) {
+    evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", allowed);
+    send(request, error_response(method_not_allowed, error));
 }
 
 // Omits the body for a HEAD request, which evhttp does not do itself.

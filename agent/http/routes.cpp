@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/api/protocol/history_range.h"
 #include "agent/api/protocol/trace.h"
 #include "agent/format/duration.h"
 #include "agent/format/encoder.h"
@@ -75,7 +76,7 @@ Response health_response(std::string_view problem) {
 // The route table. The server handles /v1/watch and the page's files itself. Describe each route in
 // page/openapi.yaml too.
 void Routes::add_routes() {
-    using api::ExplainRequest, api::HistoryRequest, api::RingRequest, api::RingStatusRequest;
+    using api::ExplainRequest, api::RingRequest, api::RingStatusRequest;
     const auto health = [this](Health check) {
         return [this, check](const QueryParams&, const Done& done) { serve_health(check, done); };
     };
@@ -86,10 +87,7 @@ void Routes::add_routes() {
         {"/v1/trace", current(commands::traces)},
         {"/v1/explain",
          past(commands::explain, {param("member", &ExplainRequest::member, /*required=*/true)})},
-        {"/v1/history", past(commands::history, {param("from", &HistoryRequest::from),
-                                                 param("limit", &HistoryRequest::limit),
-                                                 param("member", &HistoryRequest::member),
-                                                 param("since", &HistoryRequest::since_ns)})},
+        {"/v1/history", std::bind_front(&Routes::serve_history, this)},
         {"/v1/ring",
          custom<RingRequest>({{"at", set_at<RingRequest>}, param("ring", &RingRequest::ring)},
                              std::bind_front(&Routes::serve_ring, this))},
@@ -290,6 +288,21 @@ void Routes::serve_ring_status(api::RingStatusRequest request, const Done& done)
 }
 
 // ---- history ----
+
+void Routes::serve_history(const QueryParams& parameters, const Done& done) {
+    const Result<HistoryQuery> query = parse_history_query(parameters, wall_now());
+    if (!query)
+        return done(error_response(bad_request, query.error().text));
+    const auto respond = [until_ns = query->until_ns, done](Result<api::HistoryReply> page) {
+        if (!page)
+            return done(failure_response(commands::history, page.error()));
+        if (until_ns)
+            api::clip_page(*page, *until_ns);
+        done(make_response(to_json(*page)));
+    };
+    const api::HistoryRequest& request = *query;
+    connections_.past.call(commands::history, request, respond);
+}
 
 void Routes::changes_from(std::uint64_t seq, ApiClient::Callback<api::HistoryReply> done) {
     constexpr std::uint64_t page = 200;

@@ -116,6 +116,7 @@ private:
     void with_current(const api::Command<api::NoBody, Reply>& command, const Done& done, Use use);
 
     void serve_members(const QueryParams& parameters, const Done& done);
+    void serve_history(const QueryParams& parameters, const Done& done);
     void serve_ring(const api::RingRequest& request, const Done& done);
     void serve_ring_status(api::RingStatusRequest request, const Done& done);
     void serve_metrics(const Done& done);

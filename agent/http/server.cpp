@@ -274,7 +274,7 @@ void Server::Impl::tick() {
 void Server::Impl::serve(evhttp_request* request) const {
     const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     if (!is_head && evhttp_request_get_command(request) != EVHTTP_REQ_GET)
-        return send(request, error_response(method_not_allowed, "only GET and HEAD are allowed"));
+        return refuse_method(request, "GET, HEAD", "only GET and HEAD are allowed");
     // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");
     if (!host.empty() && !is_allowed_host(host, config.names))
@@ -290,8 +290,7 @@ void Server::Impl::serve(evhttp_request* request) const {
         if (!query)
             return send(request, error_response(bad_request, query.error().text));
         if (is_head)
-            return send(request,
-                        error_response(method_not_allowed, "only GET is allowed for /v1/watch"));
+            return refuse_method(request, "GET", "only GET is allowed for /v1/watch");
         if (streams->size() >= max_streams)
             return send(
                 request,

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 
 namespace muster {
 
@@ -253,12 +254,15 @@ const char* to_string(LogLevel level) {
 }
 
 std::optional<LogLevel> parse_log_level(std::string_view text) {
+    const std::string word = format::keyword(text);
     for (const LogLevel level :
          {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err}) {
-        if (text == to_string(level))
+        if (word == to_string(level))
             return level;
     }
-    if (text == "err")  // Serf's spelling
+    if (word == "warning")
+        return LogLevel::Warn;
+    if (word == "err")  // Serf's spelling
         return LogLevel::Err;
     return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <pwd.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <array>
@@ -19,6 +20,12 @@ namespace {
 
 constexpr mode_t owner_only_mode = 0600;
 constexpr mode_t group_and_other_bits = 0077;
+constexpr mode_t other_bits = 0007;
+
+bool is_on_read_only_mount(int fd) {
+    struct statvfs mount {};
+    return ::fstatvfs(fd, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+}
 
 std::string octal(mode_t mode) {
     std::array<char, 8> text{};
@@ -61,9 +68,13 @@ Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidde
         return fail(errno_text(errno));
     if (!S_ISREG(info.st_mode))
         return fail("it is not a file");
-    if ((info.st_mode & forbidden) != 0) {
-        return fail("its mode " + octal(info.st_mode) +
-                    " gives other users access to the keys (run: chmod 600 " + path + ")");
+    // A container reads a mounted secret through its group, and cannot change the mode.
+    const bool is_read_only = is_on_read_only_mount(file.get());
+    if ((info.st_mode & forbidden & (is_read_only ? other_bits : group_and_other_bits)) != 0) {
+        return fail("its mode " + octal(info.st_mode) + " gives other users access to the keys (" +
+                    (is_read_only ? "it is on a read-only mount: provide it with mode 0400 or 0440"
+                                  : "run: chmod 600 " + path) +
+                    ")");
     }
     // The extra byte detects an oversized file. The buffer never reallocates, so wipe() erases the
     // only copy.

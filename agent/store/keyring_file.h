@@ -1,8 +1,9 @@
 // Loads the keyring file at startup and saves it after every change.
 //
-// The file holds the cluster's secret, so only its owner may have access. Loading checks this and
-// saving preserves it. Saving replaces the file atomically, so after a crash it has either the old
-// keys or the new ones. Errors never contain a key.
+// The file holds the cluster's secret, so only its owner may have access, or also its group if the
+// file is on a read-only mount. Loading checks this and saving preserves it. Saving replaces the
+// file atomically, so after a crash it has either the old keys or the new ones. Errors never
+// contain a key.
 #pragma once
 
 #include <string>

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/api/protocol/history.h"
+#include "agent/api/protocol/history_range.h"
 #include "agent/api/protocol/session.h"
 #include "agent/format/escape.h"
 #include "agent/format/suggest.h"
@@ -149,17 +150,44 @@ std::string history_row(std::string seq, std::string time, std::string event,
     return cell(seq, 6) + cell(time, 24) + cell(event, 15) + description + "\n";
 }
 
+// Declares --since or --until. An empty value leaves `time_ns` unset.
+Flag& declare_range_end(FlagSet& flags, api::RangeEnd end, std::optional<std::int64_t>& time_ns,
+                        std::string_view help) {
+    const auto assign = [end, &time_ns](const std::string& text) -> std::string {
+        if (text.empty())
+            return {};
+        const Result<api::TimeSpec> time = api::parse_range_end(text, wall_now(), end);
+        if (!time)
+            return time.error().text;
+        time_ns = time->wall_ns;
+        return {};
+    };
+    return flags.add({.name = end == api::RangeEnd::Since ? "--since" : "--until",
+                      .placeholder = "TIME",
+                      .help = help,
+                      .assign = assign,
+                      .caution = time_zone_warning});
+}
+
 struct ShowHistory final : Command {
     api::HistoryRequest request;
-    std::optional<Duration> since;
+    std::optional<std::int64_t> until_ns;
     bool follow = false;
 
     void declare(FlagSet& flags) override {
         flags.option("--member", "MEMBER", request.member, "only events about this member");
-        flags.option("--since", "DURATION", since, "only events newer than this: 10m, 3h, 2d");
+        declare_range_end(flags, api::RangeEnd::Since, request.since_ns,
+                          "only events since then: 10m, 09:30, 2026-01-31 or a timestamp");
+        declare_range_end(flags, api::RangeEnd::Until, until_ns, "only events up to then")
+            .not_empty()
+            .excludes("--follow");
         flags.option("--from", "N", request.from, "start at change N (default: the oldest)")
             .check(format::whole_number_error);
         flags.toggle("--follow", follow, "keep printing new events");
+    }
+
+    std::string validate(bool /*json*/) override {
+        return api::empty_range_error(request.since_ns, until_ns);
     }
 
     ExitStatus run(const Context& context) override {
@@ -170,16 +198,16 @@ struct ShowHistory final : Command {
             if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
                 return context.fail(stream.error());
         }
-        if (since)
-            request.since_ns = wall_now() - since->count();
-        const bool has_range = since || request.from != 0;
+        const bool has_range = request.since_ns || until_ns || request.from != 0;
         bool is_empty = true;
         for (bool more = true; more || follow;) {
             if (const std::optional<Error> error = more ? std::nullopt : await_event(*client))
                 return context.fail(*error);
-            const Result<api::HistoryReply> page = client->call(commands::history, request);
+            Result<api::HistoryReply> page = client->call(commands::history, request);
             if (!page)
                 return context.fail(page.error());
+            if (until_ns)
+                api::clip_page(*page, *until_ns);
             std::string text = page_text(*page, context.json());
             if (!text.empty() && std::exchange(is_empty, false) && !context.json())
                 text.insert(0, history_row("SEQ", "TIME", "EVENT", "DESCRIPTION"));
@@ -238,7 +266,8 @@ struct ExplainMember final : Command {
 void add_history_commands(CommandTable& table) {
     table.add<ShowHistory>({"history", Topic::Diagnostics,
                             "List the changes that this agent has observed",
-                            "history --since 1h\nhistory --member web-5\nhistory --follow",
+                            "history --since 1h\nhistory --since 2h --until 1h\nhistory --member "
+                            "web-5\nhistory --follow",
                             "Each agent keeps its own history and numbers the changes itself. "
                             "Times are in UTC."});
     table.add<ExplainMember>({"explain", Topic::Diagnostics,

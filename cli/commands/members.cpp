@@ -1,14 +1,14 @@
 #include "cli/commands/members.h"
 
 #include <algorithm>
-#include <cctype>
-#include <sstream>
 
 #include "agent/api/protocol/history.h"
+#include "agent/api/protocol/member_filter.h"
 #include "agent/api/protocol/session.h"
 #include "agent/api/protocol/status.h"
 #include "agent/cluster/muster_tag.h"
 #include "agent/format/timestamp.h"
+#include "cli/member_patterns.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -22,7 +22,7 @@ std::string user_tag_list(const format::TextMap& tags) {
     std::string text;
     for (const auto& [key, value] : tags) {
         if (key != cluster::muster_tag_name)
-            text += (text.empty() ? "" : ",") + printable(key) + "=" + printable(value);
+            text += (text.empty() ? "" : ",") + printable(key) + "=" + tag_value_text(value);
     }
     return text;
 }
@@ -47,65 +47,85 @@ Row member_list_row(const api::MemberInfo& member, bool detailed) {
     return row;
 }
 
-// Rejects an alternative that is a plain word but not a status, because it could never match. The
-// agent checks the rest of the regex.
-std::string check_status_regex(const std::string& regex) {
-    const auto is_letter = [](unsigned char c) { return std::isalpha(c) != 0; };
-    std::istringstream words(regex);
-    for (std::string word; std::getline(words, word, '|');) {
-        if (std::all_of(word.begin(), word.end(), is_letter) && !is_member_status(word))
-            return "expected alive, suspect, leaving, left or failed, got '" + word + "'";
-    }
-    return {};
-}
-
 struct ListMembers final : Command {
     api::FilterRequest filter;
+    bool exclude_drained = false;
     bool detailed = false;
     bool watch = false;
     std::optional<api::TimeSpec> at;
 
     void declare(FlagSet& flags) override {
         flags.option("--status", "REGEX", filter.status, "only members whose status matches")
-            .check(check_status_regex);
+            .assign = [this](const std::string& text) {
+            return parse_status_filter(text, filter.status);
+        };
         flags.option("--name", "REGEX", filter.name, "only members whose name matches");
         flags
             .option("--tag", "KEY=REGEX", filter.tags, "only members whose tag matches; repeatable")
             .assign = [this](const std::string& text) {
             // A repeated key is not an error here. Its first regex applies.
             format::TextMap tag;
-            std::string error = parse_value(text, tag);
+            std::string error = parse_pair(text, "KEY=REGEX", tag);
             filter.tags.merge(tag);
             return error;
         };
+        flags.toggle("--exclude-drained", exclude_drained, "omit members that are drained");
         flags.toggle("--detailed", detailed, "add the SINCE, INCARNATION and PROTOCOL columns");
         flags.toggle("--watch", watch, "print the list again after every event");
         flags
-            .option("--at", "TIME", at,
-                    "show a past list: a change number, a duration ago (10m) or a UTC timestamp")
-            .excluded = {"--watch", "--status", "--name", "--tag"};
+            .option(
+                "--at", "TIME", at,
+                "show a past list: a change number, a duration ago (10m), or a UTC date or time")
+            .excludes("--watch");
     }
 
-    ExitStatus run(const Context& context) override {
-        const auto text = [&](const api::MembersReply& reply) {
-            std::string table = members_text(reply, detailed);
+    // The agent filters only its current list.
+    Result<api::MembersReply> past_members(const Context& context,
+                                           const api::TimeSpec& time) const {
+        const auto compiled = api::MemberFilter::compile(filter, api::MemberFilter::Matching::Full);
+        if (!compiled)
+            return compiled.error();
+        api::MembersAtRequest request;
+        api::set_time(time, request);
+        Result<api::MembersReply> reply = context.request(commands::members_at, request);
+        if (reply) {
+            std::erase_if(reply->members, [&](const api::MemberInfo& member) {
+                return !compiled->matches(member.name, member.status, member.tags) &&
+                       !compiled->matches(member.name, member.shown_status(), member.tags);
+            });
+        }
+        return reply;
+    }
+
+    ExitStatus show(const Context& context, Result<api::MembersReply> reply) const {
+        if (reply && reply->members.empty() && !watch) {
+            if (const std::string hint = no_match_hint(filter); !hint.empty())
+                context.warn(hint);
+        }
+        if (reply && exclude_drained) {
+            std::erase_if(reply->members, [](const api::MemberInfo& member) {
+                return cluster::is_drained(member.tags);
+            });
+        }
+        return context.show(reply, [&](const api::MembersReply& list) {
+            std::string table = members_text(list, detailed);
             if (!watch)
                 return table;
             return context.terminal().is_interactive() ? "\x1b[H\x1b[2J" + table : table + "\n";
-        };
-        if (at) {
-            api::MembersAtRequest request;
-            api::set_time(*at, request);
-            return context.show(context.request(commands::members_at, request), text);
-        }
+        });
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (at)
+            return show(context, past_members(context, *at));
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
         if (!watch)
-            return context.show(client->members(filter), text);
+            return show(context, client->members(filter));
         if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
             return context.fail(stream.error());
-        while (context.show(client->members(filter), text) == ExitStatus::Done) {
+        while (show(context, client->members(filter)) == ExitStatus::Done) {
             if (const Result<bool> changed = wait_for_change(*client, std::nullopt); !changed)
                 return context.fail(changed.error());
         }
@@ -117,7 +137,9 @@ struct JoinCluster final : Command {
     api::JoinRequest request;
 
     void declare(FlagSet& flags) override {
-        flags.argument("HOST[:PORT]", request.seeds, "the gossip address of a member").required();
+        flags.argument("HOST[:PORT]", request.seeds, "the gossip address of a member")
+            .required()
+            .comma_separated();
         flags.toggle("--replay", request.replay, "also deliver user events sent before the join");
     }
 
@@ -250,11 +272,6 @@ struct EstimateRtt final : Command {
 
 }  // namespace
 
-bool is_member_status(std::string_view word) {
-    constexpr std::string_view all[] = {"alive", "suspect", "leaving", "left", "failed", "none"};
-    return std::find(std::begin(all), std::end(all), word) != std::end(all);
-}
-
 std::string members_text(const api::MembersReply& reply, bool detailed) {
     std::vector<Row> rows{
         detailed ? Row{"NAME", "ADDRESS", "STATUS", "SINCE", "INCARNATION", "PROTOCOL", "TAGS"}
@@ -288,7 +305,7 @@ void add_member_commands(CommandTable& table) {
         {"members", Topic::Members, "List the members that this agent knows",
          "members\nmembers --status alive --tag role=web\nmembers --at 10m",
          "A regex must match the whole value. The statuses are alive, suspect, leaving, left and "
-         "failed."});
+         "failed. --status also takes a list, such as left,failed."});
     table.add<JoinCluster>({"join", Topic::Members, "Join a cluster through one or more members",
                             "join 10.0.0.1 10.0.0.2:7946",
                             "The join succeeds if at least one address is reached."});

@@ -2,16 +2,12 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "cli/command.h"
 
 namespace muster::cli {
 
 void add_member_commands(CommandTable& table);
-
-// Returns true for a status that a member can be shown with. "none" stands for an unknown member.
-bool is_member_status(std::string_view word);
 
 // Returns a table sorted by name. Scripts and shell completion rely on its header line and on the
 // name being the first column.

@@ -100,8 +100,14 @@ struct SendQuery final : Command {
     void declare(FlagSet& flags) override {
         flags.argument("NAME", request.name, "the query's name").required();
         flags.argument("PAYLOAD", request.payload, payload_help);
-        flags.option("--filter-node", "MEMBER", request.filter_nodes,
-                     "query only this member; repeatable");
+        flags
+            .option("--filter-node", "MEMBER", request.filter_nodes,
+                    "query only this member; repeatable")
+            .caution = [](const std::string& text) -> std::string {
+            if (text.find(',') == std::string::npos)
+                return {};
+            return "'" + text + "' is a single name (repeat the option for each member)";
+        };
         flags.option("--filter-tag", "KEY=REGEX", request.filter_tags,
                      "query only members whose tag matches; repeatable");
         flags.option("--timeout", "DURATION", request.timeout,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "agent/format/timestamp.h"
 #include "cli/table.h"
 
@@ -107,12 +108,6 @@ struct RunDoctor final : Command {
 
 // ---- monitor ----
 
-std::string lowercase_level(std::string level) {
-    for (char& c : level)
-        c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return level;
-}
-
 std::string lost_records_text(std::uint64_t count) {
     return std::to_string(count) + " log records were lost: they came faster than they were read";
 }
@@ -124,19 +119,22 @@ struct MonitorLog final : Command {
         flags
             .option("--log-level", "trace|debug|info|warn|error", level,
                     "show this level and above (default: info)")
-            .check([](const std::string& text) -> std::string {
-                for (const char* known : {"trace", "debug", "info", "warn", "err", "error"}) {
-                    if (lowercase_level(text) == known)
-                        return {};
-                }
-                return "expected trace, debug, info, warn or error, got '" + text + "'";
-            });
+            .assign = [this](const std::string& text) -> std::string {
+            level = format::keyword(text);
+            if (level == "warning")
+                level = "warn";
+            for (const char* known : {"trace", "debug", "info", "warn", "err", "error"}) {
+                if (level == known)
+                    return {};
+            }
+            return "expected trace, debug, info, warn or error, got '" + text + "'";
+        };
     }
     ExitStatus run(const Context& context) override {
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
-        if (lowercase_level(level) == "error")
+        if (level == "error")
             level = "err";  // Serf's name for it
         if (const auto monitor = client->subscribe(commands::monitor, {.level = level}); !monitor)
             return context.fail(monitor.error());
@@ -314,7 +312,7 @@ std::string log_json(const api::LogLine& record) {
     const std::size_t close = text.find("] ");
     if (!level && !record.lost && text.size() > time_size && text[time_size] == '[' &&
         close != Bytes::npos) {
-        level = lowercase_level(text.substr(time_size + 1, close - time_size - 1));
+        level = format::keyword(text.substr(time_size + 1, close - time_size - 1));
         text.erase(0, close + 2);
     }
     return api::json_object([&](format::JsonEncoder& json) {

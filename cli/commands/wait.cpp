@@ -6,8 +6,9 @@
 #include "agent/api/protocol/ring.h"
 #include "agent/api/protocol/session.h"
 #include "agent/format/duration.h"
+#include "agent/format/input.h"
 #include "agent/format/suggest.h"
-#include "cli/commands/members.h"
+#include "cli/member_patterns.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -63,12 +64,12 @@ struct WaitForCluster final : Command {
     std::string validate(bool /*json*/) override {
         for (const std::string& text : member_flags) {
             const std::size_t equals = text.rfind('=');  // a name may contain '='
-            if (equals == 0 || equals == std::string::npos ||
-                !is_member_status(text.substr(equals + 1)))
+            const std::string status = format::keyword(text.substr(equals + 1));
+            if (equals == 0 || equals == std::string::npos || !is_member_status(status))
                 return "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
                        "left, failed or none, got '" +
                        text + "'";
-            conditions.statuses.emplace_back(text.substr(0, equals), text.substr(equals + 1));
+            conditions.statuses.emplace_back(text.substr(0, equals), status);
         }
         if (conditions.members || !member_flags.empty() || needs_election() || ring_agreed)
             return {};

@@ -40,7 +40,8 @@ public:
             text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = ";
             if (setting.option->key == "environment")
                 text += secret_text;
-            else if (setting.values.size() == 1 && setting.option->value.kind != ValueKind::List)
+            else if (setting.values.size() == 1 && setting.option->value.kind != ValueKind::List &&
+                     setting.option->value.kind != ValueKind::Command)
                 text += quote_value(setting.values.front());
             else
                 text += quote_list(setting.values);

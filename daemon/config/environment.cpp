@@ -2,9 +2,11 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <cstring>
 
+#include "agent/process/program.h"
 #include "agent/store/keyring_file.h"
 #include "daemon/config/files.h"
 
@@ -29,6 +31,14 @@ std::string get_host_name() {
     return gethostname(name, sizeof name - 1) == 0 ? name : "";
 }
 
+int check_program(const std::string& name, const std::string& search_path) {
+    std::vector<std::string> variables;
+    if (!search_path.empty())
+        variables.push_back("PATH=" + search_path);
+    const Result<process::Program> program = process::Program::prepare({name}, variables, "");
+    return program ? program->check_executable() : ENOENT;
+}
+
 }  // namespace
 
 Environment process_environment() {
@@ -40,7 +50,8 @@ Environment process_environment() {
             .list_directory = toml_files_in,
             .read_credential = store::load_credential,
             .exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
-            .variables = variable_names};
+            .variables = variable_names,
+            .check_program = check_program};
 }
 
 }  // namespace muster

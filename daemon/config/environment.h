@@ -26,6 +26,10 @@ struct Environment {
     std::function<bool(const std::string&)> exists = {};
     // Returns the names of all environment variables. May be null.
     std::function<std::vector<std::string>()> variables = {};
+    // Looks for a program as a hook's process would, in the directories of `search_path`. Returns 0
+    // if it can be executed, otherwise ENOENT or EACCES. May be null.
+    std::function<int(const std::string& program, const std::string& search_path)> check_program =
+        {};
 };
 
 // Returns the environment of this process.

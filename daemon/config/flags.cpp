@@ -5,6 +5,7 @@
 #include <CLI/Formatter.hpp>
 #include <algorithm>
 
+#include "agent/format/input.h"
 #include "agent/format/suggest.h"
 #include "daemon/config/help.h"
 
@@ -53,7 +54,8 @@ std::string parse_error_text(const std::string& text) {
 }
 
 std::string report_format_error(const std::string& text) {
-    return text == "text" || text == "json" ? "" : "must be text or json, got '" + text + "'";
+    const std::string word = format::keyword(text);
+    return word == "text" || word == "json" ? "" : "must be text or json, got '" + text + "'";
 }
 
 // `rehearse` also accepts all other flags. They define the configuration to simulate.
@@ -122,8 +124,14 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     if (config_flag->count() > 0 && out.config.empty())
         out.errors.push_back(empty_value_error("--config"));
     if (rehearse->parsed()) {
-        rehearse_flags.json = format == "json";
+        rehearse_flags.json = format::keyword(format) == "json";
         out.rehearsal = rehearse_flags;
+        for (const std::string flag : {"--nodes", "--seed"}) {
+            for (const std::string& text : rehearse->get_option(flag)->results()) {
+                if (std::string warning = format::octal_warning(text); !warning.empty())
+                    out.warnings.push_back(warning.insert(0, flag + ": "));
+            }
+        }
     }
     if (import_command->parsed() && out.serf_files.empty() && !help)
         out.errors.emplace_back("import-serf requires at least one JSON file (see --help)");
@@ -137,7 +145,7 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         if (flags[i] == nullptr || flags[i]->count() == 0)
             continue;
         if (options[i].value.kind == ValueKind::Switch)
-            values[i] = {"true"};
+            values[i] = {flags[i]->results().back()};  // "true" unless written as --flag=VALUE
         std::string error = format::missing_value_error(arguments, options[i].flag(), values[i]);
         if (error.empty() && std::count(values[i].begin(), values[i].end(), "") > 0)
             error = empty_value_error(options[i].flag());

@@ -22,6 +22,7 @@ struct RehearseFlags {
 struct FlagValues {
     std::vector<ConfigValue> values;
     std::vector<std::string> errors;
+    std::vector<std::string> warnings;
     std::string config;  // --config; empty if not given
     bool validate = false;
     bool version = false;

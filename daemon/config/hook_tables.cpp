@@ -8,6 +8,7 @@
 
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "agent/hooks/filter.h"
 #include "agent/hooks/invocation.h"
 #include "daemon/config/event_handler.h"
@@ -193,7 +194,7 @@ private:
             return;
         std::string all;
         for (const auto& [choice, value] : choices) {
-            if (choice == values->front()) {
+            if (choice == format::keyword(values->front())) {
                 target = value;
                 return;
             }
@@ -347,7 +348,7 @@ const std::vector<Option>& hook_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
         {"hook", "name", {Text}},          {"hook", "on", {Words}},
-        {"hook", "run", {List}},           {"hook", "shell", {Text}},
+        {"hook", "run", {Command}},        {"hook", "shell", {Text}},
         {"hook", "member", {Text}},        {"hook", "tags", {Pairs}},
         {"hook", "whose", {Text}},         {"hook", "only", {Text}},
         {"hook", "timeout", {Time}},       {"hook", "retries", {Number}},

@@ -4,12 +4,15 @@
 #include <iterator>
 
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "agent/format/suggest.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
 #include "daemon/config/hook_tables.h"
+#include "daemon/config/hook_warnings.h"
 #include "daemon/config/keyring_source.h"
+#include "daemon/config/normalize.h"
 #include "daemon/config/origin.h"
 #include "daemon/config/ring_tables.h"
 #include "daemon/config/toml_file.h"
@@ -23,17 +26,6 @@ using Values = std::vector<std::string>;
 
 constexpr char system_data_dir[] = "/var/lib/muster";
 constexpr char see_config[] = " (see --config)";
-
-std::vector<std::string> split_at_commas(std::string_view text) {
-    std::vector<std::string> parts;
-    while (!text.empty()) {
-        const std::size_t size = std::min(text.find(','), text.size());
-        if (size > 0)
-            parts.emplace_back(text.substr(0, size));
-        text.remove_prefix(std::min(size + 1, text.size()));
-    }
-    return parts;
-}
 
 std::size_t hash_of(const std::vector<std::vector<std::string>>& lists) {
     std::string all;
@@ -54,6 +46,7 @@ public:
 
     LoadedConfig run() {
         out_.errors = flags_.errors;
+        out_.warnings = flags_.warnings;
         out_.help = flags_.help;
         out_.action = !flags_.help.empty()         ? LoadedConfig::Action::Help
                       : flags_.version             ? LoadedConfig::Action::Version
@@ -102,7 +95,7 @@ private:
         std::string path = flags_.config;
         if (const char* const variable = environment_.variable("MUSTER_CONFIG");
             path.empty() && variable != nullptr)
-            path = variable;
+            path = format::trim(variable);
         if (path.empty())
             return;
         gather_file(path);
@@ -134,6 +127,7 @@ private:
         FileValues file = read_toml(*text, path, options_);
         swim::wipe(*text);  // it may hold a key
         out_.errors.insert(out_.errors.end(), file.errors.begin(), file.errors.end());
+        out_.warnings.insert(out_.warnings.end(), file.warnings.begin(), file.warnings.end());
         std::move(file.values.begin(), file.values.end(), std::back_inserter(values_));
         std::move(file.rings.begin(), file.rings.end(), std::back_inserter(ring_tables_));
         std::move(file.hooks.begin(), file.hooks.end(), std::back_inserter(hook_tables_));
@@ -142,23 +136,11 @@ private:
     void gather_environment() {
         for (const Option& option : options_) {
             const char* value = environment_.variable(option.variable().c_str());
-            if ((value == nullptr || *value == '\0') && !option.alias.empty())
+            if ((value == nullptr || format::trim(value).empty()) && !option.alias.empty())
                 value = environment_.variable(option.alias_variable().c_str());
-            if (value == nullptr || *value == '\0')
+            if (value == nullptr || is_unset(option, value))
                 continue;
-            const Origin origin{Source::Environment, {}, 0};
-            const bool is_list =
-                (option.value.kind == ValueKind::List && !option.value.keeps_commas) ||
-                option.value.kind == ValueKind::Pairs;
-            std::vector<std::string> values =
-                is_list ? split_at_commas(value) : std::vector<std::string>{value};
-            if (option.value.kind == ValueKind::Switch && values[0] != "true" &&
-                values[0] != "false") {
-                out_.errors.push_back(origin.error_prefix(option) +
-                                      ": must be true or false, got '" + values[0] + "'");
-                continue;
-            }
-            values_.push_back({&option, std::move(values), origin});
+            values_.push_back({&option, {value}, {Source::Environment, {}, 0}});
         }
     }
 
@@ -199,6 +181,10 @@ private:
             for (ConfigValue& setting : values_) {
                 if (setting.option != &option)
                     continue;
+                if (const auto error = normalize(setting, out_.warnings)) {
+                    out_.errors.push_back(setting.origin.error_prefix(option) + ": " + *error);
+                    continue;
+                }
                 const std::string key = option.full_key();
                 origins_[key] = setting.origin;
                 // Tags accumulate across sources. For other options the last value wins.
@@ -223,6 +209,12 @@ private:
         std::vector<hooks::Spec> hooks =
             parse_hook_tables(hook_tables_, s.election().mode, out_.errors);
         std::move(hooks.begin(), hooks.end(), std::back_inserter(s.agent.hooks));
+        for (const hooks::Spec& spec : s.agent.hooks) {
+            warn_about_event_names(spec, out_.warnings);
+            // A running agent reports a missing program when the hook fails.
+            if (out_.action == LoadedConfig::Action::Validate)
+                warn_about_program(spec, environment_, out_.warnings);
+        }
     }
 
     // Resolves data_dir against ephemeral, and defaults them. If both are set, the source of higher
@@ -231,6 +223,7 @@ private:
         Settings& s = out_.settings;
         const Source data_dir_source = origins_["data_dir"].source;
         const Source ephemeral_source = origins_["ephemeral"].source;
+        const bool refuses_ephemeral = !s.ephemeral && ephemeral_source != Source::Default;
         if (s.ephemeral && !s.agent.data_dir.empty() && data_dir_source != ephemeral_source) {
             if (data_dir_source > ephemeral_source)
                 s.ephemeral = false;
@@ -249,6 +242,10 @@ private:
             else  // a rehearsal must not depend on the user who runs it
                 s.ephemeral = out_.action != LoadedConfig::Action::Rehearse;
         }
+        if (s.ephemeral && refuses_ephemeral)
+            out_.warnings.emplace_back(
+                "ephemeral is false, but the agent keeps no state because it has no data directory "
+                "(set --data-dir)");
         s.agent.node.saves_snapshots = !s.ephemeral;
     }
 
@@ -285,6 +282,8 @@ LoadedConfig load(const std::vector<std::string>& arguments, const Environment& 
     // Keep each error on one line, even if it quotes control characters from the file.
     for (std::string& error : loaded.errors)
         error = format::printable(error);
+    for (std::string& warning : loaded.warnings)
+        warning = format::printable(warning);
     return loaded;
 }
 

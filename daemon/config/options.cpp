@@ -12,6 +12,7 @@
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "agent/net/seed.h"
 #include "daemon/config/event_handler.h"
 #include "swim/wire/message.h"
@@ -39,23 +40,20 @@ ParseError parse_strings(const Values& values, Values& out) {
     return std::nullopt;
 }
 
-// The reader of each source has already checked that `text` is "true" or "false".
+// The TOML reader or normalize() has already made sure that `text` is "true" or "false".
 ParseError parse_bool(const std::string& text, bool& out) {
     out = text == "true";
     return std::nullopt;
 }
 
-// Checks the option's range. `unit` follows the range in the error message.
-ParseError parse_uint(const Option& option, const std::string& text, std::uint64_t& out,
-                      const char* unit = "") {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size() || number < option.value.min ||
-        number > option.value.max)
-        return "must be an integer from " + std::to_string(option.value.min) + " to " +
-               std::to_string(option.value.max) + unit + ", got '" + text + "'";
-    out = number;
-    return std::nullopt;
+// Checks the option's range. `number` is nullopt if `text` is malformed. `unit` follows the range
+// in the error message.
+ParseError check_range(const Option& option, const std::string& text,
+                       std::optional<std::uint64_t> number, const char* unit) {
+    if (number && *number >= option.value.min && *number <= option.value.max)
+        return std::nullopt;
+    return "must be an integer from " + std::to_string(option.value.min) + " to " +
+           std::to_string(option.value.max) + unit + ", got '" + text + "'";
 }
 
 // T is Endpoint or std::optional<Endpoint>.
@@ -146,18 +144,20 @@ ParseError parse_level(const std::string& text, LogLevel& out) {
 }
 
 ParseError parse_log_format(const std::string& text, LogFormat& out) {
-    if (text != "text" && text != "json")
+    const std::string word = format::keyword(text);
+    if (word != "text" && word != "json")
         return "must be text or json, got '" + text + "'";
-    out = text == "json" ? LogFormat::Json : LogFormat::Text;
+    out = word == "json" ? LogFormat::Json : LogFormat::Text;
     return std::nullopt;
 }
 
 ParseError parse_election_mode(const std::string& text, election::Mode& out) {
-    if (text == "quorum")
+    const std::string word = format::keyword(text);
+    if (word == "quorum")
         out = election::Mode::Quorum;
-    else if (text == "view")
+    else if (word == "view")
         out = election::Mode::View;
-    else if (text == "off")
+    else if (word == "off")
         out = election::Mode::Off;
     else
         return "must be quorum, view or off, got '" + text + "'";
@@ -165,11 +165,12 @@ ParseError parse_election_mode(const std::string& text, election::Mode& out) {
 }
 
 ParseError parse_election_timing(const std::string& text, election::Timing& out) {
-    if (text == "standard")
+    const std::string word = format::keyword(text);
+    if (word == "standard")
         out = election::standard_timing;
-    else if (text == "steady")
+    else if (word == "steady")
         out = election::steady_timing;
-    else if (text == "fast")
+    else if (word == "fast")
         out = election::fast_timing;
     else
         return "must be standard, steady or fast, got '" + text + "'";
@@ -317,13 +318,15 @@ ParseError parse_list(const Option& /*option*/, Settings& settings, const Values
     return Parser(values, field_in(settings, Member));
 }
 
-template <auto Member>
+template <auto Member, bool IsSize = false>
 ParseError parse_number(const Option& option, Settings& settings, const Values& values) {
-    std::uint64_t number = 0;
-    if (ParseError error = parse_uint(option, values.front(), number))
-        return error;
+    const std::string& text = values.front();
+    const std::optional<std::uint64_t> number =
+        IsSize ? format::parse_size(text) : format::parse_uint(text);
+    if (ParseError error = check_range(option, text, number, IsSize ? " (bytes)" : ""))
+        return *error + (IsSize && !number ? " (the units are KB, MB, GB and TB)" : "");
     auto& field = field_in(settings, Member);
-    field = static_cast<std::remove_reference_t<decltype(field)>>(number);
+    field = static_cast<std::remove_reference_t<decltype(field)>>(number.value_or(0));
     return std::nullopt;
 }
 
@@ -366,6 +369,12 @@ template <auto Member>
 OptionValue number_field(std::uint64_t min, std::uint64_t max,
                          OptionValue::Show show = show_field<Member>) {
     return {ValueKind::Number, parse_number<Member>, show, min, max};
+}
+
+// A number of bytes, which may have a unit.
+template <auto Member>
+OptionValue size_field(std::uint64_t min, std::uint64_t max) {
+    return {ValueKind::Number, parse_number<Member, true>, show_field<Member>, min, max};
 }
 
 OptionValue with_default(OptionValue::SetDefault set_default, OptionValue value) {
@@ -455,7 +464,7 @@ OptionValue profile_value() {
     const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
         using swim::Profile;
         for (const Profile profile : {Profile::Lan, Profile::Wan, Profile::Local, Profile::Fast}) {
-            if (values.front() != show_value(profile))
+            if (format::keyword(values.front()) != show_value(profile))
                 continue;
             swim::Config config = swim::profile_config(profile);
             config.name = std::move(settings.agent.node.swim.name);
@@ -486,14 +495,6 @@ OptionValue event_handlers_value() {
         return quote_list(handlers);
     };
     return {.kind = ValueKind::List, .parse = parse, .show = show, .keeps_commas = true};
-}
-
-// A number whose error message names the unit.
-OptionValue journal_size_value(std::uint64_t min, std::uint64_t max) {
-    const auto parse = [](const Option& option, Settings& settings, const Values& values) {
-        return parse_uint(option, values.front(), settings.agent.retention.max_size, " (bytes)");
-    };
-    return {ValueKind::Number, parse, show_field<&history::Retention::max_size>, min, max};
 }
 
 std::string to_upper(std::string_view text) {
@@ -637,7 +638,8 @@ std::vector<Option> all_options() {
         {"journal", "keep", duration_field<&history::Retention::keep>()},
         // An empty journal already takes up most of the minimum size.
         {"journal", "max_size",
-         journal_size_value(std::uint64_t{64} << 10U, std::uint64_t{1} << 40U)},
+         size_field<&history::Retention::max_size>(std::uint64_t{64} << 10U,
+                                                   std::uint64_t{1} << 40U)},
 
         {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>()},
         {"service", "leave_on_shutdown", bool_field<&ServiceSettings::leave_on_shutdown>()},
@@ -659,7 +661,7 @@ std::vector<Option> all_options() {
         {"swim", "gossip_to_the_dead_time", duration_field<&SwimConfig::gossip_to_the_dead_time>()},
         {"swim", "compression", bool_field<&SwimConfig::compression>()},
         // The minimum fits a member with maximal tags and a long name. UDP limits the maximum.
-        {"swim", "packet_budget", number_field<&SwimConfig::packet_budget>(1024, 65000)},
+        {"swim", "packet_budget", size_field<&SwimConfig::packet_budget>(1024, 65000)},
         {"swim", "dead_node_reclaim_time", duration_field<&SwimConfig::dead_node_reclaim_time>()},
         {"swim", "max_members", number_field<&SwimConfig::max_members>(2, 1048576)},
         {"swim", "buddy_system", bool_field<&SwimConfig::buddy_system>()},
@@ -694,13 +696,13 @@ std::vector<Option> all_options() {
         {"cluster", "query_buffer", number_field<&ClusterConfig::query_buffer>(1, 65536)},
         {"cluster", "queue_max", number_field<&ClusterConfig::queue_max>(16, 1048576)},
         {"cluster", "user_event_size_limit",
-         number_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling)},
+         size_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling)},
         {"cluster", "user_coalesce_period", duration_field<&ClusterConfig::user_coalesce_period>()},
         {"cluster", "user_quiescent_period",
          duration_field<&ClusterConfig::user_quiescent_period>()},
-        {"cluster", "query_size_limit", number_field<&ClusterConfig::query_size_limit>(128, 65000)},
+        {"cluster", "query_size_limit", size_field<&ClusterConfig::query_size_limit>(128, 65000)},
         {"cluster", "query_response_size_limit",
-         number_field<&ClusterConfig::query_response_size_limit>(128, 65000)},
+         size_field<&ClusterConfig::query_response_size_limit>(128, 65000)},
         {"cluster", "query_timeout_mult",
          number_field<&ClusterConfig::query_timeout_mult>(1, 1024)},
         {"cluster", "beacon_interval", duration_field<&ClusterConfig::beacon_interval>()},
@@ -712,7 +714,7 @@ std::vector<Option> all_options() {
         {"cluster", "max_members", number_field<&ClusterConfig::max_members>(2, 1048576)},
         {"cluster", "max_remembered", number_field<&ClusterConfig::max_remembered>(0, 1048576)},
         {"cluster", "max_intents_size",
-         number_field<&ClusterConfig::max_intents_size>(1024, 1073741824)},
+         size_field<&ClusterConfig::max_intents_size>(1024, 1073741824)},
     };
 }
 

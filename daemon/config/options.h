@@ -18,10 +18,11 @@ enum class ValueKind : std::uint8_t {
     Text,
     Time,  // a duration, such as "500ms"
     Number,
-    Switch,  // true or false; the flag takes no argument
-    List,    // the flag is repeated; the variable is comma-separated
-    Words,   // like List, but the file may also have one comma-separated string
-    Pairs,   // K=V; a table of strings in the file
+    Switch,   // true or false; the flag needs no argument
+    List,     // a list or one comma-separated string; the flag is repeatable
+    Words,    // like List, for keywords
+    Pairs,    // K=V; a table in the file
+    Command,  // a program and its arguments; one string must not contain spaces
 };
 
 struct Option;
@@ -41,7 +42,7 @@ struct OptionValue {
     std::uint64_t min = 0;  // the inclusive range of a Number
     std::uint64_t max = 0;
     SetDefault set_default = nullptr;  // if null, the default is the field's initializer
-    bool keeps_commas = false;         // the variable of this List holds a single value
+    bool keeps_commas = false;         // one string is a single element of this List
 };
 
 // The sections of --help.

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "agent/format/duration.h"
+#include "agent/format/input.h"
 
 namespace muster {
 
@@ -43,7 +44,7 @@ std::optional<std::string> store_ring_value(const ConfigValue& setting,
             };
         for (const auto& [field_key, member] : texts) {
             if (field_key == key)
-                text.*member = value;
+                text.*member = key == "algorithm" ? format::keyword(value) : value;
         }
     }
     return std::nullopt;

@@ -22,14 +22,24 @@
 #include <algorithm>
 
 #include "agent/format/escape.h"
+#include "agent/format/input.h"
 #include "agent/format/suggest.h"
-#include "agent/hooks/event_set.h"
 #include "daemon/config/hook_tables.h"
+#include "daemon/config/normalize.h"
 #include "daemon/config/ring_tables.h"
+#include "daemon/config/toml_text.h"
 
 namespace muster {
 
 namespace {
+
+// Reading a table stops after this many errors.
+constexpr std::size_t max_file_errors = 100;
+
+bool takes_list(ValueKind kind) {
+    return kind == ValueKind::List || kind == ValueKind::Words || kind == ValueKind::Pairs ||
+           kind == ValueKind::Command;
+}
 
 const char* expected_type(ValueKind kind) {
     switch (kind) {
@@ -42,6 +52,7 @@ const char* expected_type(ValueKind kind) {
         case ValueKind::Switch:
             return "true or false";
         case ValueKind::List:
+        case ValueKind::Command:
             return "a list of strings";
         case ValueKind::Words:
             return "a string or a list of strings";
@@ -70,66 +81,82 @@ const char* actual_type(const toml::node& node) {
     }
 }
 
-std::optional<std::vector<std::string>> as_list(const toml::node& node) {
+// Returns a string, or a number or boolean as it is written, so that 1.10 does not become 1.1.
+std::optional<std::string> as_scalar(const toml::node& node, TomlText& source) {
+    if (node.as_string() != nullptr)
+        return node.as_string()->get();
+    if (node.is_number() || node.is_boolean())
+        return std::string(source.token_at(node.source().begin.line, node.source().begin.column));
+    return std::nullopt;
+}
+
+std::optional<std::vector<std::string>> as_list(const toml::node& node, TomlText& source) {
     if (node.as_array() == nullptr)
         return std::nullopt;
     std::vector<std::string> all;
     for (const toml::node& element : *node.as_array()) {
-        if (element.as_string() == nullptr)
+        std::optional<std::string> text = as_scalar(element, source);
+        if (!text)
             return std::nullopt;
-        all.push_back(element.as_string()->get());
+        all.push_back(*std::move(text));
     }
     return all;
 }
 
-// Returns the values of `node` as text, or nullopt if its TOML type does not match `kind`.
-std::optional<std::vector<std::string>> as_text(const toml::node& node, ValueKind kind) {
-    const auto one = [](auto* value) -> std::optional<std::vector<std::string>> {
-        if (value == nullptr)
-            return std::nullopt;
-        if constexpr (std::is_same_v<decltype(value), const toml::value<std::string>*>) {
-            return std::vector<std::string>{value->get()};
-        } else if constexpr (std::is_same_v<decltype(value), const toml::value<bool>*>) {
-            return std::vector<std::string>{value->get() ? "true" : "false"};
-        } else {
-            return std::vector<std::string>{std::to_string(value->get())};
-        }
-    };
-    std::vector<std::string> all;
-    switch (kind) {
-        case ValueKind::Text:
-        case ValueKind::Time:
-            return one(node.as_string());
-        case ValueKind::Number:
-            return one(node.as_integer());
-        case ValueKind::Switch:
-            return one(node.as_boolean());
-        case ValueKind::List:
-            return as_list(node);
-        case ValueKind::Words:
-            if (node.as_string() == nullptr)
-                return as_list(node);
-            return hooks::EventSet::split(node.as_string()->get());
-        case ValueKind::Pairs:
-            if (node.as_table() == nullptr)
-                return as_list(node);
-            for (const auto& [key, value] : *node.as_table()) {
-                if (value.as_string() == nullptr)
-                    return std::nullopt;
-                all.push_back(std::string(key.str()) + "=" + value.as_string()->get());
-            }
-            return all;
+// Returns the value of an option that has only one, or nullopt if `node` cannot be of this kind.
+std::optional<std::string> as_single_value(const toml::node& node, ValueKind kind,
+                                           TomlText& source) {
+    if (kind == ValueKind::Number && node.as_integer() != nullptr)
+        return std::to_string(node.as_integer()->get());
+    // `label = false` probably means no label, not the label "false".
+    if (kind != ValueKind::Switch && node.is_boolean())
+        return std::nullopt;
+    std::optional<std::string> text = as_scalar(node, source);
+    if (!text || kind == ValueKind::Text)
+        return text;
+    if (kind == ValueKind::Switch) {
+        const std::optional<bool> value = format::parse_bool(*text);
+        return value.has_value() ? std::optional<std::string>(*value ? "true" : "false")
+                                 : std::nullopt;
     }
+    if (node.is_string() || *text == "0")
+        return std::string(format::trim(*text));
     return std::nullopt;
+}
+
+// Returns the values of `node` as text, or nullopt if its TOML type does not match the option.
+std::optional<std::vector<std::string>> as_text(const toml::node& node, const OptionValue& value,
+                                                TomlText& source) {
+    std::vector<std::string> all;
+    if (!takes_list(value.kind)) {
+        std::optional<std::string> text = as_single_value(node, value.kind, source);
+        if (!text)
+            return std::nullopt;
+        all.push_back(*std::move(text));
+        return all;
+    }
+    if (node.as_string() != nullptr)
+        return split_values(value, node.as_string()->get());
+    if (value.kind != ValueKind::Pairs || node.as_table() == nullptr)
+        return as_list(node, source);
+    for (const auto& [key, element] : *node.as_table()) {
+        const std::optional<std::string> text = as_scalar(element, source);
+        if (!text)
+            return std::nullopt;
+        all.push_back(std::string(key.str()) + "=" + *text);
+    }
+    return all;
 }
 
 class TomlReader {
 public:
-    TomlReader(const std::string& name, const std::vector<Option>& options)
-        : name_(name), options_(options) {}
+    TomlReader(const std::string& name, const std::vector<Option>& options, TomlText& source)
+        : name_(name), options_(options), source_(source) {}
 
     void read(const toml::table& table, std::string_view section) {
         for (const auto& [key, node] : table) {
+            if (errors_.size() >= max_file_errors)
+                return;
             const auto line = static_cast<unsigned>(key.source().begin.line);
             if (const Option* option = find_option(options_, section, key.str())) {
                 take(*option, node, line);
@@ -154,6 +181,7 @@ public:
         const auto by_line = [](const auto& a, const auto& b) { return a.first < b.first; };
         std::stable_sort(errors_.begin(), errors_.end(), by_line);
         FileValues out{std::move(values_), std::move(rings_), std::move(hooks_), {}};
+        out.warnings = std::move(warnings_);
         for (auto& [line, text] : errors_)
             out.errors.push_back(location_prefix(name_, line) + text);
         return out;
@@ -162,6 +190,10 @@ public:
     void fail(unsigned line, const std::string& text) { errors_.emplace_back(line, text); }
 
 private:
+    void warn(unsigned line, const std::string& text) {
+        warnings_.push_back(location_prefix(name_, line) + text);
+    }
+
     void take(const Option& option, const toml::node& node, unsigned line) {
         // Pairs are passed on as NAME=VALUE, so a name must not contain '='.
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
@@ -174,17 +206,31 @@ private:
                                           "' must not contain '='");
             }
         }
-        std::optional<std::vector<std::string>> values = as_text(node, option.value.kind);
+        if (option.value.kind == ValueKind::Command && node.as_string() != nullptr &&
+            format::trim(node.as_string()->get()).find_first_of(" \t\n") != std::string_view::npos)
+            return fail(line, option.full_key() +
+                                  ": one string is not split into arguments (write a list such as "
+                                  "[\"PROGRAM\", \"ARGUMENT\"], or use shell)");
+        std::optional<std::vector<std::string>> values = as_text(node, option.value, source_);
         if (!values && fail_element(option, node))
             return;
+        if (const auto text = as_scalar(node, source_);
+            !values && text && option.value.kind == ValueKind::Switch)
+            return fail(line, option.full_key() + ": must be true or false, got '" + *text + "'");
         if (!values) {
             return fail(line, option.full_key() + " must be " + expected_type(option.value.kind) +
                                   ", not " + actual_type(node));
         }
+        if (option.key == "tag" && node.is_array()) {
+            for (const std::string& pair : *values) {
+                if (const std::string warning = format::pair_list_warning(pair); !warning.empty())
+                    warn(line, "tag: " + warning);
+            }
+        }
         values_.push_back({&option, *std::move(values), {Source::File, name_, line}});
     }
 
-    // Reports the first non-string element of a valid list or table. Returns false if there is
+    // Reports the first non-scalar element of a valid list or table. Returns false if there is
     // none.
     bool fail_element(const Option& option, const toml::node& node) {
         const auto fail_one = [&](const toml::node& element, const std::string& name) {
@@ -192,18 +238,15 @@ private:
                  name + " must be a string, not " + actual_type(element));
             return true;
         };
-        const bool takes_list = option.value.kind == ValueKind::List ||
-                                option.value.kind == ValueKind::Words ||
-                                option.value.kind == ValueKind::Pairs;
-        if (takes_list && node.as_array() != nullptr) {
+        if (takes_list(option.value.kind) && node.as_array() != nullptr) {
             for (const toml::node& element : *node.as_array()) {
-                if (element.as_string() == nullptr)
+                if (!as_scalar(element, source_))
                     return fail_one(element, "each element of " + option.full_key());
             }
         }
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
             for (const auto& [key, element] : *node.as_table()) {
-                if (element.as_string() == nullptr)
+                if (!as_scalar(element, source_))
                     return fail_one(element, option.full_key() + "." + std::string(key.str()));
             }
         }
@@ -212,14 +255,14 @@ private:
 
     // Reports top-level keys that were written below [tag], and returns true if there are any. As
     // tags they would have no effect, and secrets among them would be gossiped to every member.
-    // Keys that are also plausible tag names are allowed.
+    // Keys that are also plausible tag names get only a warning.
     bool report_misplaced_keys(const toml::table& table, std::string_view section) {
         const std::size_t before = errors_.size();
         for (const auto& [key, value] : table) {
             const std::string name(key.str());
             const bool is_plausible_tag =
                 name == "node" || name == "api" || name == "profile" || name == "label";
-            if (is_plausible_tag || find_option(options_, "", name) == nullptr)
+            if (find_option(options_, "", name) == nullptr)
                 continue;
             std::string error = "'" + name + "' in [" + std::string(section);
             error.append("] (it belongs at the top of the file, before any [table]; ")
@@ -228,7 +271,11 @@ private:
                 .append(" = { ")
                 .append(name)
                 .append(" = \"...\" } there)");
-            fail(static_cast<unsigned>(key.source().begin.line), error);
+            const auto line = static_cast<unsigned>(key.source().begin.line);
+            if (is_plausible_tag)
+                warn(line, "this sets a tag, not the option: " + error);
+            else
+                fail(line, error);
         }
         return errors_.size() != before;
     }
@@ -245,7 +292,9 @@ private:
             return fail(line, section + " must be an array of tables (write [[" + section + "]])");
         }
         for (const toml::node& table : *tables) {
-            TomlReader table_reader(name_, options);
+            if (errors_.size() >= max_file_errors)
+                return;
+            TomlReader table_reader(name_, options, source_);
             table_reader.read(*table.as_table(), section);
             const auto table_line = static_cast<unsigned>(table.source().begin.line);
             if (table_reader.errors_.empty())
@@ -285,6 +334,8 @@ private:
 
     const std::string& name_;
     const std::vector<Option>& options_;
+    TomlText& source_;
+    std::vector<std::string> warnings_;
     std::vector<ConfigValue> values_;
     std::vector<ConfigTable> rings_;
     std::vector<ConfigTable> hooks_;
@@ -295,7 +346,17 @@ private:
 
 FileValues read_toml(std::string_view text, const std::string& name,
                      const std::vector<Option>& options) {
-    TomlReader reader(name, options);
+    TomlText source(text);
+    TomlReader reader(name, options, source);
+    if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
+        reader.fail(1, "the file is in UTF-16 (save it as UTF-8)");
+        return reader.take();
+    }
+    if (const std::optional<unsigned> line = source.line_of_overlong_key()) {
+        reader.fail(*line, "a key must have at most " + std::to_string(max_key_parts) +
+                               " dotted parts (if this is a value, put it in quotes)");
+        return reader.take();
+    }
     const toml::parse_result parsed = toml::parse(text);
     if (!parsed) {
         reader.fail(static_cast<unsigned>(parsed.error().source().begin.line),

@@ -72,6 +72,31 @@ private:
     std::string_view remaining_;
 };
 
+// Reads keys that are separated by white space, as `muster keygen` prints them.
+Result<Keyring> read_bare_keys(std::string_view text) {
+    constexpr std::string_view space = " \t\r\n";
+    Keyring ring;
+    std::size_t begin = text.find_first_not_of(space);
+    for (std::size_t number = 1; begin != std::string_view::npos; ++number) {
+        const std::size_t end = text.find_first_of(space, begin);
+        const Result<Key> key = Key::from_base64(text.substr(begin, end - begin));
+        const std::optional<Error> error = key ? ring.install(*key) : key.error();
+        if (error && number == 1) {
+            break;
+        }
+        if (error) {
+            return Error{"the keyring: key " + std::to_string(number) + ": " + error->text};
+        }
+        begin = text.find_first_not_of(space, end);
+    }
+    if (ring.empty()) {
+        return Error{
+            "the keyring: expected a JSON array of base64 strings, or one base64 key of 16, 24 or "
+            "32 bytes per line"};
+    }
+    return ring;
+}
+
 }  // namespace
 
 void wipe(std::span<char> memory) {
@@ -186,6 +211,10 @@ Result<Keyring> read_keyring(std::string_view text) {
         return Error{"the keyring: expected at most " + std::to_string(max_keyring_file_size) +
                      " bytes, found more"};
     }
+    constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+    if (text.starts_with(byte_order_mark)) {
+        text.remove_prefix(byte_order_mark.size());
+    }
     Keyring ring;
     ArrayReader in(text);
     Bytes item;
@@ -195,7 +224,7 @@ Result<Keyring> read_keyring(std::string_view text) {
         return Error{"the keyring: " + std::move(reason)};
     };
     if (!in.consume('[')) {
-        return fail("expected a JSON array of base64 strings");
+        return read_bare_keys(text);
     }
     for (std::size_t number = 1; !in.consume(']'); ++number) {
         const std::string prefix = "key " + std::to_string(number) + ": ";

@@ -78,7 +78,8 @@ private:
     std::vector<Key> keys_;
 };
 
-// Parses a keyring file: a JSON array of base64 strings, the primary key first.
+// Parses a keyring file: a JSON array of base64 strings, or one base64 key per line. The primary
+// key comes first.
 //
 // Accepts the output of any JSON writer. An error starts with "the keyring" and states what was
 // expected and where. An empty array is an error, because it would leave gossip unencrypted.

@@ -87,6 +87,8 @@ const char* to_string(RejectReason reason) {
             return "label";
         case RejectReason::Decrypt:
             return "decrypt";
+        case RejectReason::Filter:
+            return "filter";
     }
     return "unknown";
 }

@@ -31,8 +31,9 @@ enum class RejectReason : std::uint8_t {
     Body,         // malformed message body
     Label,        // missing, unexpected or different label (see seal.h)
     Decrypt,      // no key matches, or plaintext where encryption is required (see seal.h)
+    Filter,       // a query whose filters could not be evaluated
 };
-inline constexpr std::size_t reject_reason_count = 9;
+inline constexpr std::size_t reject_reason_count = 10;
 // Returns the name that `muster info` shows: "crc", "compression", ...
 const char* to_string(RejectReason reason);
 

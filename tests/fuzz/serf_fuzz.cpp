@@ -73,7 +73,7 @@ void queries(BytesView bytes) {
     goes_round(bytes, decode_query_response);
     goes_round(bytes, decode_relay);
     std::uint64_t effort = 0;
-    filters_match({bytes}, "n0", {{"role", "web"}, {"", Bytes(bytes.substr(0, 64))}}, effort);
+    (void)filters_match({bytes}, "n0", {{"role", "web"}, {"", Bytes(bytes.substr(0, 64))}}, effort);
 }
 
 // Any bytes as the payload of a hold notice.

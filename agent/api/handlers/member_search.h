@@ -8,8 +8,8 @@
 
 #include <deque>
 
-#include "agent/api/handlers/member_filter.h"
 #include "agent/api/handlers/member_list_cache.h"
+#include "agent/api/protocol/member_filter.h"
 
 namespace muster::api {
 

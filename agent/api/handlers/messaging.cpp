@@ -4,8 +4,8 @@
 
 #include "agent/api/handlers/all.h"
 #include "agent/api/handlers/key_text.h"
-#include "agent/api/handlers/member_filter.h"
 #include "agent/api/protocol/errors.h"
+#include "agent/api/protocol/member_filter.h"
 #include "agent/format/duration.h"
 
 namespace muster::api {

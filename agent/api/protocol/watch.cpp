@@ -1,5 +1,7 @@
 #include "agent/api/protocol/watch.h"
 
+#include "agent/format/input.h"
+
 namespace muster::api {
 
 Result<hooks::EventSet> watched_events(std::string_view on) {
@@ -8,7 +10,7 @@ Result<hooks::EventSet> watched_events(std::string_view on) {
                      std::to_string(max_on_size) + " (use 'all' for every event)"};
     const std::vector<std::string> filters = hooks::EventSet::split(on.empty() ? "all" : on);
     for (const std::string& filter : filters) {
-        if (filter == "query" || filter.starts_with("query:"))
+        if (format::keyword(filter.substr(0, filter.find(':'))) == "query")
             return Error{"'" + format::printable(filter) +
                          "' cannot be watched: queries are not recorded in the history (use a "
                          "hook, see muster-hooks(7))"};

@@ -298,17 +298,21 @@ bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta,
     if (query.filters.empty()) {
         return true;
     }
-    if (!filter_budget_.has_remaining(now)) {
-        out.notices.push_back({Notice::Level::Warning,
-                               "query " + Bytes(query.name) + " from " + Bytes(query.source) +
-                                   " was ignored: too many recent queries had long tag filters"});
-        return false;
+    Result<bool> match = Error{"too many recent queries had long tag filters"};
+    if (filter_budget_.has_remaining(now)) {
+        std::uint64_t cost = 0;
+        match = filters_match(query.filters, name_,
+                              tags_for_filtering(query.name, decode_tags(meta)), cost);
+        filter_budget_.spend(now, cost);
     }
-    std::uint64_t cost = 0;
-    const bool match = filters_match(query.filters, name_,
-                                     tags_for_filtering(query.name, decode_tags(meta)), cost);
-    filter_budget_.spend(now, cost);
-    return match;
+    if (match) {
+        return *match;
+    }
+    out.rejected.push_back({swim::RejectReason::Filter, match.error().text});
+    out.notices.push_back({Notice::Level::Warning, "query " + Bytes(query.name) + " from " +
+                                                       Bytes(query.source) +
+                                                       " was ignored: " + match.error().text});
+    return false;
 }
 
 void Queries::receive_internal(TimePoint now, const Query& query, const Querier& querier,

@@ -8,6 +8,17 @@
 
 namespace muster::cluster {
 
+namespace {
+
+constexpr char filters_too_complex[] =
+    "the tag regexes are too complex in total (avoid large repetition counts)";
+
+Error tag_regex_error(BytesView tag, BytesView regex, const Error& cause) {
+    return Error{"the regex for tag '" + Bytes(tag) + "', '" + Bytes(regex) + "', " + cause.text};
+}
+
+}  // namespace
+
 Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
     if (spec.filter_tags.size() > max_tag_filters) {
         return Error{"a query can filter on at most " + std::to_string(max_tag_filters) +
@@ -19,35 +30,55 @@ Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
         nodes.names.assign(spec.filter_nodes.begin(), spec.filter_nodes.end());
         encode(nodes, filters.emplace_back());
     }
+    std::uint64_t cost = 0;
     for (const auto& [tag, text] : spec.filter_tags) {
-        if (const auto expression = format::Regex::compile(text); !expression) {
-            std::string prefix = "the regex for tag '";
-            prefix.append(tag).append("', '").append(text).append("', ");
-            return Error{prefix + expression.error().text};
+        const auto expression = format::Regex::compile(text);
+        if (!expression) {
+            return tag_regex_error(tag, text, expression.error());
+        }
+        cost += expression->cost(0);
+        if (cost > format::max_filter_program_size) {
+            return Error{filters_too_complex};
         }
         encode(TagFilter{tag, text}, filters.emplace_back());
     }
     return filters;
 }
 
-bool filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
-                   std::uint64_t& cost) {
+Result<bool> filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
+                           std::uint64_t& cost) {
+    const std::uint64_t cost_before = cost;
     std::size_t expressions = 0;
-    return std::all_of(filters.begin(), filters.end(), [&](BytesView bytes) {
+    for (const BytesView bytes : filters) {
         const Filter filter = decode_filter(bytes);
         if (filter.node) {
             const auto& names = filter.node->names;
-            return std::find(names.begin(), names.end(), name) != names.end();
+            if (std::find(names.begin(), names.end(), name) == names.end()) {
+                return false;
+            }
+            continue;
         }
-        if (!filter.tag || ++expressions > max_tag_filters) {
+        if (!filter.tag) {
+            return Error{"it has a filter that is malformed or of an unknown kind"};
+        }
+        if (++expressions > max_tag_filters) {
+            return Error{"it has more than " + std::to_string(max_tag_filters) + " tag filters"};
+        }
+        const auto tag = tags.find(filter.tag->tag);
+        const BytesView value = tag != tags.end() ? BytesView(tag->second) : BytesView();
+        const auto expression = format::Regex::compile_for(filter.tag->expression, value);
+        cost += expression ? expression->cost(0) : format::max_regex_program_size;
+        if (!expression) {
+            return tag_regex_error(filter.tag->tag, filter.tag->expression, expression.error());
+        }
+        if (cost - cost_before > format::max_filter_program_size) {
+            return Error{filters_too_complex};
+        }
+        if (!expression->matches(value)) {
             return false;
         }
-        const auto expression = format::Regex::compile(filter.tag->expression);
-        cost += expression ? expression->cost(0) : format::max_regex_program_size;
-        const auto tag = tags.find(filter.tag->tag);
-        return expression &&
-               expression->matches(tag != tags.end() ? BytesView(tag->second) : BytesView());
-    });
+    }
+    return true;
 }
 
 }  // namespace muster::cluster

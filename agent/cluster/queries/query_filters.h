@@ -21,11 +21,11 @@ inline constexpr std::size_t max_tag_filters = 16;
 // invalid or there are too many tag filters.
 Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec);
 
-// Returns true if all filters match a member with this name and these tags. A filter does not match
-// if it is malformed, is of an unknown kind or has an invalid regex. A missing tag counts as empty.
+// Returns whether all filters match a member with this name and these tags. A missing tag counts as
+// empty. Returns an error if a filter is malformed, is of an unknown kind or exceeds a limit.
 // Adds the size of the compiled regexes, in instructions, to `cost`.
-bool filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
-                   std::uint64_t& cost);
+Result<bool> filters_match(const std::vector<BytesView>& filters, BytesView name, const Tags& tags,
+                           std::uint64_t& cost);
 
 // Limits the CPU time that incoming queries can spend on compiling regexes. Each instruction is
 // charged 5 us, about ten times its real cost. The budget refills in real time and holds at most

@@ -13,9 +13,10 @@ paths:
       parameters:
         - {name: index, in: query, description: "Wait until the view's index exceeds this value", schema: {type: integer, minimum: 0}}
         - {name: wait, in: query, description: "Timeout for `index` (default 30s, maximum 5m), after which the current view is returned", schema: {type: string}}
-        - {name: at, in: query, description: "Return past members: a change number, a timestamp (RFC 3339) or an age (10m)", schema: {type: string}}
+        - {name: at, in: query, description: "Return past members: a change number, a timestamp (RFC 3339), a date, a time of day or an age (10m)", schema: {type: string}}
         - {name: name, in: query, description: "Only the member with this name", schema: {type: string}}
-        - {name: status, in: query, schema: {type: string, enum: [alive, suspect, leaving, left, failed]}}
+        - {name: status, in: query, description: "Only members with this status; several may be separated by commas", schema: {type: string, enum: [alive, suspect, leaving, left, failed]}}
+        - {name: drained, in: query, description: "Only drained members, or only the others", schema: {type: boolean}}
         - {name: tag.KEY, in: query, description: "Only members whose tag KEY has this value; may be given for several keys", schema: {type: string}}
       responses:
         "200": {description: Members, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
@@ -43,7 +44,7 @@ paths:
       summary: Get a consistent-hash ring
       parameters:
         - {name: ring, in: query, description: "Ring name; defaults to the ring `default`, or else the first ring", schema: {type: string}}
-        - {name: at, in: query, description: "Return a past ring: a change number, a timestamp (RFC 3339) or an age (10m)", schema: {type: string}}
+        - {name: at, in: query, description: "Return a past ring: a change number, a timestamp (RFC 3339), a date, a time of day or an age (10m)", schema: {type: string}}
       responses:
         "200": {description: The ring, content: {application/json: {schema: {$ref: "#/components/schemas/Ring"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -60,7 +61,8 @@ paths:
       summary: List the changes that this agent recorded
       parameters:
         - {name: from, in: query, description: "Number of the first change", schema: {type: integer, minimum: 0}}
-        - {name: since, in: query, description: "Only changes since this timestamp or age", schema: {type: string}}
+        - {name: since, in: query, description: "Only changes since this timestamp, date, time of day or age", schema: {type: string}}
+        - {name: until, in: query, description: "Only changes up to this timestamp, date, time of day or age", schema: {type: string}}
         - {name: member, in: query, schema: {type: string}}
         - {name: limit, in: query, description: "Maximum number of changes, at most 1000", schema: {type: integer, minimum: 0}}
       responses:
@@ -89,7 +91,7 @@ paths:
         that has no event to send gets an `id` without data.
       parameters:
         - {name: from, in: query, description: "Number of the first change; 0 is the oldest; defaults to new changes only", schema: {type: integer, minimum: 0}}
-        - {name: on, in: query, description: "Event filter, as in a hook's `on`: member-failed, user:deploy", schema: {type: string}}
+        - {name: "on", in: query, description: "Event filter, as in a hook's `on`: member-failed, user:deploy", schema: {type: string}}
       responses:
         "200": {description: Events, content: {text/event-stream: {schema: {type: string}}}}
         default: {$ref: "#/components/responses/Refused"}

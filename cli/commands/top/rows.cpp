@@ -8,6 +8,7 @@
 
 #include "agent/cluster/muster_tag.h"
 #include "agent/format/escape.h"
+#include "cli/table.h"
 
 namespace muster::cli {
 
@@ -89,7 +90,7 @@ std::vector<std::string> tag_texts(const api::MemberInfo& member) {
     std::vector<std::string> texts;
     for (const auto& [key, value] : member.tags) {
         if (key != cluster::muster_tag_name)
-            texts.push_back(format::printable(key) + "=" + format::printable(value));
+            texts.push_back(format::printable(key) + "=" + tag_value_text(value));
     }
     return texts;
 }

@@ -1,4 +1,4 @@
-#include "agent/api/handlers/member_filter.h"
+#include "agent/api/protocol/member_filter.h"
 
 #include <catch2/catch.hpp>
 
@@ -87,6 +87,12 @@ TEST_CASE("expressions are limited in length, number and complexity") {
         MemberFilter::compile({.name = "(\\pL{50}){20}"}, Matching::Full).error().text ==
         "the regex for the name, '(\\pL{50}){20}', is too complex (avoid large repetition counts)");
     CHECK(MemberFilter::compile({.name = ".{0,100}\\pL+"}, Matching::Full));
+    CHECK(name_matches(".{1,1000}", "web", Matching::Full));
+    CHECK(name_matches("\\pL{3,10}", "web", Matching::Full));
+    FilterRequest heavy;
+    for (int i = 0; i < 8; ++i)
+        heavy.tags["tag" + std::to_string(i)] = ".{1,1000}";
+    CHECK_THAT(MemberFilter::compile(heavy, Matching::Full).error().text, Contains("in total"));
     FilterRequest many;
     for (int i = 0; i < 17; ++i)
         many.tags["tag" + std::to_string(i)] = "x";

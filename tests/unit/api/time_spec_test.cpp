@@ -90,17 +90,12 @@ TEST_CASE("what is no moment is refused with its text and the forms") {
         " ",
         "-1",
         "+1",
-        " 1",
-        "1 ",
         "1.5",
         "18446744073709551616",
-        "yesterday",
         "-10m",
-        "10 m",
         "10x",
         "3m-1s",
         "300000000d",
-        "2026-01-31",
         "2026-01-31T",
         "2026-01-31T03",
         "2026-01-31T03:1",
@@ -110,9 +105,7 @@ TEST_CASE("what is no moment is refused with its text and the forms") {
         "2026-01-31T03:12:07.Z",
         "2026-01-31T03:12.5",
         "2026-01-31T03:12:07ZZ",
-        "2026-01-31T03:12:07 Z",
         "2026-01-31T03:12:07+1:00",
-        "2026-01-31T03:12:07+0100",
         "2026-01-31T03:12:07+24:00",
         "2026-01-31T03:12:07+01:60",
         "2026-01-31T03:12:07+01:00Z",
@@ -129,11 +122,47 @@ TEST_CASE("what is no moment is refused with its text and the forms") {
         "1969-12-31T23:59",
         "2201-01-01T00:00",
         "2026/01/31 03:12",
+        "01/02/2026",
+        "03:12 CET",
+        "3:12pm",
+        "5M ago",
     }));
     CAPTURE(text);
     const auto moment = parse_time_spec(text, now);
     REQUIRE_FALSE(moment);
     CHECK(moment.error().text ==
           "invalid time '" + std::string(text) +
-              "': use a change number, a duration (10m) or a timestamp (2026-01-31T03:12:07Z)");
+              "': use a change number, a duration (10m), a date (2026-01-31), a time of day "
+              "(03:12) or a timestamp (2026-01-31T03:12:07Z)");
+}
+
+TEST_CASE("parse_time_spec: accepts dates, times of day and common zone forms") {
+    constexpr std::int64_t midnight = noted - (3 * 3600 + 12 * 60 + 7) * second;
+    const auto [text, wall_ns, assumes_utc] = GENERATE_COPY(table<const char*, std::int64_t, bool>({
+        {"2026-01-31", midnight, true},
+        {"Today", midnight, true},
+        {"yesterday 03:12:07", noted - 86'400 * second, true},
+        {"3:12:07", noted, true},
+        {" 03:12Z\n", noted - 7 * second, false},
+        {"22:12:07-05:00", noted, false},  // it is still 30 January there
+        {"2026-01-31 04:12:07 +0100", noted, false},
+        {"2026-01-31 04:12:07+01", noted, false},
+        {"2026-01-31 03:12:07 UTC", noted, false},
+        {"10 min ago", now - 600 * second, false},
+        {"now", now, false},
+    }));
+    CAPTURE(text);
+    const auto time = parse_time_spec(text, now);
+    REQUIRE(time);
+    CHECK(time->wall_ns == wall_ns);
+    CHECK(time->assumes_utc == assumes_utc);
+}
+
+TEST_CASE("parse_range_end: takes no change number, and only the end may be in the future") {
+    CHECK(parse_range_end("0", now, RangeEnd::Since)->wall_ns == now);
+    CHECK_THAT(parse_range_end("12", now, RangeEnd::Since).error().text,
+               Catch::EndsWith("not a change number"));
+    CHECK_THAT(parse_range_end("23:00", now, RangeEnd::Since).error().text,
+               Catch::Contains("is in the future"));
+    CHECK(parse_range_end("23:00", now, RangeEnd::Until));
 }

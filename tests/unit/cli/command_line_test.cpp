@@ -254,11 +254,14 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"members extra", "unexpected argument 'extra'"},
         {"members --name", "--name needs a value"},
         {"members --name a --name b", "--name can be given only once"},
-        {"members --tag role", "--tag: expected KEY=VALUE, got 'role'"},
+        {"members --tag role", "--tag: expected KEY=REGEX, got 'role'"},
         {"members --format xml", "--format: expected text or json, got 'xml'"},
         {"members --status fail", "left or failed, got 'fail'"},
         {"members --status left|dead", "left or failed, got 'dead'"},
-        {"members --at yesterday", "--at: invalid time 'yesterday'"},
+        {"members --status dead.*", "left or failed, got 'dead.*'"},
+        {"members --status drained", "--exclude-drained"},
+        {"leader check-token 18446744073709551616", "expected a whole number"},
+        {"members --at earlier", "--at: invalid time 'earlier'"},
         {"history --member --follow", "--member has no value before --follow"},
         {"join", "HOST[:PORT] is required"},
         {"force-leave", "MEMBER is required"},
@@ -279,7 +282,7 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"tags set a=1 a=2", "'a' is given twice"},
         {"event", "NAME is required"},
         {"query q --timeout soon", "'soon' is not a duration"},
-        {"query q --filter-tag =x", "expected KEY=VALUE, got '=x'"},
+        {"query q --filter-tag =x", "expected KEY=REGEX, got '=x'"},
         {"query q --relay-factor 256", "from 0 to 255, got '256'"},
         {"keys install", "KEY is required (see muster keys install --help)"},
         {"keys rotate --to 1a2b3c4d", "--to requires --resume"},
@@ -304,6 +307,20 @@ TEST_CASE("command line: an error names the problem and points to the help") {
     CHECK(error.status == ExitStatus::Usage);
     CHECK_THAT(error.text, StartsWith("muster: ") && Contains(text) && Contains("(see muster") &&
                                EndsWith(" --help)\n"));
+}
+
+TEST_CASE("command line: keywords have any letter case, and doubtful values get a warning") {
+    CHECK(accepted({"members", "--format", "JSON\n"}).options.json());
+    CHECK(accepted({"wait", "--member", "n1=Left", "--members", " 10", "--timeout", "5 min"})
+              .warnings.empty());
+    CHECK_THAT(accepted({"wait", "--members", "010", "--timeout", "1s"}).warnings.at(0),
+               StartsWith("--members: '010' is read as the octal number 8"));
+    CHECK_THAT(accepted({"tags", "set", "role=web,zone=a"}).warnings.at(0),
+               Contains("single tag 'role'"));
+}
+
+TEST_CASE("command line: ++ is an ordinary payload") {
+    CHECK(values_of("event", {"e", "++"}) == Values{{"NAME", {"e"}}, {"PAYLOAD", {"++"}}});
 }
 
 TEST_CASE("command line: arguments with brackets or dashes are kept as they are") {

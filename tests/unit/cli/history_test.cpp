@@ -138,6 +138,22 @@ TEST_CASE("history: the flags reach the journal query") {
     CHECK(recorder.queries[1].from == 3);
 }
 
+TEST_CASE("history: --until stops at the first page that passes the time") {
+    Agent agent;
+    QueryRecorder recorder(agent);
+    recorder.journal = {.oldest = 1, .newest = 9, .page = 2};
+    recorder.answer = [&](const history::Query& query) {
+        history::Page page = recorder.journal.read(query.from);
+        for (history::Change& change : page.changes)
+            change.wall_ns = change.seq > 3 ? 61'000'000'000 : 0;
+        return page;
+    };
+    agent.start();
+    CHECK(muster_at(agent, {"history", "--until", "1970-01-01 00:01Z"}).output ==
+          header + line(1) + line(2) + line(3));
+    CHECK(recorder.froms() == std::vector<std::uint64_t>{0, 3});
+}
+
 TEST_CASE("history: reports trimmed changes once, where they are missing") {
     Agent agent;
     QueryRecorder recorder(agent);
@@ -239,6 +255,12 @@ TEST_CASE("members --at: shows a past member list as text and JSON") {
     CHECK(recorder.moments[0].seq == 9U);
     CHECK_FALSE(recorder.moments[1].seq);
     CHECK(recorder.moments[1].wall_ns == 60'000'000'000);
+    CHECK_THAT(muster_at(agent, {"members", "--at", "9", "--status", "ALIVE, left"}).output,
+               Contains("n7") && !Contains("n8"));
+    CHECK_THAT(muster_at(agent, {"members", "--at", "9", "--tag", "role=w.b"}).output,
+               Contains("n8") && !Contains("n7"));
+    CHECK_THAT(muster_at(agent, {"members", "--at", "9", "--name", "n*"}).errors,
+               Contains("write .* for any text"));
 }
 
 TEST_CASE("members --at: an invalid or trimmed time is an error") {
@@ -247,10 +269,10 @@ TEST_CASE("members --at: an invalid or trimmed time is an error") {
     recorder.view->unavailable_reason =
         "change 1 is before what is kept: the oldest view is that after change 5";
     agent.start();
-    const Outcome odd = muster_at(agent, {"members", "--at", "yesterday"});
+    const Outcome odd = muster_at(agent, {"members", "--at", "earlier"});
     CHECK(odd.status == ExitStatus::Usage);
     CHECK_THAT(odd.errors,
-               StartsWith("muster: --at: ") && Contains("'yesterday'") && Contains("number"));
+               StartsWith("muster: --at: ") && Contains("'earlier'") && Contains("number"));
     CHECK(recorder.moments.empty());
     const Outcome old = muster_at(agent, {"members", "--at", "1"});
     CHECK(old.status == ExitStatus::Error);
@@ -265,14 +287,14 @@ TEST_CASE("history, members --at: invalid command lines are usage errors") {
         {"history", "n1"},
         {"history", "--from", "x"},
         {"history", "--from", "-1"},
-        {"history", "--since", "yesterday"},
+        {"history", "--since", "earlier"},
         {"history", "--since", "-1s"},
         {"history", "--at", "3"},
         {"members", "--at"},
         {"members", "--at", "3", "--watch"},
-        {"members", "--at", "3", "--status", "alive"},
-        {"members", "--at", "3", "--name", "n"},
-        {"members", "--at", "3", "--tag", "a=b"},
+        {"history", "--since", "12"},
+        {"history", "--since", "1h", "--until", "2h"},
+        {"history", "--until", "1h", "--follow"},
     }));
     CAPTURE(arguments);
     CHECK(muster_at(agent, arguments).status == ExitStatus::Usage);

@@ -65,6 +65,13 @@ TEST_CASE("members: control characters in names and tags are escaped") {
     CHECK_THAT(text, Contains("k\\x0d=v\\xff"));
 }
 
+TEST_CASE("members: a tag value with a comma is quoted") {
+    api::MemberInfo member = muster_member();
+    member.tags = {{"a", "x,b=\"y\""}, {"c", "z"}};
+    CHECK_THAT(members_text({.index = 1, .members = {member}}, false),
+               Contains(R"(a="x,b=\"y\"",c=z)"));
+}
+
 TEST_CASE("members: the JSON has the documented shape") {
     CHECK(api::to_json(api::MembersReply{.index = 41, .members = {muster_member()}}) ==
           "{\"index\":41,\"members\":[{\"name\":\"n1\",\"addr\":\"10.0.0.1\",\"port\":7946,"

@@ -114,9 +114,9 @@ TEST_CASE("ring diff, ring show: --at selects a past ring") {
     const Outcome then = muster_at(agent, {"ring", "show", "--at", "7"});
     CHECK_THAT(then.output, Contains("\nn1    1       100.00%\n") && !Contains("since"));
     CHECK(asked.back().seq == 7U);
-    const Outcome odd = muster_at(agent, {"ring", "diff", "--at", "yesterday"});
+    const Outcome odd = muster_at(agent, {"ring", "diff", "--at", "earlier"});
     CHECK(odd.status == ExitStatus::Usage);
-    CHECK_THAT(odd.errors, StartsWith("muster: --at: invalid time 'yesterday'"));
+    CHECK_THAT(odd.errors, StartsWith("muster: --at: invalid time 'earlier'"));
 }
 
 TEST_CASE("ring status: the exit code says whether all agents agree") {

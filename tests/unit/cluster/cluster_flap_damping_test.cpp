@@ -274,8 +274,8 @@ TEST_CASE("hold notices: agents that do not know them neither deliver nor forwar
     REQUIRE(query);
     CHECK(query->flags == query_is_not_rebroadcast);
     std::uint64_t cost = 0;
-    CHECK_FALSE(filters_match(query->filters, "n", {}, cost));
-    CHECK_FALSE(filters_match(query->filters, "n", {{"muster", "1"}}, cost));
+    CHECK_FALSE(*filters_match(query->filters, "n", {}, cost));
+    CHECK_FALSE(*filters_match(query->filters, "n", {{"muster", "1"}}, cost));
     const std::optional<HoldNotice> notice = decode_hold_notice(*query);
     REQUIRE(notice);
     CHECK(notice->watcher == "w");

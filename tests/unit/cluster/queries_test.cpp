@@ -471,6 +471,21 @@ TEST_CASE(
     CHECK(agent.out.broadcasts.empty());
 }
 
+TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
+    Agent agent = with_others(3);
+    Query query = asked_by_another(9, 90);
+    Bytes filter;
+    encode(TagFilter{"role", "("}, filter);
+    query.filters = {filter};
+    agent.hear(query);
+    CHECK(agent.out.queries.empty());
+    REQUIRE(agent.out.rejected.size() == 1);
+    CHECK(agent.out.rejected[0].reason == swim::RejectReason::Filter);
+    REQUIRE(agent.out.notices.size() == 1);
+    CHECK_THAT(agent.out.notices[0].text,
+               Catch::Contains("the regex for tag 'role', '(', is not valid"));
+}
+
 // ---- the keys of all ----
 
 TEST_CASE("a change of keys ends when everybody has answered, ourselves included") {

@@ -18,7 +18,8 @@ const Tags web{{"role", "web"}, {"dc", "east"}};
 
 bool matches(const std::vector<Bytes>& filters, BytesView name, const Tags& tags) {
     std::uint64_t effort = 0;
-    return filters_match({filters.begin(), filters.end()}, name, tags, effort);
+    const Result<bool> match = filters_match({filters.begin(), filters.end()}, name, tags, effort);
+    return match && *match;
 }
 
 bool matches(const QueryRequest& wanted, BytesView name, const Tags& tags) {
@@ -109,4 +110,31 @@ TEST_CASE("an expression that is slow elsewhere takes no time here") {
     REQUIRE(expression);
     CHECK_FALSE(expression->matches(Bytes(100000, 'a')));
     CHECK(expression->matches(Bytes(1000, 'a') + "b"));
+}
+
+TEST_CASE("filters_match: accepts long repetitions and Unicode classes, as Serf does") {
+    const auto [regex, value, expected] = GENERATE(table<Bytes, Bytes, bool>({
+        {"^.{1,512}$", "web", true},
+        {"^.{1,1000}$", "Z\xc3\xbcrich", true},
+        {"^\\pL{3,10}$", "Z\xc3\xbcrich", true},
+        {"^[\\pL\\pN_-]{1,63}$", "web-1", true},
+        {"^\\pL{1,63}$", "web-1", false},
+        {"^[^\\x{100}]+$", "web", true},
+    }));
+    CAPTURE(regex);
+    Bytes filter;
+    encode(TagFilter{"role", regex}, filter);
+    std::uint64_t cost = 0;
+    const Result<bool> match = filters_match({filter}, "a", {{"role", value}}, cost);
+    REQUIRE(match);
+    CHECK(*match == expected);
+}
+
+TEST_CASE("filters_match: bounds the total size of one query's regexes") {
+    Bytes filter;
+    encode(TagFilter{"city", "^.{1,1000}$"}, filter);
+    std::uint64_t cost = 0;
+    CHECK_FALSE(
+        filters_match(std::vector<BytesView>(16, filter), "a", {{"city", "\xc3\xbc"}}, cost));
+    CHECK(cost <= format::max_filter_program_size + format::max_regex_program_size);
 }

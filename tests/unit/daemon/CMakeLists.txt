@@ -4,6 +4,7 @@ muster_test(daemon_tests
     election_options_test.cpp
     shutdown_mode_test.cpp
     hook_tables_test.cpp
+    hook_warnings_test.cpp
     import_serf_test.cpp
     journal_options_test.cpp
     keyring_source_test.cpp

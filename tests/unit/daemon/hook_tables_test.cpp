@@ -127,15 +127,15 @@ TEST_CASE("a key that is wrong is said with file, line and key") {
 
 TEST_CASE("a type that is wrong and a key that is unknown") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
-        {"retries = \"3\"", "hook.retries must be an integer, not a string"},
+        {"retries = true", "hook.retries must be an integer, not a boolean"},
         {"timeout = 3", "hook.timeout must be a duration in quotes"},
         {"on = 3", "hook.on must be a string or a list of strings, not an integer"},
-        {"on = [3]", "each element of hook.on must be a string, not an integer"},
-        {"environment = { PORT = 80 }", "hook.environment.PORT must be a string, not an integer"},
-        {"run = \"x\"", "hook.run must be a list of strings, not a string"},
+        {"on = [[]]", "each element of hook.on must be a string, not a list"},
+        {"environment = { PORT = [80] }", "hook.environment.PORT must be a string, not a list"},
+        {"run = \"x -y\"", "hook.run: one string is not split into arguments"},
         {"environment = { \"A=B\" = \"x\" }",
          "hook.environment: the name 'A=B' must not contain '='"},
-        {"tags = \"x\"", "hook.tags must be a table of strings"},
+        {"tags = 1", "hook.tags must be a table of strings"},
         {"retrys = 3", "unknown key 'retrys' in [hook] (did you mean 'retries'?)"},
     }));
     CAPTURE(line);

@@ -203,12 +203,12 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
          "a tag with this name, write tag = { join = \"...\" } there)"},
         {"[swimm]\n", "m.toml:1: unknown key 'swimm' (did you mean 'swim'?)"},
         {"swim = 1\n", "m.toml:1: swim must be a table, not an integer"},
-        {"node = 1\n", "m.toml:1: node must be a string, not an integer"},
-        {"join = \"a\"\n", "m.toml:1: join must be a list of strings, not a string"},
-        {"join = [\"a\",\n1]\n", "m.toml:2: each element of join must be a string, not an integer"},
-        {"[tag]\nrole = \"web\"\nweight = 2\n",
-         "m.toml:3: tag.weight must be a string, not an integer"},
-        {"ephemeral = \"yes\"\n", "m.toml:1: ephemeral must be true or false, not a string"},
+        {"node = false\n", "m.toml:1: node must be a string, not a boolean"},
+        {"join = 1\n", "m.toml:1: join must be a list of strings, not an integer"},
+        {"join = [\"a\",\n[]]\n", "m.toml:2: each element of join must be a string, not a list"},
+        {"[tag]\nrole = \"web\"\nweight = [2]\n",
+         "m.toml:3: tag.weight must be a string, not a list"},
+        {"ephemeral = \"maybe\"\n", "m.toml:1: ephemeral: must be true or false, got 'maybe'"},
         {"tags = 7\n",
          "m.toml:1: tag must be a table of strings, such as { role = \"web\" }, not an integer"},
         {"[swim]\nprobe_interval = 7\n",
@@ -288,9 +288,9 @@ TEST_CASE("what does not fit the wire is refused with its size") {
 }
 
 TEST_CASE("all that is wrong is said, not only the first thing") {
-    CHECK(with_file("nodee = 1\nbind = 7\n[swim]\nprobe_interval = \"x\"\n").errors() ==
+    CHECK(with_file("nodee = 1\nbind = []\n[swim]\nprobe_interval = \"x\"\n").errors() ==
           "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
-          "m.toml:2: bind must be a string, not an integer\n"
+          "m.toml:2: bind must be a string, not a list\n"
           "m.toml:4: swim.probe_interval: 'x' is not a duration (examples: 500ms, 3s, 2m, 1h or "
           "1h30m)");
 }
@@ -312,11 +312,11 @@ TEST_CASE("the file may be named by a variable") {
 TEST_CASE("variables are refused by their names") {
     World world;
     world.variables["MUSTER_BIND"] = "here";
-    world.variables["MUSTER_EPHEMERAL"] = "yes";
+    world.variables["MUSTER_EPHEMERAL"] = "maybe";
     world.variables["MUSTER_SWIM_GOSSIP_NODES"] = "many";
     CHECK_THAT(world.errors(),
                Catch::Contains("MUSTER_BIND: 'here' is not an address") &&
-                   Catch::Contains("MUSTER_EPHEMERAL: must be true or false, got 'yes'") &&
+                   Catch::Contains("MUSTER_EPHEMERAL: must be true or false, got 'maybe'") &&
                    Catch::Contains(
                        "MUSTER_SWIM_GOSSIP_NODES: must be an integer from 1 to 64, got 'many'"));
     // A key's other name is one here, too.
@@ -455,4 +455,83 @@ TEST_CASE("keys that cannot be used are refused, and never repeated") {
     CHECK(World{}.errors({"--keyring", "/absent"}) == "/absent: no keyring");
     CHECK(World{}.errors({"--encrypt-key", "c2VjcmV0"}).find("there is no flag --encrypt-key") ==
           0);
+}
+
+TEST_CASE("load: a number or boolean is a tag value exactly as it is written") {
+    const World world = with_file(
+        "\xef\xbb\xbftag = { a = 1.10, \"\xc3\xbc\" = 0x1F, c = true, d = -1_000}\r\nlabel = 2026 "
+        "# x\r\n");
+    CHECK(world.settings().agent.node.tags ==
+          cluster::Tags{{"a", "1.10"}, {"\xc3\xbc", "0x1F"}, {"c", "true"}, {"d", "-1_000"}});
+    CHECK(world.settings().agent.label == "2026");
+}
+
+TEST_CASE("load: the file, variables and flags accept the same ordinary forms") {
+    const auto check = [](const Settings& settings) {
+        CHECK(settings.agent.seeds == std::vector<std::string>{"a", "b"});
+        CHECK(settings.agent.node.tags == cluster::Tags{{"role", "web"}, {"zone", "1"}});
+        CHECK(settings.profile == swim::Profile::Wan);
+        CHECK(settings.log.level == LogLevel::Warn);
+        CHECK(settings.log.format == LogFormat::Json);
+        CHECK_FALSE(settings.election().candidate);
+    };
+    check(with_file("join = 'a, b'\ntag = 'role=web, zone = 1'\nprofile = 'WAN'\n"
+                    "log_level = 'Warning'\nlog_format = ' JSON'\nvoter = 'no'\n")
+              .settings());
+    World world;
+    world.variables = {{"MUSTER_JOIN", "a, b,\r"},
+                       {"MUSTER_TAG", "role=web, zone=1\r"},
+                       {"MUSTER_PROFILE", "Wan\r"},
+                       {"MUSTER_LOG_LEVEL", "WARN"},
+                       {"MUSTER_LOG_FORMAT", "json\n"},
+                       {"MUSTER_VOTER", "0"},
+                       {"MUSTER_BIND", "\r"}};
+    check(world.settings());
+    check(World{}.settings({"--join=a, b", "--tag=role = web", "--tag=zone=1\r", "--profile=WAN",
+                            "--log-level=WARN", "--log-format=Json", "--voter=off"}));
+}
+
+TEST_CASE("load: sizes have units, and zero needs none") {
+    const Settings settings =
+        with_file("[journal]\nmax_size = '64MB'\n[swim]\npush_pull_interval = 0\n").settings();
+    CHECK(settings.agent.retention.max_size == 64U << 20U);
+    CHECK(settings.agent.node.swim.push_pull_interval == 0s);
+}
+
+TEST_CASE("load: a switch flag takes a value") {
+    CHECK_FALSE(
+        with_file("ephemeral = true").settings({"--ephemeral=false", "--data-dir=/d"}).ephemeral);
+    CHECK(World{}.settings({"--voter=yes", "--data-dir=/d"}).election().candidate);
+    CHECK(World{}.errors({"--voter=maybe"}) == "--voter: must be true or false, got 'maybe'");
+}
+
+TEST_CASE("load: a doubtful value keeps its meaning and gets a warning") {
+    const LoadedConfig tag = World{}.load({"--tag", "role=web,zone=a"});
+    CHECK(tag.settings.agent.node.tags == cluster::Tags{{"role", "web,zone=a"}});
+    CHECK_THAT(tag.warnings.at(0), Catch::StartsWith("--tag: 'role=web,zone=a' is the single tag"));
+    const LoadedConfig label = with_file("[tag]\nlabel = 'prod'\n").load();
+    CHECK(label.settings.agent.node.tags == cluster::Tags{{"label", "prod"}});
+    CHECK_THAT(label.warnings.at(0), Catch::StartsWith("m.toml:2: this sets a tag"));
+    CHECK(with_file("tag = { label = 'prod', dn = 'a,b=c' }").load().warnings.empty());
+    const LoadedConfig node = World{}.load({"--node", "n1\r"});
+    CHECK(node.settings.agent.node.swim.name == "n1\r");
+    CHECK_THAT(node.warnings.at(0), Catch::Contains("white space"));
+    CHECK_THAT(World{}.load({"--ephemeral=false"}).warnings.at(0), Catch::Contains("--data-dir"));
+    CHECK_THAT(World{}.load({"rehearse", "--nodes=010"}).warnings.at(0), Catch::Contains("octal"));
+    CHECK_THAT(World{}.errors({"--event-handler=USER=deploy run"}), Catch::Contains("*=COMMAND"));
+}
+
+TEST_CASE("load: a key with too many dotted parts is refused before it is parsed") {
+    std::string key;
+    const char* const part = GENERATE("a.", "\"a\" . ", "'='.");
+    for (int i = 0; i < 100'000; ++i)
+        key += part;
+    key += "a";
+    for (const std::string& line :
+         {key + " = 1", "[" + key + "]", "x = {y = \"\"\"\\\"\"\"\"\", " + key + " = 1}"})
+        CHECK_THAT(with_file("# it's\n" + line).errors(),
+                   Catch::StartsWith("m.toml:2: a key must have at most 8"));
+    CHECK(with_file("# ..........\nlabel = '''\n'..........''''\nnode = \"\\\"..........\"")
+              .errors()
+              .empty());
 }

@@ -51,7 +51,7 @@ TEST_CASE("rings are read in their order, with all of their keys") {
 TEST_CASE("what is wrong with a ring is said with file, line and key") {
     const auto [file, words] = GENERATE(table<const char*, const char*>({
         {"[[ring]]\n", "m.toml:1: a [[ring]] needs a name"},
-        {"\n[[ring]]\nname = 7\n", "m.toml:3: ring.name must be a string, not an integer"},
+        {"\n[[ring]]\nname = []\n", "m.toml:3: ring.name must be a string, not a list"},
         {"[[ring]]\nname = \"\"\n", "m.toml:2: ring '': name: '' is not valid"},
         {"[[ring]]\nname = \"a\"\nvnodes = 0\n", "m.toml:3: ring 'a': vnodes: '0' is not valid"},
         {"[[ring]]\nname = \"a\"\nvnodes = -1\n", "m.toml:3: ring 'a': vnodes: '-1' is not valid"},
@@ -64,8 +64,8 @@ TEST_CASE("what is wrong with a ring is said with file, line and key") {
          "m.toml:3: ring.settle must be a duration in quotes"},
         {"[[ring]]\nname = \"a\"\nsettle = \"soon\"\n", "m.toml:3: ring.settle: "},
         {"[[ring]]\nname = \"a\"\nsettle = \"61s\"\n", "m.toml:3: ring 'a': settle: "},
-        {"[[ring]]\nname = \"a\"\nfilter = \"role\"\n", "m.toml:3: ring.filter must be a table"},
-        {"[[ring]]\nname = \"a\"\nfilter = { role = 1 }\n",
+        {"[[ring]]\nname = \"a\"\nfilter = 1\n", "m.toml:3: ring.filter must be a table"},
+        {"[[ring]]\nname = \"a\"\nfilter = { role = [1] }\n",
          "m.toml:3: ring.filter.role must be a string"},
         {"[[ring]]\nname = \"a\"\nfilter = [\"role\"]\n",
          "m.toml:3: ring.filter: must be a table such as { role = \"web\" }, got 'role'"},

@@ -22,6 +22,13 @@ TEST_CASE("durations are read as people write them") {
         {"0.001s", 1ms},
         {".5h", 30min},
         {"1.25h", 75min},
+        {"5min", 5min},
+        {"5 min", 5min},
+        {" 5m\r\n", 5min},
+        {"1 Hour 30 MINUTES", 90min},
+        {"10S", 10s},
+        {"2w", 336h},
+        {"250\xc2\xb5s", 250us},
         {"9223372036854775807ns", Duration::max()},
     }));
     INFO(text);
@@ -31,14 +38,19 @@ TEST_CASE("durations are read as people write them") {
 }
 
 TEST_CASE("what is not a duration is refused, with the form that is expected") {
-    const auto text = GENERATE(as<std::string>(), "", "s", "5", "1x", "-1s", "1 s", "1h30", "1.s.",
+    const auto text = GENERATE(as<std::string>(), "", "s", "1x", "-1s", "1 1s", "1h30", "1.s.",
                                ".s", "1e3s", "9223372036854775808ns", "106752d", "99999999999h",
-                               "9223372036s1000000000s", "1.0000001s", "5m\n");
+                               "9223372036s1000000000s", "1.0000001s", "1,5s", "1 month", "1ss");
     INFO(text);
     const Result<Duration> parsed = format::parse_duration(text);
     REQUIRE_FALSE(parsed);
     CHECK(parsed.error().text ==
           "'" + text + "' is not a duration (examples: 500ms, 3s, 2m, 1h or 1h30m)");
+}
+
+TEST_CASE("parse_duration: an ambiguous value is refused with the cause") {
+    CHECK_THAT(format::parse_duration("5").error().text, Catch::Contains("it has no unit"));
+    CHECK_THAT(format::parse_duration("5M").error().text, Catch::Contains("minutes or months"));
 }
 
 TEST_CASE("a duration is written so that it reads back exactly") {

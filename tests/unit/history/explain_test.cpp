@@ -118,7 +118,7 @@ TEST_CASE("a failure is told from the first silence on, with who accused and who
               ("2026-01-31 03:11:57 UTC: it failed because it did not refute the suspicion in time "
                "(suspected by this agent (n1), confirmed by n2, n5)."),
               ("What to do: check that its host is up, its agent is running, and port 7946 is open "
-               "for UDP and TCP. This agent tries to reconnect for at most 720h after a failure "
+               "for UDP and TCP. This agent tries to reconnect for at most 30 days after a failure "
                "(cluster.forget_after). If it is gone permanently, run muster force-leave n3.")});
 }
 

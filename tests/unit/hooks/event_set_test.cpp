@@ -77,7 +77,7 @@ TEST_CASE("of a list each is one filter, commas and spaces and all") {
     CHECK(interest->contains(Kind::UserEvent, "a, b"));
     CHECK_FALSE(interest->contains(Kind::UserEvent, "a"));
     CHECK_FALSE(EventSet::parse(std::vector<std::string>{"a,b"}));
-    CHECK_FALSE(EventSet::parse(std::vector<std::string>{" gap"}));
+    CHECK_FALSE(EventSet::parse(std::vector<std::string>{"g ap"}));
 }
 
 TEST_CASE("what is no event is named, with what it may be and what was probably meant") {
@@ -88,11 +88,11 @@ TEST_CASE("what is no event is named, with what it may be and what was probably 
           "quorum-regained, ring-changed, gap, members-missing, members-back, query, user:NAME or "
           "query:NAME)");
     CHECK_THAT(error("bogus"), StartsWith("unknown event 'bogus' (valid events: *, all,"));
-    CHECK_THAT(error("member-join,,gap"), StartsWith("unknown event ''"));
-    CHECK_THAT(error(""), StartsWith("unknown event ''"));
+    CHECK_THAT(error("member-join,-,gap"), StartsWith("unknown event '-'"));
+    CHECK_THAT(error(""), StartsWith("no events given"));
     CHECK_THAT(error("users"), Contains("did you mean 'user'?"));
-    CHECK_THAT(error("Member-Join"), Contains("did you mean 'member-join'?"));
-    CHECK_THAT(error("a\x1b\n"), StartsWith("unknown event 'a\\x1b\\x0a'"));
+    CHECK_THAT(error("Member-Jion"), Contains("did you mean 'member-join'?"));
+    CHECK_THAT(error("a\x1b\rz"), StartsWith("unknown event 'a\\x1b\\x0dz'"));
     CHECK(EventSet::parse(std::vector<std::string>{}).error().text ==
           "no events given (list event names, or use '*' for Serf's events or 'all' for every "
           "event)");
@@ -102,4 +102,16 @@ TEST_CASE("what is no event is named, with what it may be and what was probably 
     CHECK(EventSet::parse(many));
     CHECK(error(many + ",gap") ==
           "65 events given, but the limit is 64 (use 'all' for every event)");
+}
+
+TEST_CASE("EventSet: accepts a prefix, any letter case and a trailing comma") {
+    CHECK(
+        *hooks::EventSet::parse("member-*") ==
+        *hooks::EventSet::parse("member-join,member-leave,member-failed,member-update,member-reap,"
+                                "member-suspect,member-cleared"));
+    CHECK(*hooks::EventSet::parse("Member-Join, USER:Deploy,\r\n") ==
+          *hooks::EventSet::parse("member-join,user:Deploy"));
+    CHECK_FALSE(
+        hooks::EventSet::parse("user:Deploy")->contains(history::Kind::UserEvent, "deploy"));
+    CHECK_FALSE(hooks::EventSet::parse("node-*"));
 }

@@ -45,8 +45,11 @@ TEST_CASE("members are asked for as they are, as they will be, and as they were"
 TEST_CASE("a question that makes no sense is refused in words") {
     const auto [parameters, words] = GENERATE(table<QueryParams, std::string>({
         {{{"statu", "alive"}}, "unknown parameter 'statu' (did you mean 'status'?)"},
-        {{{"x", "1"}}, "(valid parameters: at, index, name, status, tag.KEY, wait)"},
+        {{{"x", "1"}}, "(valid parameters: at, drained, index, name, status, tag.KEY, wait)"},
         {{{"status", "dead"}}, "expected alive, suspect, leaving, left or failed, got 'dead'"},
+        {{{"status", ","}}, "left or failed, got ','"},
+        {{{"tag.", "web"}}, "the tag's key is missing"},
+        {{{"drained", "maybe"}}, "expected true or false"},
         {{{"index", "-1"}}, "parameter 'index': expected a non-negative 64-bit integer, got '-1'"},
         {{{"index", "1x"}}, "parameter 'index': expected a non-negative 64-bit integer, got '1x'"},
         {{{"index", ""}}, "parameter 'index': expected a non-negative 64-bit integer, got ''"},
@@ -97,6 +100,9 @@ TEST_CASE("members are chosen by what is shown of them") {
     CHECK(names({}) == "abc");
     CHECK(names({{"status", "alive"}}) == "ab");  // who is suspected is alive
     CHECK(names({{"status", "suspect"}}) == "b");
+    CHECK(names({{"status", "Suspect, FAILED"}}) == "bc");
+    CHECK(names({{"drained", "no"}}) == "abc");
+    CHECK(names({{"drained", "true"}}).empty());
     CHECK(names({{"tag.role", "web"}}) == "ac");
     CHECK(names({{"tag.role", "web"}, {"tag.zone", "x"}}) == "a");
     CHECK(names({{"tag.none", ""}}).empty());
@@ -109,6 +115,7 @@ TEST_CASE("an agent answers to its addresses and names, and to nobody else's") {
          {"127.0.0.1:7374", "127.0.0.1", "[::1]:7374", "[::1]", "localhost", "localhost:7374",
           "LOCALHOST:1", "monitor.example:7374", "Monitor.Example"})
         CHECK(is_allowed_host(own, names));
+    CHECK(is_allowed_host("monitor.example", {"Monitor.Example"}));
     for (const char* const other :
          {"", "evil.example", "evil.example:7374", "localhost.evil.example",
           "127.0.0.1.evil.example", "127.0.0.1:7374:1", "monitor.example.evil"})

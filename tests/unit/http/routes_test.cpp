@@ -181,14 +181,15 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: responses from the cache share one body
 
 TEST_CASE_METHOD(RoutesFixture, "Routes: invalid parameters give 400") {
     const auto [path, parameters, text] = GENERATE(table<std::string, QueryParams, std::string>({
-        {"/v1/history", {{"since", "12"}}, "got '12' (use 'from' for a change number)"},
+        {"/v1/history", {{"since", "12"}}, "not a change number"},
+        {"/v1/history", {{"since", "1h"}, {"until", "2h"}}, "is empty"},
         {"/v1/explain", {}, "parameter 'member' is required"},
         {"/v1/leader", {{"x", "1"}}, "this path takes no parameters"},
         // Ignoring a filter that the path does not have would return everything.
         {"/metrics", {{"tag.role", "web"}}, "unknown parameter 'tag.role'"},
         {"/v1/history",
          {{"tag.role", "web"}},
-         "unknown parameter 'tag.role' (valid parameters: from, limit, member, since)"},
+         "unknown parameter 'tag.role' (valid parameters: from, limit, member, since, until)"},
     }));
     get(path, parameters);
     CHECK(response().status == bad_request);

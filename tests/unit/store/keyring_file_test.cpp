@@ -71,6 +71,20 @@ TEST_CASE("a keyring that only its owner can reach is loaded") {
     CHECK(order(*ring) == "ab");
 }
 
+TEST_CASE("load_keyring: accepts bare keys, a byte order mark and any line ending") {
+    Directory dir;
+    const auto [text, keys] = GENERATE(table<std::string, std::string>({
+        {"YWFhYWFhYWFhYWFhYWFhYQ==", "a"},
+        {"YmJiYmJiYmJiYmJiYmJiYg==\r\n\r\nYWFhYWFhYWFhYWFhYWFhYQ==\r\n", "ba"},
+        {std::string("\xef\xbb\xbf") + two_keys, "ab"},
+    }));
+    const Result<swim::Keyring> ring = store::load_keyring(dir.put("ring", text));
+    REQUIRE(ring);
+    CHECK(order(*ring) == keys);
+    CHECK_THAT(trouble(dir.put("bad", "YWFhYWFhYWFhYWFhYWFhYQ==\nc2VjcmV0\n")),
+               Catch::EndsWith("key 2: key size must be 16, 24 or 32 bytes"));
+}
+
 TEST_CASE("a keyring that others can reach is refused, with what to do") {
     Directory dir;
     const auto [mode, text] = GENERATE(table<mode_t, std::string>({
@@ -112,7 +126,9 @@ TEST_CASE("a keyring that is none is refused, with its name and without its cont
     REQUIRE(mkfifo(pipe.c_str(), 0600) == 0);
     CHECK(trouble(pipe) == "cannot use the keyring " + pipe + ": it is not a file");
     const std::string empty = dir.put("empty", "");
-    CHECK(trouble(empty) == empty + ": the keyring: expected a JSON array of base64 strings");
+    CHECK(trouble(empty) == empty +
+                                ": the keyring: expected a JSON array of base64 strings, or one "
+                                "base64 key of 16, 24 or 32 bytes per line");
     const std::string large = dir.put("large", std::string(swim::max_keyring_file_size + 1, ' '));
     CHECK(trouble(large) == large + ": the keyring: expected at most 16384 bytes, found more");
     const std::string bad = dir.put("bad", R"(["YWFhYWFhYWFhYWFhYWFhYQ==", "c2VjcmV0"])");

@@ -139,7 +139,9 @@ TEST_CASE("what any JSON writer makes of a keyring is read") {
 }
 
 TEST_CASE("a damaged keyring is refused with the place, and without a key") {
-    constexpr const char* no_array = "the keyring: expected a JSON array of base64 strings";
+    constexpr const char* no_array =
+        "the keyring: expected a JSON array of base64 strings, or one base64 key of 16, 24 or 32 "
+        "bytes per line";
     constexpr const char* no_string = "the keyring: key 1: expected a base64 string between quotes";
     constexpr const char* no_key =
         "the keyring: key 1: expected a key of 16, 24 or 32 bytes in padded base64";

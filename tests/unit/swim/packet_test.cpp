@@ -68,7 +68,7 @@ using Outcome = std::vector<std::string>;
 
 TEST_CASE("each fault has the word that is shown to people") {
     const char* const words[] = {"empty",   "unknown-type", "crc",   "compression", "compound",
-                                 "nesting", "body",         "label", "decrypt"};
+                                 "nesting", "body",         "label", "decrypt",     "filter"};
     REQUIRE(std::size(words) == reject_reason_count);
     for (std::size_t i = 0; i < reject_reason_count; ++i) {
         CHECK(std::string(to_string(static_cast<RejectReason>(i))) == words[i]);

@@ -1,4 +1,4 @@
-#include "agent/api/handlers/member_filter.h"
+#include "agent/api/protocol/member_filter.h"
 
 #include <optional>
 
@@ -27,13 +27,19 @@ Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matchin
                                                  : format::Utf8Regex::Matching::Anchored;
     auto expressions = std::make_unique<Expressions>();
     std::optional<Error> error;
+    std::uint64_t total_size = 0;
     const auto compiled = [&](const std::string& what,
                               const Bytes& text) -> std::optional<format::Utf8Regex> {
+        if (error)
+            return std::nullopt;
         Result<format::Utf8Regex> result = format::Utf8Regex::compile(what, text, mode);
-        if (result)
-            return *std::move(result);
-        if (!error)
+        total_size += result ? result->cost(0) : 0;
+        if (!result)
             error = result.error();
+        else if (total_size > format::max_filter_program_size)
+            error = Error{"the regexes are too complex in total (avoid large repetition counts)"};
+        else
+            return *std::move(result);
         return std::nullopt;
     };
     if (!request.name.empty())

@@ -1,0 +1,79 @@
+#include "cli/member_patterns.h"
+
+#include <algorithm>
+#include <array>
+
+#include "agent/format/input.h"
+#include "agent/format/regex.h"
+
+namespace muster::cli {
+
+namespace {
+
+constexpr std::array<std::string_view, 5> listed_statuses{"alive", "suspect", "leaving", "left",
+                                                          "failed"};
+
+bool is_plain_word(std::string_view word) {
+    return std::all_of(word.begin(), word.end(), [](char c) { return c >= 'a' && c <= 'z'; });
+}
+
+std::string unknown_status_error(const std::string& text) {
+    return "expected alive, suspect, leaving, left or failed, got '" + text + "'" +
+           (text == "drained" ? ": a drained member is alive, and --exclude-drained omits it" : "");
+}
+
+// Returns a hint if `regex` looks like a shell pattern or a list.
+std::string regex_hint(const std::string& regex) {
+    const std::string prefix = "no member matches the regex '" + regex + "' (";
+    if (regex.find_first_of(".[({\\") != std::string::npos)
+        return {};
+    if (regex.find('*') != std::string::npos)
+        return prefix + "write .* for any text)";
+    if (regex.find(',') != std::string::npos && regex.find('=') == std::string::npos)
+        return prefix + "separate alternatives with |)";
+    if (format::trim(regex) != regex)
+        return prefix + "it begins or ends with white space)";
+    return {};
+}
+
+}  // namespace
+
+bool is_member_status(std::string_view word) {
+    return word == "none" ||
+           std::find(listed_statuses.begin(), listed_statuses.end(), word) != listed_statuses.end();
+}
+
+std::string parse_status_filter(const std::string& text, std::string& regex) {
+    regex = format::trim(text);
+    if (text.empty())
+        return {};
+    std::string list = format::keyword(text);
+    std::replace(list.begin(), list.end(), '|', ',');
+    const std::vector<std::string> words = format::split_list(list);
+    if (std::all_of(words.begin(), words.end(), is_plain_word)) {
+        regex.clear();
+        for (const std::string& word : words)
+            regex += (regex.empty() ? "" : "|") + word;
+    }
+    // Inside a group, a word between two bars may be only a part of a status.
+    for (const std::string& word : words) {
+        if (is_plain_word(word) && !is_member_status(word) && text.find('(') == std::string::npos)
+            return unknown_status_error(word);
+    }
+    // The agent reports an invalid regex. Serf's anchoring matches whatever musterd's does.
+    const auto compiled = format::Regex::compile(regex, format::Regex::Matching::Anchored);
+    if (compiled &&
+        std::none_of(listed_statuses.begin(), listed_statuses.end(),
+                     [&](std::string_view status) { return compiled->matches(status); }))
+        return unknown_status_error(text);
+    return {};
+}
+
+std::string no_match_hint(const api::FilterRequest& filter) {
+    std::string hint = regex_hint(filter.name);
+    for (const auto& [key, regex] : filter.tags)
+        hint = hint.empty() ? regex_hint(regex) : hint;
+    return hint;
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,21 @@
+// Warns about hooks that are valid but will probably not work. Pure: all reads go through
+// Environment.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/hooks/spec.h"
+#include "daemon/config/environment.h"
+
+namespace muster {
+
+// Adds a warning for a filter such as `user:deploy-*`, because names are compared literally.
+void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& warnings);
+
+// Adds a warning if the hook's program is missing or not executable. A shell command is checked
+// only if it starts with an absolute path, because any other word may belong to the shell.
+void warn_about_program(const hooks::Spec& spec, const Environment& environment,
+                        std::vector<std::string>& warnings);
+
+}  // namespace muster

@@ -1,0 +1,53 @@
+#include "daemon/config/hook_warnings.h"
+
+#include <catch2/catch.hpp>
+
+using namespace muster;
+
+namespace {
+
+std::string program_warning(const hooks::Spec& spec) {
+    std::vector<std::string> warnings;
+    warn_about_program(spec, process_environment(), warnings);
+    return warnings.empty() ? "" : warnings.front();
+}
+
+}  // namespace
+
+TEST_CASE("warn_about_program: finds the program as the hook's process would") {
+    hooks::Spec spec;
+    spec.name = "h";
+    spec.arguments = {"/nonexistent/page"};
+    CHECK(program_warning(spec) == "hook 'h': the program '/nonexistent/page' does not exist");
+    spec.arguments = {"/etc/passwd"};
+    CHECK_THAT(program_warning(spec), Catch::EndsWith("is not executable"));
+    spec.arguments = {"./sh"};
+    spec.directory = "/bin";
+    CHECK(program_warning(spec).empty());
+    spec.arguments = {"sh"};
+    CHECK(program_warning(spec).empty());
+    spec.environment["PATH"] = "/nonexistent";
+    CHECK_THAT(program_warning(spec), Catch::EndsWith("is not in PATH"));
+}
+
+TEST_CASE("warn_about_program: checks a shell command only if it starts with a literal path") {
+    const auto [command, warns] = GENERATE(table<std::string, bool>({
+        {"/nonexistent/page --now", true},
+        {"/bin/cat>/dev/null", false},
+        {"/opt/$APP/page", false},
+        {"cd /srv && ./page", false},
+    }));
+    hooks::Spec spec;
+    spec.shell = true;
+    spec.arguments = {"/bin/sh", "-c", command};
+    CHECK(program_warning(spec).empty() != warns);
+}
+
+TEST_CASE("warn_about_event_names: a * after the colon is not a wildcard") {
+    hooks::Spec spec;
+    spec.on_text = "*,member-*,user:deploy-*";
+    std::vector<std::string> warnings;
+    warn_about_event_names(spec, warnings);
+    REQUIRE(warnings.size() == 1);
+    CHECK_THAT(warnings[0], Catch::Contains("'user:deploy-*'"));
+}
