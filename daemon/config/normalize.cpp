@@ -8,10 +8,12 @@ namespace muster {
 
 namespace {
 
-// Trimming one of these would give a running host a different name, cluster, token or state.
+// Trimming one of these would give a running host a different name, cluster, token or state, or
+// a socket that its clients do not find.
 bool is_verbatim(const Option& option) {
     const std::string key = option.full_key();
-    return key == "node" || key == "label" || key == "rpc_auth" || key == "data_dir";
+    return key == "node" || key == "label" || key == "rpc_auth" || key == "data_dir" ||
+           key == "api";
 }
 
 // Works in place, so that it leaves no copy of a key.
