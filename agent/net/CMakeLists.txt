@@ -3,6 +3,7 @@ add_library(muster_net STATIC
     advertise_address.cpp
     connection.cpp
     error_text.cpp
+    host_port.cpp
     interfaces.cpp
     nonces.cpp
     resolver.cpp

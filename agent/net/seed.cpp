@@ -1,20 +1,18 @@
 #include "agent/net/seed.h"
 
-#include <algorithm>
 #include <charconv>
+
+#include "agent/net/host_port.h"
 
 namespace muster::net {
 
 namespace {
 
-constexpr std::size_t max_host_name = 253;  // RFC 1035 section 2.3.4, as text
-
-bool is_host_name(std::string_view host) {
-    return !host.empty() && host.size() <= max_host_name &&
-           std::all_of(host.begin(), host.end(), [](char c) {
-               return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                      c == '.' || c == '-' || c == '_';
-           });
+// SRV records are named _SERVICE._PROTOCOL.DOMAIN (RFC 2782).
+bool is_srv_name(std::string_view host) {
+    const std::size_t dot = host.find('.');
+    return host.starts_with('_') && dot != std::string_view::npos &&
+           host.substr(dot + 1).starts_with('_');
 }
 
 Error invalid_seed_error(std::string_view text) {
@@ -46,6 +44,12 @@ Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port) {
             return Error{"'" + std::string(text) + "' is not a seed: '" + std::string(port) +
                          "' is not a port (1 to 65535)"};
         }
+        if (host.empty()) {
+            seed.literal = *Endpoint::parse("127.0.0.1", seed.port);
+            return seed;
+        }
+    } else {
+        seed.is_srv = is_srv_name(host);
     }
     if (!is_host_name(host))
         return invalid_seed_error(text);

@@ -1,5 +1,5 @@
-// Parses a seed: HOST, HOST:PORT, ADDRESS or [IPV6]:PORT. Serf's NAME/ prefix for a known member is
-// accepted and ignored. Performs no I/O.
+// Parses a seed: HOST, HOST:PORT, ADDRESS, [IPV6]:PORT, :PORT for this host, or the name of an SRV
+// record. Serf's NAME/ prefix for a known member is accepted and ignored. Performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@ struct Seed {
     std::string host;  // the name to resolve; empty if `literal` is set
     std::uint16_t port = 0;
     std::optional<Endpoint> literal;
+    bool is_srv = false;  // `host` is _SERVICE._PROTOCOL.DOMAIN, and no port was given
 };
 
 // Parses `text`. The error quotes it and describes the expected form.

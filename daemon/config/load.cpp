@@ -5,6 +5,7 @@
 
 #include "agent/format/escape.h"
 #include "agent/format/suggest.h"
+#include "agent/net/host_port.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
@@ -188,7 +189,7 @@ private:
         const AgentConfig& agent = out_.settings.agent;
         if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty())
             out_.warnings.push_back(
-                "rpc_addr " + agent.api.rpc->to_string() +
+                "rpc_addr " + net::HostPort{*agent.api.rpc, out_.settings.names.rpc}.to_string() +
                 " has no token: every local user can read the cluster key (set rpc_auth)");
     }
 

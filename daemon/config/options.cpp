@@ -12,6 +12,7 @@
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
+#include "agent/net/host_port.h"
 #include "agent/net/seed.h"
 #include "daemon/config/event_handler.h"
 #include "swim/wire/message.h"
@@ -60,11 +61,13 @@ ParseError parse_uint(const Option& option, const std::string& text, std::uint64
 
 // T is Endpoint or std::optional<Endpoint>.
 template <class T>
-ParseError parse_address(const std::string& text, std::uint16_t fallback_port, T& out) {
-    const Result<Endpoint> endpoint = Endpoint::parse(text, fallback_port);
-    if (!endpoint)
-        return endpoint.error().text;
-    out = endpoint->plain();
+ParseError parse_address(const std::string& text, std::uint16_t fallback_port, T& out,
+                         std::string& name) {
+    const Result<net::HostPort> address = net::parse_host_port(text, fallback_port);
+    if (!address)
+        return address.error().text;
+    out = address->endpoint;
+    name = address->name;
     return std::nullopt;
 }
 
@@ -77,20 +80,13 @@ ParseError parse_node_name(const std::string& text, Bytes& out) {
     return std::nullopt;
 }
 
-ParseError parse_bind(const std::string& text, Endpoint& out) {
-    return parse_address(text, default_port, out);
-}
-
-ParseError parse_advertise(const std::string& text, std::optional<Endpoint>& out) {
-    const Result<Endpoint> endpoint = Endpoint::parse(text, 0);
-    if (!endpoint)
-        return endpoint.error().text;
-    if (endpoint->is_wildcard()) {
-        return "'" + text +
-               "' is a wildcard address, which other members cannot connect to (use an address of "
-               "this host, or omit it)";
-    }
-    out = endpoint->plain();
+ParseError parse_interface(const std::string& text, std::string& out) {
+    constexpr std::size_t max_interface = 15;  // IFNAMSIZ, without the NUL
+    if (Endpoint::parse(text, 0))
+        return "must be an interface name such as eth0, got the address '" + text + "' (use bind)";
+    if (text.size() > max_interface)
+        return too_long_error(text, max_interface);
+    out = text;
     return std::nullopt;
 }
 
@@ -111,10 +107,6 @@ ParseError parse_socket_path(const std::string& text, std::string& out) {
         return too_long_error(text, max_path);
     out = text;
     return std::nullopt;
-}
-
-ParseError parse_rpc_addr(const std::string& text, std::optional<Endpoint>& out) {
-    return parse_address(text, default_rpc_port, out);
 }
 
 ParseError parse_label(const std::string& text, Bytes& out) {
@@ -219,8 +211,8 @@ std::string show_value(Duration value) {
     return format::duration_to_string(value);
 }
 
-std::string show_value(const Endpoint& value) {
-    return value.to_string();
+std::string show_address(const std::optional<Endpoint>& endpoint, const std::string& name) {
+    return endpoint ? net::HostPort{*endpoint, name}.to_string() : "";
 }
 
 std::string show_value(LogLevel value) {
@@ -303,6 +295,8 @@ auto& field_in(S& s, T Owner::*member) {
         return s.log.*member;
     else if constexpr (std::is_same_v<Owner, ServiceSettings>)
         return s.service.*member;
+    else if constexpr (std::is_same_v<Owner, AddressNames>)
+        return s.names.*member;
     else
         return s.*member;  // a compile error here means that Owner needs a branch above
 }
@@ -384,7 +378,7 @@ void default_node_name(Settings& settings, const Environment& environment) {
 }
 
 void default_bind(Settings& settings, const Environment& /*environment*/) {
-    settings.agent.bind = *Endpoint::from_bytes(BytesView("\0\0\0\0", 4), default_port);
+    settings.agent.bind = Endpoint().with_port(default_port);
 }
 
 void default_socket_path(Settings& settings, const Environment& environment) {
@@ -434,17 +428,44 @@ OptionValue tags_value() {
     return {ValueKind::Pairs, parse};
 }
 
+// `Name` receives the host name, if the address is given as one.
+template <auto Member, auto Name, std::uint16_t DefaultPort>
+OptionValue address_value() {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+        return parse_address(values.front(), DefaultPort, field_in(settings, Member),
+                             field_in(settings, Name));
+    };
+    const auto show = [](const Settings& settings) -> std::string {
+        return show_address(field_in(settings, Member), field_in(settings, Name));
+    };
+    return {ValueKind::Text, parse, show};
+}
+
+OptionValue advertise_value() {
+    OptionValue value = address_value<&AgentConfig::advertise, &AddressNames::advertise, 0>();
+    value.parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+        if (const Result<Endpoint> ip = Endpoint::parse(values.front(), 0);
+            ip && ip->is_wildcard()) {
+            return "'" + values.front() +
+                   "' is a wildcard address, which other members cannot connect to (use an address "
+                   "of this host, or omit it)";
+        }
+        return parse_address(values.front(), 0, settings.agent.advertise, settings.names.advertise);
+    };
+    return value;
+}
+
 // Setting the address enables the HTTP server.
 OptionValue http_addr_value() {
     const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
-        if (ParseError error =
-                parse_address(values.front(), default_http_port, settings.http.listen))
+        if (ParseError error = parse_address(values.front(), default_http_port,
+                                             settings.http.listen, settings.names.http))
             return error;
         settings.serves_http = true;
         return std::nullopt;
     };
     const auto show = [](const Settings& settings) -> std::string {
-        return settings.serves_http ? show_value(settings.http.listen) : "";
+        return settings.serves_http ? show_address(settings.http.listen, settings.names.http) : "";
     };
     return {ValueKind::Text, parse, show};
 }
@@ -567,10 +588,14 @@ std::vector<Option> all_options() {
          with_default(default_node_name,
                       text_field<&SwimConfig::name, parse_node_name>(show_node_name)),
          with_flag(FlagGroup::Cluster, "NAME", "the name of this member (default: host name)")},
-        {"", "bind", with_default(default_bind, text_field<&AgentConfig::bind, parse_bind>()),
+        {"", "bind",
+         with_default(default_bind,
+                      address_value<&AgentConfig::bind, &AddressNames::bind, default_port>()),
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
-                   "gossip address, UDP and TCP (default: 0.0.0.0:7946)")},
-        {"", "advertise", text_field<&AgentConfig::advertise, parse_advertise>(),
+                   "gossip address, UDP and TCP (default: :7946, all addresses)")},
+        {"", "interface", text_field<&AddressNames::interface, parse_interface>(),
+         with_flag(FlagGroup::Cluster, "NAME", "bind and advertise this interface's address")},
+        {"", "advertise", advertise_value(),
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
                    "address that other members connect to (default: automatic)")},
         {"", "join", list_field<&AgentConfig::seeds, parse_seeds>(),
@@ -582,7 +607,7 @@ std::vector<Option> all_options() {
         {"", "api",
          with_default(default_socket_path, text_field<&ApiConfig::path, parse_socket_path>()),
          with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
-        {"", "rpc_addr", text_field<&ApiConfig::rpc, parse_rpc_addr>(),
+        {"", "rpc_addr", address_value<&ApiConfig::rpc, &AddressNames::rpc, default_rpc_port>(),
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "also serve Serf's RPC over TCP (default port: 7373)")},
         {"", "rpc_auth", text_field<&ApiConfig::auth_key>(show_rpc_auth)},

@@ -25,6 +25,16 @@ struct ServiceSettings {
     bool leave_on_shutdown = true;
 };
 
+// Where the configuration names an address instead of giving it. An address that was given as
+// NAME[:PORT] or :PORT has only its port until resolve_addresses() fills it in at startup.
+struct AddressNames {
+    std::string interface;
+    std::string bind;
+    std::string advertise;
+    std::string rpc;
+    std::string http;
+};
+
 struct Settings {
     Settings() { agent.node.election.emplace(); }
 
@@ -38,6 +48,7 @@ struct Settings {
     // the server, and the other HTTP options may be set without it.
     http::Config http;
     bool serves_http = false;
+    AddressNames names;
     LogConfig log;
     ServiceSettings service;
     swim::Profile profile = swim::Profile::Lan;  // the base values of agent.node.swim

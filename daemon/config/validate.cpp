@@ -6,6 +6,7 @@
 #include "agent/election/gossip_hints.h"
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
+#include "agent/net/host_port.h"
 #include "swim/base/assert.h"
 
 namespace muster {
@@ -66,15 +67,19 @@ private:
 
     void check_addresses() {
         const Settings& s = settings_;
-        if (s.agent.api.rpc && !s.agent.api.rpc->is_loopback() && s.agent.api.auth_key.empty()) {
+        // Names are not resolved yet, and localhost is the only one that is certain to be loopback.
+        if (s.agent.api.rpc && !s.agent.api.rpc->is_loopback() && s.names.rpc != "localhost" &&
+            s.agent.api.auth_key.empty()) {
             fail("rpc_addr",
-                 s.agent.api.rpc->to_string() +
+                 net::HostPort{*s.agent.api.rpc, s.names.rpc}.to_string() +
                      " is not a loopback address, so it requires a token (set rpc_auth)");
         }
         if (!s.agent.api.auth_key.empty() && !s.agent.api.rpc)
             fail("rpc_auth", "has no effect without rpc_addr");
         const bool is_dual_stack = s.agent.bind.is_wildcard() && !s.agent.bind.is_ipv4();
-        if (s.agent.advertise && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
+        const bool are_both_ips = s.agent.advertise && !s.agent.advertise->is_unspecified() &&
+                                  !s.agent.bind.is_unspecified();
+        if (are_both_ips && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
             !is_dual_stack) {
             fail("advertise", "bind",
                  "the advertise address " + s.agent.advertise->to_string() +
