@@ -18,15 +18,25 @@ using format::Utf8Regex;
 using history::Change;
 using history::Kind;
 
+// Starts the names of the user events that agents send to each other.
+constexpr std::string_view internal_event_prefix = "muster:";
+
 }  // namespace
 
 struct Filter::Expressions {
     std::string hook;
     EventSet on;
+    // For a Serf event handler, its filters as written. It gets only internal events named there.
+    std::optional<std::vector<std::string>> serf_filters;
     Spec::Whose whose = Spec::Whose::Anybody;
     Bytes self;
     std::optional<Utf8Regex> member;  // nullopt matches any name
     std::vector<std::pair<Bytes, Utf8Regex>> tags;
+
+    bool matches_user_event(BytesView name) const {
+        return !serf_filters || !name.starts_with(internal_event_prefix) ||
+               std::count(serf_filters->begin(), serf_filters->end(), "user:" + Bytes(name)) > 0;
+    }
 
     bool matches_name(BytesView name) const {
         if (whose != Spec::Whose::Anybody && (name == self) != (whose == Spec::Whose::Self))
@@ -58,6 +68,8 @@ Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
     auto expressions = std::make_shared<Expressions>();
     expressions->hook = spec.name;
     expressions->on = spec.on;
+    if (spec.serf)
+        expressions->serf_filters = EventSet::split(spec.on_text);
     expressions->whose = spec.whose;
     expressions->self = std::move(self);
     if (!spec.member.empty()) {
@@ -80,6 +92,8 @@ bool Filter::matches(const Change& change) const {
     const Expressions& rules = *expressions_;
     if (!rules.on.contains(change.kind, change.subject))
         return false;
+    if (change.kind == Kind::UserEvent)
+        return rules.matches_user_event(change.subject);
     if (change.kind == Kind::Gap)
         return change.subject.empty() || change.subject == rules.hook;
     if (change.kind == Kind::Conflict)

@@ -1,5 +1,6 @@
 // Builds the command for one run of a hook. Its environment is the agent's own, without reserved
-// and systemd variables, overlaid with the invocation's.
+// and systemd variables, overlaid with the invocation's. A Serf event handler also inherits the
+// agent's SERF_* variables.
 #pragma once
 
 #include "agent/hooks/invocation.h"

@@ -145,3 +145,18 @@ TEST_CASE("an expression that makes others backtrack for ever is answered at onc
     wanted.member = "(a*)*b";
     CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, Bytes(100'000, 'a'))));
 }
+
+TEST_CASE("Filter: a Serf event handler gets only the internal events that it names") {
+    const auto receives = [](const char* on, bool is_serf, const char* event) {
+        Spec handler = spec(on);
+        handler.on_text = on;
+        handler.serf = is_serf;
+        return filter(handler).matches(change(Kind::UserEvent, event));
+    };
+    CHECK_FALSE(receives("user", true, "muster:new-leader"));
+    CHECK_FALSE(receives("*", true, "muster:new-leader"));
+    CHECK(receives("user", true, "deploy"));
+    CHECK(receives("user:muster:new-leader", true, "muster:new-leader"));
+    CHECK(receives("*,user:muster:new-leader", true, "muster:new-leader"));
+    CHECK(receives("user", false, "muster:new-leader"));
+}
