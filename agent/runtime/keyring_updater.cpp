@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t max_queued = 64;
 // Without a file, a restart would bring back a key that the other members have removed.
 constexpr char no_file[] =
-    "this agent has no keyring file, so a key change would be lost on restart (put the key in a "
-    "file, and set `keyring` instead of `encrypt_key`)";
+    "this agent has no keyring file, so a key change would be lost on restart (give it a data "
+    "directory, or put the key in a file and set `keyring`)";
 
 }  // namespace
 

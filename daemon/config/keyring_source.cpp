@@ -1,9 +1,13 @@
 #include "daemon/config/keyring_source.h"
 
+#include <nettle/sha2.h>
+
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "agent/store/marker.h"
+#include "swim/base/hash.h"
 
 namespace muster {
 
@@ -42,16 +46,54 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
            "; only the keys in that file are used (update or remove the credential)";
 }
 
+// Returns the fingerprint that `muster keys` shows: the first 8 hex digits of the key's SHA-256.
+std::string key_fingerprint(const swim::Key& key) {
+    sha256_ctx state{};
+    sha256_init(&state);
+    sha256_update(&state, key.bytes().size(),
+                  reinterpret_cast<const std::uint8_t*>(key.bytes().data()));
+    std::array<std::uint8_t, sizeof(std::uint64_t)> digest{};
+    sha256_digest(&state, digest.size(), digest.data());
+    std::uint64_t prefix = 0;
+    for (const std::uint8_t byte : digest)
+        prefix = prefix << 8U | byte;
+    return hex16(prefix).substr(0, 8);
+}
+
+// Names the file for changes to encrypt_key, and loads it if an earlier run has written it.
+std::optional<Error> find_rotated_keys(Settings& settings, const Environment& environment) {
+    AgentConfig& agent = settings.agent;
+    if (agent.data_dir.empty())
+        return std::nullopt;
+    const swim::Key configured = agent.keyring.keys().front();
+    agent.keyring_file = agent.data_dir + file_name + "-" + key_fingerprint(configured);
+    if (!file_exists(environment, agent.keyring_file))
+        return std::nullopt;
+    Result<swim::Keyring> keyring = environment.read_keyring(agent.keyring_file);
+    if (!keyring)
+        return keyring.error();
+    agent.keyring = *std::move(keyring);
+    if (agent.keyring.keys().front() != configured)
+        settings.notes.push_back("encrypt_key has been rotated, so the keys in " +
+                                 agent.keyring_file +
+                                 " are used (set encrypt_key to the first key in that file once "
+                                 "the rotation is complete)");
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Error> find_keys(Settings& settings, const Environment& environment) {
     const std::string credential = credential_path(environment);
     if (!settings.agent.keyring.empty()) {
-        if (!credential.empty() && settings.agent.keyring_file.empty())
+        if (!settings.agent.keyring_file.empty())
+            return std::nullopt;  // validation reports the conflict
+        settings.uses_encrypt_key = true;
+        if (!credential.empty())
             settings.notes.emplace_back(
                 "the systemd credential is ignored because encrypt_key is set (remove one of "
                 "them)");
-        return std::nullopt;
+        return find_rotated_keys(settings, environment);
     }
     const bool is_named = !settings.agent.keyring_file.empty();
     const std::string file = is_named ? settings.agent.keyring_file

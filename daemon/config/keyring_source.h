@@ -4,11 +4,14 @@
 //
 // The first source that applies is used:
 //
-//     encrypt_key           this key; neither the file nor the credential is read
+//     encrypt_key           this key, or DATA_DIR/keyring-FINGERPRINT once it has been rotated
 //     the keyring file      the `keyring` option, or else DATA_DIR/keyring, if it exists
 //     the credential        $CREDENTIALS_DIRECTORY/keyring, saved to the keyring file at startup
 //
-// If there is none but the data directory's last run had keys, that is an error unless
+// Key changes on top of encrypt_key are saved under that key's fingerprint. They thus survive a
+// restart with the same configuration, and a different encrypt_key still takes effect.
+//
+// If there is no source but the data directory's last run had keys, that is an error unless
 // allow_unencrypted is set.
 #pragma once
 
@@ -20,8 +23,8 @@
 
 namespace muster {
 
-// Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, seeds_keyring and notes in
-// `settings`.
+// Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, uses_encrypt_key, seeds_keyring
+// and notes in `settings`.
 // REQUIRES: agent.data_dir has its final value.
 std::optional<Error> find_keys(Settings& settings, const Environment& environment);
 

@@ -402,7 +402,8 @@ std::string show_rpc_auth(const Settings& settings) {
 }
 
 std::string show_encrypt_key(const Settings& settings) {
-    const bool is_set = settings.agent.keyring_file.empty() && !settings.agent.keyring.empty();
+    const bool is_set = settings.uses_encrypt_key ||
+                        (settings.agent.keyring_file.empty() && !settings.agent.keyring.empty());
     return is_set ? secret_text : "";
 }
 
@@ -611,6 +612,7 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "also serve Serf's RPC over TCP (default port: 7373)")},
         {"", "rpc_auth", text_field<&ApiConfig::auth_key>(show_rpc_auth)},
+        {"", "serf_stats", bool_field<&ApiConfig::serf_stats>()},
         {"", "http_addr", http_addr_value(),
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve metrics, JSON and the web page (default port: 7374)")},

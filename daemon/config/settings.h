@@ -54,6 +54,7 @@ struct Settings {
     swim::Profile profile = swim::Profile::Lan;  // the base values of agent.node.swim
     bool ephemeral = false;                      // keep no state; agent.data_dir is then empty
     bool allow_unencrypted = false;              // start without keys even if the last run had some
+    bool uses_encrypt_key = false;   // agent.keyring_file, if any, was derived from encrypt_key
     bool seeds_keyring = false;      // agent.keyring must be saved to create agent.keyring_file
     std::vector<std::string> notes;  // warnings about the keys, logged at startup
 };

@@ -104,7 +104,7 @@ private:
     }
 
     void check_keys() {
-        if (!settings_.agent.keyring_file.empty() &&
+        if (!settings_.agent.keyring_file.empty() && !settings_.uses_encrypt_key &&
             origin_of("encrypt_key").source != Source::Default) {
             fail("encrypt_key", "keyring",
                  name("encrypt_key") + " and " + name("keyring") + " cannot be combined");

@@ -23,11 +23,19 @@ std::string encode_stats(const Stats& stats, const std::vector<std::string>& war
     return body;
 }
 
+// The sections that a Serf agent reports (docs/protocol/rpc.md section 4.13).
+bool is_serf_section(std::string_view name) {
+    return name == "agent" || name == "runtime" || name == "serf" || name == "tags" ||
+           name == "event_handlers";
+}
+
 void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
     call.caller().yield();  // this counts all members
-    call.reply_encoded(std::make_shared<std::string>(
-        encode_stats(backend.status.stats(), backend.status.warnings(), backend.members.index(),
-                     call.caller().encoding())));
+    Stats stats = backend.status.stats();
+    if (!call.caller().extended() && call.caller().config().serf_stats)
+        std::erase_if(stats, [](const auto& section) { return !is_serf_section(section.first); });
+    call.reply_encoded(std::make_shared<std::string>(encode_stats(
+        stats, backend.status.warnings(), backend.members.index(), call.caller().encoding())));
 }
 
 void report_findings(StatusBackend& status, NoBody, const Call<DoctorReply>& call) {

@@ -45,6 +45,7 @@ public:
     virtual bool may_write() const = 0;
     virtual bool has_ended() const = 0;
     virtual ReplySink& sink() = 0;
+    virtual const ServerConfig& config() const = 0;
     virtual ServerStats& stats() = 0;
     // Returns the queries that this client has received and may respond to.
     virtual PendingQueries& pending_queries() = 0;

@@ -72,6 +72,7 @@ public:
     bool may_write() const override { return access_.may_change; }
     bool has_ended() const override { return ended_; }
     ReplySink& sink() override { return *sink_; }
+    const ServerConfig& config() const override { return context_.config; }
     ServerStats& stats() override { return context_.stats; }
     PendingQueries& pending_queries() override { return subscriptions_.pending(); }
     void answer(const Error& error, const SharedBytes& body) override;

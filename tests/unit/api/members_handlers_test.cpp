@@ -138,3 +138,19 @@ TEST_CASE("get-coordinate: the error for a malformed request is followed by a bo
     CHECK(objects[2].find("Seq")->uint() == 3U);
     CHECK_FALSE(talk.link.finished);
 }
+
+TEST_CASE("stats: with serf_stats, only extended clients get more than Serf's sections") {
+    const bool serf_stats = GENERATE(false, true);
+    const bool extended = GENERATE(false, true);
+    FakeBackend backend;
+    backend.sections = {{"agent", {}},   {"event_handlers", {}}, {"loop", {}},
+                        {"runtime", {}}, {"serf", {}},           {"tags", {}}};
+    ServerConfig config;
+    config.serf_stats = serf_stats;
+    Talk talk(backend, Talk::full_access(), config);
+    talk.say(handshake(extended));
+    const Value body = objects_in(talk.say(request("stats", 2))).at(1);
+    for (const char* const section : {"agent", "event_handlers", "runtime", "serf", "tags"})
+        CHECK(body.find(section) != nullptr);
+    CHECK((body.find("loop") != nullptr) == (extended || !serf_stats));
+}

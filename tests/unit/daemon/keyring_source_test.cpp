@@ -136,9 +136,31 @@ TEST_CASE("a key of the configuration stands alone") {
     settings.agent.keyring = ring_of("a");
     CHECK_FALSE(find_keys(settings, files.surroundings()));
     CHECK(settings.agent.keyring == ring_of("a"));
-    CHECK(settings.agent.keyring_file.empty());
+    CHECK(settings.agent.keyring_file == "/state/keyring-3ba3f5f4");
+    CHECK_FALSE(settings.seeds_keyring);
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0], Contains("encrypt_key"));
+}
+
+TEST_CASE("find_keys: rotated keys replace only the encrypt_key that they were rotated from") {
+    Files files{{{"/state/keyring-3ba3f5f4", "bc"}}, nullptr};
+    Settings same = kept_in("/state");
+    same.agent.keyring = ring_of("a");
+    Settings damaged = same;
+    CHECK_FALSE(find_keys(same, files.surroundings()));
+    CHECK(same.agent.keyring == ring_of("bc"));
+    REQUIRE(same.notes.size() == 1);
+    CHECK_THAT(same.notes[0], Contains("encrypt_key has been rotated"));
+
+    Settings changed = kept_in("/state");
+    changed.agent.keyring = ring_of("d");
+    CHECK_FALSE(find_keys(changed, files.surroundings()));
+    CHECK(changed.agent.keyring == ring_of("d"));
+    CHECK(changed.notes.empty());
+
+    // Falling back to encrypt_key would bring back a key that was removed.
+    files.files["/state/keyring-3ba3f5f4"] = "!";
+    CHECK(find_keys(damaged, files.surroundings()));
 }
 
 TEST_CASE("find_keys: a directory that had keys starts without them only if that is allowed") {
