@@ -4,6 +4,7 @@ add_library(muster_daemon STATIC
     config/environment.cpp
     config/event_handler.cpp
     config/files.cpp
+    config/flag_hints.cpp
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
@@ -13,6 +14,9 @@ add_library(muster_daemon STATIC
     config/options.cpp
     config/origin.cpp
     config/ring_tables.cpp
+    config/serf_config.cpp
+    config/serf_flags.cpp
+    config/serf_limits.cpp
     config/toml_file.cpp
     config/validate.cpp
     directories.cpp
@@ -22,7 +26,7 @@ add_library(muster_daemon STATIC
     lifecycle/status_reporter.cpp
     resident_memory.cpp)
 target_link_libraries(muster_daemon PUBLIC muster_api_protocol muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
-    muster_net muster_cli11 muster_json muster_toml)
+    muster_net muster_cli11 muster_json muster_nettle muster_toml)
 
 # `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)

@@ -166,39 +166,13 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     return status;
 }
 
-// Runs `musterd import-serf`. The output is validated before it is printed, because musterd rejects
-// some values that Serf accepts.
-int print_import(const std::vector<std::string>& names) {
-    std::vector<SerfFile> files;
-    std::vector<std::string> errors;
-    for (const std::string& name : names) {
-        Result<std::string> text = read_whole_file(name);
-        if (!text) {
-            errors.push_back(text.error().text);
-            continue;
-        }
-        files.push_back({name, *std::move(text)});
-    }
-    ImportResult imported;
-    if (errors.empty())
-        imported = import_serf(files, read_whole_file);
-    errors.insert(errors.end(), imported.errors.begin(), imported.errors.end());
-    if (errors.empty()) {
-        Environment environment = process_environment();
-        environment.variable = [](const char*) { return nullptr; };
-        environment.read_file = [&](const std::string&) { return imported.toml; };
-        // The keyring file may be on another host.
-        environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };
-        environment.list_directory = nullptr;
-        const std::string config_flag = "--config=" + std::string(generated_file);
-        for (const std::string& error : load({"--validate", config_flag}, environment).errors)
-            errors.push_back("the imported configuration is invalid: " + error);
-    }
+int print_import(const SerfSources& sources) {
+    const ImportResult imported = import_serf(sources, {read_whole_file, json_files_in});
     for (const std::string& note : imported.notes)
         std::fprintf(stderr, "musterd: %s\n", note.c_str());
-    for (const std::string& error : errors)
+    for (const std::string& error : imported.errors)
         std::fprintf(stderr, "musterd: error: %s\n", error.c_str());
-    if (!errors.empty())
+    if (!imported.errors.empty())
         return exit_invalid_config;
     std::fputs(imported.toml.c_str(), stdout);
     return 0;
@@ -230,7 +204,7 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
         case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);
         case LoadedConfig::Action::ImportSerf:
-            return print_import(loaded.serf_files);
+            return print_import(loaded.serf_sources);
         case LoadedConfig::Action::Run:
             break;
     }

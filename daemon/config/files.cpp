@@ -28,6 +28,31 @@ bool is_config_file_name(std::string_view name) {
     return name.size() > suffix.size() && name.front() != '.' && name.ends_with(suffix);
 }
 
+Result<std::vector<std::string>> sorted_names_in(const std::string& directory,
+                                                 bool (*is_wanted)(std::string_view)) {
+    const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(directory.c_str()), &closedir);
+    if (!open) {
+        if (errno == ENOENT)
+            return std::vector<std::string>{};
+        return cannot_read(directory);
+    }
+    std::vector<std::string> names;
+    errno = 0;
+    // Safe because no other thread uses this directory stream.
+    // NOLINTNEXTLINE(concurrency-mt-unsafe)
+    while (const dirent* const entry = readdir(open.get())) {
+        if (is_wanted(entry->d_name))
+            names.emplace_back(entry->d_name);
+        if (names.size() > max_files)
+            return Error{directory + " exceeds the limit of 1000 configuration files"};
+        errno = 0;
+    }
+    if (errno != 0)
+        return cannot_read(directory);
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
 }  // namespace
 
 bool is_read_once(const std::string& path) {
@@ -60,28 +85,22 @@ Result<std::string> read_whole_file(const std::string& path) {
     return text;
 }
 
-Result<std::vector<std::string>> toml_files_in(const std::string& directory) {
-    const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(directory.c_str()), &closedir);
-    if (!open) {
-        if (errno == ENOENT)
-            return std::vector<std::string>{};
-        return cannot_read(directory);
+std::optional<Result<std::vector<std::string>>> json_files_in(const std::string& path) {
+    std::error_code error;
+    if (path == standard_input || !std::filesystem::is_directory(path, error))
+        return std::nullopt;
+    Result<std::vector<std::string>> names =
+        sorted_names_in(path, [](std::string_view name) { return name.ends_with(".json"); });
+    if (names) {
+        std::erase_if(*names, [&](const std::string& name) {
+            return std::filesystem::is_directory(path + "/" + name, error);
+        });
     }
-    std::vector<std::string> names;
-    errno = 0;
-    // Safe because no other thread uses this directory stream.
-    // NOLINTNEXTLINE(concurrency-mt-unsafe)
-    while (const dirent* const entry = readdir(open.get())) {
-        if (is_config_file_name(entry->d_name))
-            names.emplace_back(entry->d_name);
-        if (names.size() > max_files)
-            return Error{directory + " exceeds the limit of 1000 configuration files"};
-        errno = 0;
-    }
-    if (errno != 0)
-        return cannot_read(directory);
-    std::sort(names.begin(), names.end());
     return names;
+}
+
+Result<std::vector<std::string>> toml_files_in(const std::string& directory) {
+    return sorted_names_in(directory, is_config_file_name);
 }
 
 }  // namespace muster

@@ -1,6 +1,7 @@
 // Reads configuration files: the one given with --config, and those in conf.d next to it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,10 @@ std::string conf_d_directory(const std::string& path);
 
 // Returns the file's contents. Fails if it is larger than 1 MiB. `path` may be standard_input.
 Result<std::string> read_whole_file(const std::string& path);
+
+// Returns the sorted names in `path` that Serf reads: those that end in ".json" and are not
+// directories. Returns nullopt if `path` is not a directory.
+std::optional<Result<std::vector<std::string>>> json_files_in(const std::string& path);
 
 // Returns the names in `folder` that end in ".toml" and do not start with a dot, sorted bytewise.
 // Returns an empty list if the directory does not exist.

@@ -6,31 +6,65 @@
 #include <algorithm>
 
 #include "agent/format/suggest.h"
+#include "daemon/config/flag_hints.h"
 #include "daemon/config/help.h"
 
 namespace muster {
 
 namespace {
 
+bool is_flag(const std::string& argument) {
+    return argument.size() > 1 && argument.front() == '-';
+}
+
 // Returns the error for an unrecognized argument, with a suggestion if there is one.
 std::string unknown_argument_error(const std::string& argument,
                                    const std::vector<Option>& options) {
-    if (argument.substr(0, 2) != "--")
+    if (argument == "agent")
+        return "unexpected argument 'agent' (musterd is the agent, so omit it)";
+    if (!is_flag(argument))
         return "unexpected argument '" + argument + "' (see --help)";
-    const std::string flag = argument.substr(0, argument.find('='));
+    // Serf and Consul write long flags with one dash.
+    const std::string written = argument.substr(0, argument.find('='));
+    const std::string flag = written.starts_with("--") ? written : "-" + written;
+    if (const std::string_view hint = foreign_flag_hint(flag.substr(2)); !hint.empty())
+        return "unknown flag " + written + " (" + std::string(hint) + ")";
     std::vector<std::string> flags{"--config",   "--validate", "--version", "--help",
                                    "--scenario", "--nodes",    "--seed",    "--format"};
     for (const Option& option : options) {
         if (option.has_flag()) {
             flags.push_back(option.flag());
         } else if (option.flag() == flag) {
-            return "there is no flag " + flag + " (set " + option.full_key() + " in the file, or " +
-                   option.variable() + ")";
+            return "there is no flag " + written + " (set " + option.full_key() +
+                   " in the file, or " + option.variable() + ")";
         }
     }
     const std::string suggestion = format::closest_match(flag, flags);
-    return "unknown flag " + flag +
+    return "unknown flag " + written +
            (suggestion.empty() ? " (see --help)" : " (did you mean " + suggestion + "?)");
+}
+
+// Returns the errors for the arguments that CLI11 did not recognize. A word that follows an unknown
+// flag is probably its value. It is not quoted, because it may be a secret.
+std::vector<std::string> unknown_argument_errors(const std::vector<std::string>& unknown,
+                                                 const std::vector<std::string>& arguments,
+                                                 const std::vector<Option>& options,
+                                                 bool is_import) {
+    std::vector<std::string> errors;
+    bool may_be_value = false;
+    for (std::string argument : unknown) {
+        // CLI11 reads -http-port as -h followed by -ttp-port.
+        if (is_flag(argument) &&
+            std::count(arguments.begin(), arguments.end(), "-h" + argument.substr(1)) > 0)
+            argument.insert(1, "h");
+        if (is_import && is_flag(argument))
+            errors.push_back("unknown flag " + argument.substr(0, argument.find('=')) +
+                             " (put Serf's flags after --)");
+        else if (!may_be_value || is_flag(argument))
+            errors.push_back(unknown_argument_error(argument, options));
+        may_be_value = is_flag(argument) && argument.find('=') == std::string::npos;
+    }
+    return errors;
 }
 
 // Returns the error for an empty flag value, which usually comes from an unset shell variable.
@@ -110,10 +144,16 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     RehearseFlags rehearse_flags;
     std::string format;
     const CLI::App* const rehearse = add_rehearse_command(app, rehearse_flags, format);
-    const CLI::App* const import_command = add_import_command(app, out.serf_files);
+    // In `import-serf ... -- ARGUMENTS`, the arguments are Serf's, and CLI11 must not see them.
+    const auto own_end = std::find(std::find(arguments.begin(), arguments.end(), "import-serf"),
+                                   arguments.end(), "--");
+    SerfSources serf_sources;
+    if (own_end != arguments.end())
+        serf_sources.command_line.assign(own_end + 1, arguments.end());
+    const CLI::App* const import_command = add_import_command(app, serf_sources.paths);
     app.require_subcommand(0, 1);
     try {
-        std::vector<std::string> reversed(arguments.rbegin(), arguments.rend());
+        std::vector<std::string> reversed(std::make_reverse_iterator(own_end), arguments.rend());
         app.parse(reversed);
     } catch (const CLI::ParseError& error) {
         out.errors.push_back(parse_error_text(error.what()) + " (see --help)");
@@ -125,14 +165,21 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         rehearse_flags.json = format == "json";
         out.rehearsal = rehearse_flags;
     }
-    if (import_command->parsed() && out.serf_files.empty() && !help)
-        out.errors.emplace_back("import-serf requires at least one JSON file (see --help)");
+    if (import_command->parsed()) {
+        if (serf_sources.paths.empty() && serf_sources.command_line.empty() && !help)
+            out.errors.emplace_back(
+                "import-serf requires a file, a directory or Serf's flags after -- (see --help)");
+        out.serf_sources = std::move(serf_sources);
+    } else if (own_end != arguments.end()) {
+        out.errors.emplace_back("unexpected argument '--' (see --help)");
+    }
     if (help)
         out.help = rehearse->parsed()         ? rehearse_help()
                    : import_command->parsed() ? import_serf_help()
                                               : main_help(options);
-    for (const std::string& argument : app.remaining(/*recurse=*/true))
-        out.errors.push_back(unknown_argument_error(argument, options));
+    for (std::string& error : unknown_argument_errors(app.remaining(/*recurse=*/true), arguments,
+                                                      options, import_command->parsed()))
+        out.errors.push_back(std::move(error));
     for (std::size_t i = 0; i < options.size(); ++i) {
         if (flags[i] == nullptr || flags[i]->count() == 0)
             continue;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "daemon/config/origin.h"
+#include "daemon/config/serf_config.h"
 
 namespace muster {
 
@@ -25,9 +26,9 @@ struct FlagValues {
     std::string config;  // --config; empty if not given
     bool validate = false;
     bool version = false;
-    std::optional<RehearseFlags> rehearsal;  // set for the `rehearse` command
-    std::vector<std::string> serf_files;     // arguments of the `import-serf` command
-    std::string help;                        // the help text if --help was given, else empty
+    std::optional<RehearseFlags> rehearsal;   // set for the `rehearse` command
+    std::optional<SerfSources> serf_sources;  // set for the `import-serf` command
+    std::string help;                         // the help text if --help was given, else empty
 };
 
 // Parses `arguments`, which excludes the program name. REQUIRES: `options` outlives the result.

@@ -41,7 +41,7 @@ Options:
     return text + R"(
 Subcommands:
   rehearse                      simulate a cluster with this configuration under faults
-  import-serf                   convert a Serf agent's JSON configuration to TOML
+  import-serf                   convert a Serf agent's configuration to TOML
 
 Examples:
   musterd --tag role=db
@@ -74,15 +74,17 @@ The options of musterd itself set the configuration to simulate. See musterd(8).
 }
 
 std::string import_serf_help() {
-    return R"(Convert a Serf agent's JSON configuration to TOML, and print it.
+    return R"(Convert a Serf agent's configuration to TOML, and print it.
 
-Usage: musterd import-serf FILE...
+Usage: musterd import-serf [PATH...] [-- SERF_FLAG...]
 
 Positionals:
-  files FILE...                 JSON files, in the order that Serf reads them; - is standard input
+  paths PATH...                 JSON files or directories, in Serf's order; - is standard input
+  flags SERF_FLAG...            the flags of `serf agent`, which override the files
 
 Examples:
-  musterd import-serf /etc/serf/*.json > musterd.toml
+  musterd import-serf /etc/serf > musterd.toml
+  musterd import-serf -- -node=web-1 -iface=eth1 -config-dir=/etc/serf > musterd.toml
 
 Settings that have no equivalent are reported on standard error. See musterd(8).
 )";

@@ -1,19 +1,13 @@
-// Implements `musterd import-serf`, which converts a Serf agent's JSON configuration to TOML and
-// reports the settings that have no equivalent. Pure: the tags file is read through a callback.
+// Implements `musterd import-serf`, which converts a Serf agent's configuration to TOML and reports
+// the settings that have no equivalent. Pure: all reads go through SerfFileSystem.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
-#include "swim/base/result.h"
+#include "daemon/config/serf_config.h"
 
 namespace muster {
-
-struct SerfFile {
-    std::string name;  // used in errors
-    std::string text;
-};
 
 struct ImportResult {
     std::string toml;                 // includes the encryption key if the input has one
@@ -21,9 +15,8 @@ struct ImportResult {
     std::vector<std::string> errors;  // if not empty, `toml` is empty
 };
 
-// Merges `files` as Serf does, and converts the result. Lists are concatenated, tags are merged by
-// key, and for other settings the last file wins. `read_file` is called for `tags_file`.
-ImportResult import_serf(const std::vector<SerfFile>& files,
-                         const std::function<Result<std::string>(const std::string&)>& read_file);
+// Returns a configuration that musterd accepts and that listens nowhere Serf did not. A value that
+// only Serf accepts is adjusted or left out, with a note. Errors are for input that Serf rejects.
+ImportResult import_serf(const SerfSources& sources, const SerfFileSystem& files);
 
 }  // namespace muster

@@ -56,13 +56,15 @@ public:
     LoadedConfig run() {
         out_.errors = flags_.errors;
         out_.help = flags_.help;
-        out_.action = !flags_.help.empty()         ? LoadedConfig::Action::Help
-                      : flags_.version             ? LoadedConfig::Action::Version
-                      : !flags_.serf_files.empty() ? LoadedConfig::Action::ImportSerf
-                      : flags_.validate            ? LoadedConfig::Action::Validate
-                      : flags_.rehearsal           ? LoadedConfig::Action::Rehearse
-                                                   : LoadedConfig::Action::Run;
-        out_.serf_files = flags_.serf_files;
+        out_.action = !flags_.help.empty()  ? LoadedConfig::Action::Help
+                      : flags_.version      ? LoadedConfig::Action::Version
+                      : flags_.serf_sources ? LoadedConfig::Action::ImportSerf
+                      : flags_.validate     ? LoadedConfig::Action::Validate
+                      : flags_.rehearsal    ? LoadedConfig::Action::Rehearse
+                                            : LoadedConfig::Action::Run;
+        out_.serf_sources = flags_.serf_sources.value_or(SerfSources{});
+        if (out_.action == LoadedConfig::Action::ImportSerf)
+            warn_about_flags_in_import();
         out_.rehearsal = flags_.rehearsal.value_or(RehearseFlags{});
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
             out_.action == LoadedConfig::Action::Version ||
@@ -183,6 +185,12 @@ private:
             warning += " is ignored: unknown variable (did you mean ";
             out_.warnings.push_back(warning.append(suggestion).append("?)"));
         }
+    }
+
+    void warn_about_flags_in_import() {
+        for (const ConfigValue& value : flags_.values)
+            out_.warnings.push_back(value.option->flag() +
+                                    " is not imported (put Serf's flags after --)");
     }
 
     void warn_about_rpc_token() {

@@ -16,8 +16,8 @@ namespace muster {
 struct LoadedConfig {
     enum class Action : std::uint8_t { Run, Validate, Version, Help, Rehearse, ImportSerf };
     Action action = Action::Run;
-    RehearseFlags rehearsal;              // for Action::Rehearse
-    std::vector<std::string> serf_files;  // for Action::ImportSerf
+    RehearseFlags rehearsal;   // for Action::Rehearse
+    SerfSources serf_sources;  // for Action::ImportSerf
     std::string help;
     Settings settings;
     std::vector<std::string> errors;    // each names the origin, the problem and the fix

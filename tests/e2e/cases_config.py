@@ -106,9 +106,8 @@ def an_import_that_is_no_configuration_of_serfs_is_refused(run):
     done = imported('{"node_nam": "a"}')
     check_equal((done.returncode, done.stdout), (2, ""), "a key that Serf has not")
     check("unknown Serf key 'node_nam' (did you mean 'node_name'?)" in done.stderr, done.stderr)
-    # Serf's agent takes it, and a musterd would not: the import says so, and prints nothing.
-    done = imported('{"tags": {"muster": "x"}}')
-    check_equal((done.returncode, done.stdout), (2, ""), "a tag that is musterd's own")
-    check("error: the imported configuration is invalid: tag: the tag 'muster' is reserved" in done.stderr, done.stderr)
+    done = imported('{"profile": "moon"}')
+    check_equal((done.returncode, done.stdout), (2, ""), "a value that Serf rejects too")
+    check("error: the imported configuration is invalid: profile: " in done.stderr, done.stderr)
     check_equal(subprocess.run([BINARIES["musterd"], "import-serf"], capture_output=True, env=ENVIRONMENT).returncode, 2,
                 "no file at all")

@@ -34,3 +34,16 @@ TEST_CASE("of a folder the configuration files are found, in the order of their 
     CHECK(read_whole_file((folder / "x").string()).error().text ==
           "cannot read " + (folder / "x").string() + ": No such file or directory");
 }
+
+TEST_CASE("json_files_in: lists the files that Serf reads from a directory") {
+    const fs::path folder =
+        fs::temp_directory_path() / ("muster-serf-" + std::to_string(::getpid()));
+    fs::create_directories(folder / "directory.json");
+    for (const char* const name : {"b.json", "a.json", ".hidden.json", "a.json.example"})
+        std::ofstream(folder / name) << "{}";
+    const auto names = json_files_in(folder.string());
+    REQUIRE(names);
+    CHECK(**names == std::vector<std::string>{".hidden.json", "a.json", "b.json"});
+    CHECK_FALSE(json_files_in((folder / "a.json").string()));
+    fs::remove_all(folder);
+}
