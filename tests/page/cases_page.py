@@ -428,8 +428,10 @@ def a_thousand_members_are_shown_sorted_and_found(run):
     browser.js("const f = document.getElementById('member-text'); f.value = ''; f.dispatchEvent(new Event('input'))")
     browser.click("th.name .sort")
     wait_until(lambda: list(browser.rows())[:2] == ["m00000", "m00001"], 20, lambda: f"by name: {list(browser.rows())[:3]}")
-    # One of them fails: it is found by its status, while all the others are there.
-    wait_until(lambda: any(m["status"] == "failed" for m in ask(first, "v1/members?status=failed")["members"]), 120, "a failure")
+    # One of them fails: it is found by its status, while all the others are there. The peer reports the failure, because
+    # the agent alone takes 72 s, or twice that if it receives any packet and so waits for a second opinion.
+    failure = wire.message(wire.DEAD, Incarnation=1, Node="m00500", From=peer.name)
+    wait_until(lambda: peer.send(first, failure) or ask(first, "v1/members?status=failed")["members"], 30, "a failure")
     browser.js("const f = document.getElementById('member-status'); f.value = 'failed'; f.dispatchEvent(new Event('input'))")
     wait_until(lambda: set(browser.statuses().values()) == {"failed"}, 30, lambda: f"only those that failed: {browser.statuses()}")
     check(browser.js("return document.querySelectorAll('*').length") < 40_000, "a page of bounded size")
