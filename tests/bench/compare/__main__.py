@@ -11,7 +11,7 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-from . import traffic
+from . import outages, traffic
 from .experiments import EXPERIMENTS, Scale
 from .plot import plot
 
@@ -108,11 +108,17 @@ def measure_all(chosen, scale, rounds):
 
 def compared(experiment, row, found) -> dict:
     """One line of the table, as JSON has it."""
-    result = {"experiment": f"{experiment.name}.{row.figure}" + ("" if row.at == "median" else f".{row.at}"), "title": row.title, "unit": row.unit}
-    for kind, key in zip(experiment.kinds, ("ours", "serf" if "serf" in experiment.kinds else "theirs")):
-        rounds = found[kind][row.figure if key == "ours" else row.against or row.figure]
-        every = [sample for samples in rounds for sample in samples]
-        result[key] = at(every, row.at)
+    result = {"experiment": f"{experiment.name}.{row.figure}" + ("" if row.at == "median" else f".{row.at}") + (".own" if row.own else ""),
+              "title": row.title, "unit": row.unit}
+    ours, *others = experiment.kinds
+    columns = [("ours", ours, row.figure, row.at)]
+    if row.own:
+        columns.append(("theirs", ours, row.own, "median"))
+    elif others:
+        columns.append(("serf" if "serf" in others else "theirs", others[0], row.against or row.figure, row.at))
+    for key, kind, figure, where in columns:
+        every = [sample for samples in found[kind][figure] for sample in samples]
+        result[key] = at(every, where)
         result[f"{key}_spread"] = [min(every), max(every)]
     theirs = result.get("serf", result.get("theirs"))
     result["ratio"] = round(result["ours"] / theirs, 3) if theirs else None
@@ -166,7 +172,7 @@ def markdown(lines) -> str:
 def mixed(experiment):
     """Half of them serfs, and no worse than serfs alone but for the noise between two runs."""
     rows = [row if row.bound is None else dataclasses.replace(row, bound=0.9 if row.more else 1.1)
-            for row in experiment.rows if not row.against]
+            for row in experiment.rows if not row.against and not row.own]
     return dataclasses.replace(experiment, kinds=("mixed", "serf"), rows=rows)
 
 
@@ -185,7 +191,7 @@ def main() -> int:
     if unknown or options.list:
         print("\n".join(EXPERIMENTS) if not unknown else f"there is no {', '.join(unknown)}; there are: {', '.join(EXPERIMENTS)}")
         return 2 if unknown else 0
-    chosen = [EXPERIMENTS[name] for name in options.experiments or EXPERIMENTS]
+    chosen = [EXPERIMENTS[name] for name in options.experiments] or [each for each in EXPERIMENTS.values() if not each.on_demand]
     if options.mixed:
         chosen = [mixed(each) for each in chosen if each.kinds == ("muster", "serf") and not each.theirs_as]
     scale, lines, where = Scale(options.short), [], machine()

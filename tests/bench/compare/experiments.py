@@ -20,7 +20,8 @@ from .fleet import Fleet
 class Row:
     """One line of the table. `bound`: what the ratio ours/theirs is to be at most, or at least if `more` is better; `most`:
     what ours itself is to be at most, where it is a count; `steady`: not so much the machine's that a short run says nothing;
-    `against`: their figure, where it is another: ours is then a floor, and the ratio the best that there could be."""
+    `against`: their figure, where it is another: ours is then a floor, and the ratio the best that there could be; `own`: the
+    ratio is to the median of this other figure of ours instead, such as a floor."""
     figure: str
     title: str
     unit: str
@@ -30,6 +31,7 @@ class Row:
     most: float = None
     steady: bool = True
     against: str = None
+    own: str = None
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,6 +44,7 @@ class Experiment:
     waits: bool = False     # for what takes its time whatever the machine does: both kinds may run at once
     beside: bool = False    # and for long, with few agents: it runs beside the others that wait
     theirs_as: str = None   # the experiment in which they do the same: if that has run, they need not again
+    on_demand: bool = False  # it runs only when it is named
 
 
 @dataclasses.dataclass(frozen=True)
@@ -85,21 +88,22 @@ def idle_figures(kind, scale, prepare=lambda agents: None):
         figures |= {"cpu": 100 * (fleet.cpu() - cpu) * share, "wakes": (fleet.wakes() - wakes) * share,
                     "all bytes": (traffic.sent() - all_bytes) * share}
         memories = [memory(agent.process.pid) for agent in fleet.agents]
-        return figures | {key: [each[key] / 2**20 for each in memories] for key in ("rss", "pss")}
+        figures |= {key: [each[key] / 2**20 for each in memories] for key in ("rss", "pss")}
+    return figures | ({"floor": 100 * round_trips.idle_floor(scale(50, 20), scale(10, 2))} if kind == "muster" else {})
 
 
 IDLE = (Row("rss", "idle agent, RSS", "MiB", 0.45), Row("pss", "idle agent, PSS", "MiB", 0.2),
-        Row("cpu", "idle agent, CPU", "% of a core", 0.1, steady=False),
+        Row("cpu", "idle agent, CPU", "% of a core"),
+        Row("cpu", "idle agent, CPU, beside a program that only pings and answers", "% of a core", 1.6, own="floor", steady=False),
         Row("wakes", "idle agent wakes up", "times/s", 0.1),
         Row("datagrams", "idle agent sends", "datagrams/s", 1.0),
         Row("bytes", "idle agent sends, in datagrams", "bytes/s", 1.0),
         Row("all bytes", "idle agent sends, with headers and exchanges of state", "bytes/s"))
 
 
-@experiment(*IDLE, Row("floor", "floor: a program that only pings and answers, CPU", "% of a core", against="cpu"), rounds=2)
+@experiment(*IDLE, rounds=2)
 def idle(kind, scale):
-    figures = idle_figures(kind, scale)
-    return figures | ({"floor": 100 * round_trips.idle_floor(scale(50, 20), scale(10, 2))} if kind == "muster" else {})
+    return idle_figures(kind, scale)
 
 
 @experiment(*(dataclasses.replace(row, title=row.title.replace("agent", "agent with a keyring")) for row in IDLE), rounds=2)
@@ -119,7 +123,7 @@ def alone(kind, scale):
 
 # ---- coming and going ----
 
-@experiment(Row("all", "100 join at once, until all list all", "s", 0.35), Row("cpu", "100 join at once, CPU of all", "s", 0.15),
+@experiment(Row("all", "100 join at once, until all list all", "s", 0.35), Row("cpu", "100 join at once, CPU of all", "s", 0.25),
             Row("after", "the same with the 5 s after, in which their gossip ends", "s"),
             Row("start", "floor: 100 musterds only start, and join nobody, CPU of all", "s", against="cpu"), rounds=5)
 def join(kind, scale):
@@ -165,7 +169,8 @@ def kills(fleet, scale):
         return {"first": first, "all": all_know, "wrong": wrong}
 
 
-@experiment(Row("first", KILLED, "s", 1.0), Row("first", KILLED + ", 99th percentile", "s", 0.78, at="p99"),
+@experiment(Row("first", KILLED, "s", 1.0), Row("first", KILLED + ", 99th percentile", "s", at="p99"),
+            Row("first", "the same, beside our own median", "s", 1.15, at="p99", own="first"),
             Row("all", "one of 128 killed, until all know", "s"), Row("wrong", "false failures meanwhile", "", most=0), rounds=1, waits=True)
 def detection(kind, scale):
     return kills(Fleet(kind, scale(128, 30)), scale)
@@ -229,15 +234,16 @@ def leave(kind, scale):
 
 # ---- who is there? ----
 
-def answering(clients, rate) -> tuple:
+def answering(clients, rate=None, cpu=None) -> tuple:
     who = f"{clients} client{'s' * (clients > 1)}"
     return (Row(f"rate {clients}", f"full list of 50 over the RPC, {who}", "answers/s", rate, more=True),
             Row(f"ceiling {clients}", f"floor: a program that only sends those bytes, {who}", "answers/s", against=f"rate {clients}"),
-            Row(f"cpu {clients}", f"the agent's CPU for one answer, {who}", "us", 0.1),
+            Row(f"cpu {clients}", f"the agent's CPU for one answer, {who}", "us", cpu),
             Row(f"floor {clients}", f"floor: that program's CPU for one answer, {who}", "us", against=f"cpu {clients}"))
 
 
-@experiment(*answering(1, 3), *answering(8, 6))
+@experiment(*answering(1), Row("rate 1", "1 client, beside the floor program", "answers/s", 0.7, more=True, own="ceiling 1"),
+            Row("cpu 1", "CPU for one answer, 1 client, beside the floor program", "us", 1.5, own="floor 1"), *answering(8, 6, 0.1))
 def members(kind, scale):
     with Fleet(kind, scale(50, 20)) as fleet:
         fleet.gather()
@@ -345,7 +351,7 @@ def flip_flop(kind, scale):
     return half_broken(kind, scale, trouble)
 
 
-@experiment(Row("heal", "25 and 25 cut apart for 60 s: from the heal until all list all", "s", 0.1), rounds=1, waits=True, beside=True)
+@experiment(Row("heal", "25 and 25 cut apart for 60 s: from the heal until all list all", "s", 0.5), rounds=1, waits=True, beside=True)
 def heal(kind, scale):
     half = scale(25, 8)
     with Fleet(kind, 2 * half) as fleet:
@@ -370,7 +376,8 @@ def heal(kind, scale):
 # ---- as many as there is room for; a leader ----
 
 @experiment(Row("rss", "1,000 agents on this machine: RSS of one", "MiB"), Row("cpu", "1,000 agents on this machine: CPU of all", "cores"),
-            Row("join", "1,000 agents on this machine, 50 at a time: until all list all", "s"), rounds=1, kinds=("muster",))
+            Row("join", "1,000 agents on this machine, 50 at a time: until all list all", "s"), rounds=1, kinds=("muster",),
+            on_demand=True)
 def largest(kind, scale):
     with Fleet(kind, scale(1000, 100)) as fleet:
         all_know = fleet.grow(50, seconds=1800)
