@@ -116,7 +116,7 @@ struct Agent::Impl {
     hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), random_seed()};
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
-    HealthMonitor health{loop, driver, recorder, log, journal};
+    HealthMonitor health{loop, driver, recorder, log, journal, transport};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter};

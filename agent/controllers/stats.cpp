@@ -36,9 +36,13 @@ Section rejected(const NodeStats& node) {
     return section;
 }
 
-Section packets(const NodeStats& node, const net::UdpCounters& udp) {
+Section packets(const NodeStats& node, const net::UdpCounters& udp,
+                const net::ReceiveQueue& queue) {
     return {{"received", std::to_string(udp.received)},
             {"received_bytes", std::to_string(udp.received_bytes)},
+            {"receive_dropped", std::to_string(queue.dropped)},
+            {"receive_buffer_bytes", std::to_string(queue.granted_bytes)},
+            {"receive_buffer_requested_bytes", std::to_string(queue.requested_bytes)},
             {"sent", std::to_string(udp.sent)},
             {"sent_bytes", std::to_string(udp.sent_bytes)},
             {"send_buffer_full", std::to_string(udp.send_full)},
@@ -233,7 +237,7 @@ api::Stats describe(const StatsSource& source) {
     }
     if (source.rings != nullptr)
         add_ring_sections(*source.rings, stats);
-    stats["packets"] = packets(node, source.udp);
+    stats["packets"] = packets(node, source.udp, source.receive_queue);
     stats["streams"] = streams(source.streams);
     stats["api"] = api_section(source);
     stats["store"] = store_section(source);

@@ -22,6 +22,7 @@ namespace muster {
 struct StatsSource {
     NodeStats node;
     net::UdpCounters udp;
+    net::ReceiveQueue receive_queue;
     net::StreamCounters streams;
     api::ServerStats api;
     net::AdvertiseChoice advertise;

@@ -8,6 +8,7 @@
 #include "agent/controllers/stats.h"
 #include "agent/events/log_lines.h"
 #include "agent/history/explain.h"
+#include "agent/net/error_text.h"
 #include "agent/os/replace_file.h"
 
 namespace muster {
@@ -44,6 +45,20 @@ std::vector<std::string> members_of_other_family(const std::vector<MemberView>& 
             found.push_back(events::quote_name(member.name) + " at " + member.endpoint.to_string());
     }
     return found;
+}
+
+diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::size_t members) {
+    const net::ReceiveQueue queue = transport.receive_queue();
+    const net::UdpCounters& udp = transport.udp_counters();
+    diagnostics::Facts::Socket socket;
+    socket.requested_buffer = queue.requested_bytes;
+    socket.granted_buffer = queue.granted_bytes;
+    socket.members = members;
+    if (udp.last_send_error) {
+        socket.send_error = net::send_error_text(udp.last_send_error_to, udp.last_send_error);
+        socket.send_advice = net::send_error_advice(udp.last_send_error);
+    }
+    return socket;
 }
 
 // A name conflict is resolved once the member is at the claimant's address, which means that its
@@ -87,6 +102,7 @@ api::Stats StatusController::stats() const {
     const AgentStatus status = summary();
     return describe(StatsSource{.node = node.stats(),
                                 .udp = agent_.transport.udp_counters(),
+                                .receive_queue = agent_.transport.receive_queue(),
                                 .streams = agent_.transport.stream_counters(),
                                 .api = agent_.server->stats(),
                                 .advertise = agent_.discovery.address().choice(),
@@ -180,6 +196,8 @@ diagnostics::Facts StatusController::shared_facts() const {
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
     if (agent_.seal.has_keys() && agent_.api_config.auth_key.empty())
         facts.rpc_without_token = agent_.api_config.rpc;
+    facts.recent = agent_.health.recent_counters();
+    facts.socket = socket_facts(agent_.transport, agent_.driver.reachability().alive);
     facts.health = agent_.driver.node().health();
     facts.missing_since = partition_warning();
     if (const auto& hold = agent_.driver.node().own_hold())
@@ -206,7 +224,6 @@ std::vector<api::Finding> StatusController::findings() const {
     diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
     add_election_facts(facts);
-    facts.recent = agent_.health.recent_counters();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now()))

@@ -12,7 +12,7 @@ namespace muster::diagnostics {
 namespace {
 
 // The order of the warnings in `muster info`, which differs from that of the findings.
-enum class Rank : std::uint8_t { Address, Keys, Health, Partition, Disk, Hooks, Log };
+enum class Rank : std::uint8_t { Address, Socket, Keys, Health, Partition, Disk, Hooks, Log };
 
 struct Report {
     void add(api::Finding finding) { findings.push_back(std::move(finding)); }
@@ -31,6 +31,9 @@ constexpr std::uint64_t probe_failure_divisor = 3;
 constexpr std::size_t min_responders = 5;
 constexpr std::uint64_t min_stalls = 3;
 constexpr std::uint64_t min_push_pulls = 4;
+constexpr std::uint64_t min_unsent_packets = 3;
+// What a full packet takes of the receive buffer: 2,304 bytes of the doubled size.
+constexpr std::uint64_t buffer_per_packet = 1152;
 constexpr Duration long_stall = std::chrono::seconds(1);
 
 std::string join_names(const std::vector<std::string>& items) {
@@ -116,6 +119,48 @@ void check_udp(const Facts& facts, Report& out) {
                  "check for high latency, asymmetric routes, and firewall rules that allow UDP in "
                  "only one direction"});
     }
+}
+
+// Most distributions grant less than the agent requests, and small clusters never notice. So the
+// size is reported only if packets were dropped, or if one packet from each member would not fit.
+void check_receive_buffer(const Facts& facts, Report& out) {
+    const Facts::Socket& socket = facts.socket;
+    const bool is_capped = socket.granted_buffer < socket.requested_buffer;
+    const std::string size = "the UDP receive buffer has " +
+                             std::to_string(socket.granted_buffer / 1024) + " KiB instead of the " +
+                             std::to_string(socket.requested_buffer / 1024) + " KiB requested";
+    const std::string raise =
+        "run sysctl -w net.core.rmem_max=" + std::to_string(socket.requested_buffer) +
+        ", add that setting to /etc/sysctl.d, and restart musterd";
+    if (facts.recent.packets_dropped > 0) {
+        const std::string dropped =
+            "the kernel dropped " +
+            format::pluralize(facts.recent.packets_dropped, "incoming packet", "incoming packets") +
+            " recently";
+        out.warn(Rank::Socket, dropped + " (see `muster doctor`)");
+        out.add({"packets arrive faster than this agent reads them",
+                 is_capped ? dropped + "; " + size : dropped,
+                 is_capped ? raise
+                           : "check this host for CPU starvation, and find what floods UDP port " +
+                                 std::to_string(facts.bind.port())});
+    } else if (is_capped && socket.members * buffer_per_packet > socket.granted_buffer) {
+        out.warn(Rank::Socket, size + " (see `muster doctor`)");
+        out.add({"the receive buffer is too small for this cluster",
+                 size + "; it cannot hold one packet from each of " +
+                     std::to_string(socket.members) + " members",
+                 raise});
+    }
+}
+
+void check_send_errors(const Facts& facts, Report& out) {
+    // check_address_family() explains the errors for members of another family.
+    if (facts.recent.packets_unsent < min_unsent_packets || !facts.other_family_members.empty())
+        return;
+    const std::string evidence = std::to_string(facts.recent.packets_unsent) +
+                                 " packets could not be sent recently; " + facts.socket.send_error;
+    out.warn(Rank::Socket, evidence);
+    out.add({"this host refuses to send some of this agent's packets", evidence,
+             facts.socket.send_advice});
 }
 
 void check_tcp(const Facts& facts, Report& out) {
@@ -419,6 +464,8 @@ Report apply_rules(const Facts& facts) {
                             check_advertise_address,
                             check_duplicate_address,
                             check_address_family,
+                            check_receive_buffer,
+                            check_send_errors,
                             check_udp,
                             check_tcp,
                             check_refutations,

@@ -34,6 +34,15 @@ struct Facts {
     std::vector<std::string>
         other_family_members;  // members in an address family that we are not bound to
     Endpoint bind;
+    // The UDP socket. `recent` counts the packets that it dropped or could not send.
+    struct Socket {
+        std::uint64_t requested_buffer = 0;  // the receive buffer, in bytes
+        std::uint64_t granted_buffer = 0;
+        std::size_t members = 0;  // that can send to it
+        std::string send_error;   // the most recent one; empty if there was none
+        std::string send_advice;
+    };
+    Socket socket;
     unsigned health = 0;
     // Set if fewer than half of the members are reachable. Describes how many are, and since when.
     std::optional<std::string> missing_since;

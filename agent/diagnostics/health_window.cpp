@@ -78,7 +78,9 @@ HealthCounters HealthWindow::recent(const HealthCounters& totals) const {
             totals.journal_lost - baseline_.journal_lost,
             totals.missed_events - baseline_.missed_events,
             totals.push_pulls - baseline_.push_pulls,
-            totals.push_pulls_failed - baseline_.push_pulls_failed};
+            totals.push_pulls_failed - baseline_.push_pulls_failed,
+            totals.packets_dropped - baseline_.packets_dropped,
+            totals.packets_unsent - baseline_.packets_unsent};
 }
 
 std::optional<HealthWindow::ClockStep> HealthWindow::clock_step(TimePoint now) const {

@@ -30,6 +30,8 @@ struct HealthCounters {
     std::uint64_t missed_events = 0;
     std::uint64_t push_pulls = 0;  // with members that were alive
     std::uint64_t push_pulls_failed = 0;
+    std::uint64_t packets_dropped = 0;  // by the kernel, before the agent could read them
+    std::uint64_t packets_unsent = 0;
 };
 
 class HealthWindow {

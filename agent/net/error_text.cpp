@@ -45,4 +45,25 @@ std::string dial_error_text(const std::error_code& error) {
     return lowercase_message(error);
 }
 
+std::string send_error_text(const Endpoint& to, const std::error_code& error) {
+    return "sending to " + to.plain().to_string() + " failed: " + lowercase_message(error);
+}
+
+std::string send_error_advice(const std::error_code& error) {
+    if (error == std::errc::operation_not_permitted || error == std::errc::permission_denied)
+        return "allow outgoing UDP in this host's firewall, and check whether its connection "
+               "tracking table is full (dmesg)";
+    if (error == std::errc::operation_would_block || error == std::errc::no_buffer_space)
+        return "check whether the network interface is saturated, and raise net.core.wmem_max "
+               "and the neighbour table limit (net.ipv4.neigh.default.gc_thresh3)";
+    if (error == std::errc::message_size)
+        return "lower `swim.packet_budget`";
+    if (error == std::errc::address_family_not_supported)
+        return "bind this agent to both address families (musterd --bind [::])";
+    if (error == std::errc::invalid_argument || error == std::errc::address_not_available)
+        return "check that this host still has its bind address, and that it is not a loopback "
+               "address (musterd --bind)";
+    return "check this host's interfaces and its route to that address (ip route get ADDRESS)";
+}
+
 }  // namespace muster::net

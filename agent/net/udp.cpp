@@ -1,5 +1,9 @@
 #include "agent/net/udp.h"
 
+#include <linux/sock_diag.h>
+#include <sys/socket.h>
+
+#include <array>
 #include <asio/buffer.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/udp.hpp>
@@ -125,6 +129,8 @@ void Udp::send(const Endpoint& to, BytesView datagram) {
     const SocketAddress target = to_socket(to, impl_->ipv6);
     if (!target.fits) {
         ++counters.send_failed;
+        counters.last_send_error = std::make_error_code(std::errc::address_family_not_supported);
+        counters.last_send_error_to = to;
         return;
     }
     asio::error_code error;
@@ -138,11 +144,12 @@ void Udp::send(const Endpoint& to, BytesView datagram) {
     if (!error) {
         ++counters.sent;
         counters.sent_bytes += datagram.size();
-    } else if (error == asio::error::would_block || error == asio::error::no_buffer_space) {
-        ++counters.send_full;
-    } else {
-        ++counters.send_failed;
+        return;
     }
+    const bool full = error == asio::error::would_block || error == asio::error::no_buffer_space;
+    ++(full ? counters.send_full : counters.send_failed);
+    counters.last_send_error = from_asio(error);
+    counters.last_send_error_to = to;
 }
 
 void Udp::close() {
@@ -152,6 +159,15 @@ void Udp::close() {
 
 const UdpCounters& Udp::counters() const {
     return impl_->counters;
+}
+
+ReceiveQueue Udp::receive_queue() const {
+    std::array<std::uint32_t, SK_MEMINFO_VARS> info{};
+    socklen_t size = sizeof info;
+    if (getsockopt(impl_->socket.native_handle(), SOL_SOCKET, SO_MEMINFO, info.data(), &size) != 0)
+        return {};
+    // The kernel doubles the size that it grants, to allow for its bookkeeping.
+    return {socket_buffer, info[SK_MEMINFO_RCVBUF] / 2, info[SK_MEMINFO_DROPS]};
 }
 
 }  // namespace muster::net

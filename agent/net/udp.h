@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <system_error>
 
 #include "agent/net/asio_fwd.h"
 #include "agent/os/clock.h"
@@ -25,6 +26,16 @@ struct UdpCounters {
     std::uint64_t sent = 0, sent_bytes = 0;
     std::uint64_t send_full = 0;    // the kernel's buffer was full
     std::uint64_t send_failed = 0;  // any other error, such as no route or too large
+    // The most recent failure of either kind.
+    std::error_code last_send_error;
+    Endpoint last_send_error_to;
+};
+
+// The state of the socket's queue in the kernel. Sizes are in the units of net.core.rmem_max.
+struct ReceiveQueue {
+    std::uint64_t requested_bytes = 0;
+    std::uint64_t granted_bytes = 0;
+    std::uint64_t dropped = 0;  // datagrams that the kernel discarded since bind()
 };
 
 class Udp {
@@ -50,6 +61,8 @@ public:
     void close();
 
     const UdpCounters& counters() const;
+    // Asks the kernel, with one system call. Returns zeros if the socket is closed.
+    ReceiveQueue receive_queue() const;
 
 private:
     struct Impl;

@@ -38,6 +38,7 @@ public:
 
     const Endpoint& bound() const { return bound_; }
     const net::UdpCounters& udp_counters() const { return udp_.counters(); }
+    net::ReceiveQueue receive_queue() const { return udp_.receive_queue(); }
     const net::StreamCounters& stream_counters() const { return streams_.counters(); }
     const diagnostics::DecryptFailures& decrypt_failures() const { return decrypt_failures_; }
 

@@ -55,9 +55,18 @@ void HealthMonitor::sample(TimePoint now) {
 
 diagnostics::HealthCounters HealthMonitor::counters() const {
     const NodeStats stats = driver_.node().stats();
-    return {stats.probes.begun,  stats.probes.failed, stats.refutations,
-            stats.stalls,        log_.dropped(),      journal_.lost(),
-            stats.missed_events, stats.push_pulls,    stats.push_pulls_failed};
+    const net::UdpCounters& udp = transport_.udp_counters();
+    return {.probes = stats.probes.begun,
+            .probes_failed = stats.probes.failed,
+            .refutations = stats.refutations,
+            .stalls = stats.stalls,
+            .log_dropped = log_.dropped(),
+            .journal_lost = journal_.lost(),
+            .missed_events = stats.missed_events,
+            .push_pulls = stats.push_pulls,
+            .push_pulls_failed = stats.push_pulls_failed,
+            .packets_dropped = transport_.receive_queue().dropped,
+            .packets_unsent = udp.send_full + udp.send_failed};
 }
 
 }  // namespace muster

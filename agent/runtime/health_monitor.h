@@ -15,6 +15,7 @@
 #include "agent/log/log.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/event_recorder.h"
+#include "agent/runtime/gossip_transport.h"
 #include "agent/runtime/node_driver.h"
 
 namespace muster {
@@ -27,8 +28,13 @@ std::vector<std::string> unreachable_voters(const election::LeaderStatus& status
 class HealthMonitor {
 public:
     HealthMonitor(const EventLoop& loop, NodeDriver& driver, EventRecorder& recorder,
-                  const Log& log, const journal::Journal& journal)
-        : loop_(loop), driver_(driver), recorder_(recorder), log_(log), journal_(journal) {}
+                  const Log& log, const journal::Journal& journal, const GossipTransport& transport)
+        : loop_(loop),
+          driver_(driver),
+          recorder_(recorder),
+          log_(log),
+          journal_(journal),
+          transport_(transport) {}
 
     // Reachability is not judged before `settled`, while members are still being found again.
     void start(TimePoint settled) { partition_.enable_at(settled); }
@@ -53,6 +59,7 @@ private:
     EventRecorder& recorder_;
     const Log& log_;
     const journal::Journal& journal_;
+    const GossipTransport& transport_;
 
     diagnostics::HealthWindow window_;
     diagnostics::PartitionDetector partition_;

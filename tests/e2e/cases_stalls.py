@@ -8,7 +8,7 @@ import time
 from harness import packing, wire
 from harness.cases import case
 from harness.journal import history
-from harness.machine import Syncs
+from harness.machine import Syncs, debian_buffers
 from harness.peer import Peer
 from harness.waiting import check, check_equal, wait_until
 
@@ -67,7 +67,7 @@ def ten_thousand_changes_in_a_burst_delay_no_ack_and_a_disk_that_stands_still_de
     """Each sync hangs until the end: nothing reaches the disk, and the others notice nothing."""
     cluster = run.cluster()
     # With a hook each write of the journal is synced.
-    agent = cluster.add("muster", profile="lan", log_level="warn",
+    agent = cluster.add("muster", profile="lan", log_level="warn", under=debian_buffers(run.directory),
                         config='[[hook]]\nname = "note"\non = "user:never"\nrun = ["true"]\n')
     syncs = Syncs(agent)
     agent.start()

@@ -9,9 +9,10 @@ import time
 from harness import packing, wire
 from harness.agents import PORT, ROOT
 from harness.cases import case
+from harness.machine import debian_buffers
 from harness.peer import Peer, truncations
 from harness.rpc import tcp, unix
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import Expired, check, check_equal, wait_until
 from harness.wire import ACK, ALIVE, COMPOUND, COMPRESS, DEAD, INDIRECT_PING, NACK, PING, SUSPECT
 
 VECTORS = os.path.join(ROOT, "tests/vectors/memberlist.json")
@@ -312,10 +313,10 @@ def bytes_that_are_no_request_end_only_their_own_connection_to_the_api(run):
 
 
 @case(budget=60, needs="muster")
-def a_flood_of_names_is_bounded_and_pushes_nobody_out(run):
+def a_flood_of_names_is_bounded_and_pushes_nobody_out(run, **options):
     limit = 50
     agent, peer, unmoved = a_musterd_that_is_watched(run, config=f"[swim]\nmax_members = {limit}\n"
-                                                                 f"[cluster]\nmax_members = {limit}\n")
+                                                                 f"[cluster]\nmax_members = {limit}\n", **options)
     real = set(agent.table())
     for n in range(2000):
         peer.send(agent, wire.message(ALIVE, Incarnation=1, Node=f"ghost-{n}", Addr=bytes([127, 1, n >> 8, n & 255]),
@@ -329,9 +330,18 @@ def a_flood_of_names_is_bounded_and_pushes_nobody_out(run):
     check(all(table[name][2] == "alive" for name in real), "and alive")
 
 
+def answers_a_ping(agent, peer):
+    """A ping behind a flood is dropped if the receive buffer is full, so the caller repeats it."""
+    try:
+        peer.is_answered(agent, seconds=0.2)
+    except Expired:
+        return False
+    return True
+
+
 @case(budget=60, needs="muster")
-def a_flood_of_packets_makes_nobody_fail(run):
-    agent, peer, unmoved = a_musterd_that_is_watched(run)
+def a_flood_of_packets_makes_nobody_fail(run, **options):
+    agent, peer, unmoved = a_musterd_that_is_watched(run, **options)
     serf = unmoved.before[0]
     chance = random.Random(run.seed)
     packets = [chance.randbytes(chance.randrange(1, 1400)) for _ in range(500)]
@@ -339,9 +349,19 @@ def a_flood_of_packets_makes_nobody_fail(run):
     until = time.monotonic() + 8        # several probe intervals
     while time.monotonic() < until:
         peer.send(agent, *packets)
-        peer.is_answered(agent, seconds=10)
+        wait_until(lambda: answers_a_ping(agent, peer), 10, "an ack")
     unmoved.check("a flood of packets")
     check_equal(agent.table(), serf, "the members after it")
+
+
+@case(budget=60, needs="muster")
+def a_flood_of_names_is_survived_with_debians_socket_buffers(run):
+    a_flood_of_names_is_bounded_and_pushes_nobody_out(run, under=debian_buffers(run.directory))
+
+
+@case(budget=60, needs="muster")
+def a_flood_of_packets_is_survived_with_debians_socket_buffers(run):
+    a_flood_of_packets_makes_nobody_fail(run, under=debian_buffers(run.directory))
 
 
 @case(budget=60, needs="muster")

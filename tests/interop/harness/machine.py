@@ -30,19 +30,29 @@ class Disk:
         subprocess.run(["umount", "--lazy", self.directory], check=True)
 
 
+def shimmed(directory, variable, value):
+    """Returns the command prefix that preloads machine_shim.c with one of its variables set."""
+    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "machine_shim.c")
+    shim = os.path.join(directory, "machine_shim.so")
+    if not os.path.exists(shim):
+        subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", shim, source, "-ldl"], check=True)
+    # A musterd with sanitizers wants to be loaded first.
+    asan = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "verify_asan_link_order=0"]))
+    return ["env", f"LD_PRELOAD={shim}", f"ASAN_OPTIONS={asan}", f"{variable}={value}"]
+
+
+def debian_buffers(directory):
+    """Returns the command prefix that limits socket buffers as Debian's default net.core.rmem_max does."""
+    return shimmed(directory, "BUFFER_SHIM", 212992)
+
+
 class Number:
     """One that machine_shim.c, which is preloaded into the agent, reads at every call."""
 
     def __init__(self, agent, variable):
-        source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "machine_shim.c")
-        shim = os.path.join(agent.directory, "machine_shim.so")
-        if not os.path.exists(shim):
-            subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", shim, source, "-ldl"], check=True)
         self.path = os.path.join(agent.directory, f"{agent.name}.{variable}")
         self.say(0)
-        # A musterd with sanitizers wants to be loaded first.
-        asan = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "verify_asan_link_order=0"]))
-        agent.under += ["env", f"LD_PRELOAD={shim}", f"ASAN_OPTIONS={asan}", f"{variable}={self.path}"]
+        agent.under += shimmed(agent.directory, variable, self.path)
 
     def say(self, number):
         with open(self.path + ".new", "w") as file:

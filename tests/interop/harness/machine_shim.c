@@ -1,18 +1,24 @@
-/* Preloaded into a musterd: what harness/machine.py does to its clock and to its disk. Each variable
-   names a file with a number, that is read again at every call; without the variable all is as ever.
+/* Preloaded into a musterd: what harness/machine.py does to its clock and to its disk. Each
+   variable names a file with a number, that is read again at every call; without the variable all
+   is as ever.
 
      CLOCK_SHIM   the wall clock is so many seconds ahead; the monotonic clocks are left alone
-     DISK_SHIM    each sync of a file, and each write that is one, takes so many milliseconds longer */
+     DISK_SHIM    each sync of a file, and each write that is one, takes so many milliseconds longer
+
+   BUFFER_SHIM holds a number itself: the largest socket buffer. It stands in for net.core.rmem_max
+   and wmem_max, which a network namespace cannot change. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <time.h>
 
 typedef int (*Clock)(clockid_t, struct timespec*);
 typedef int (*Sync)(int);
 typedef ssize_t (*Write)(int, const void*, size_t, off_t);
+typedef int (*SetOption)(int, int, int, const void*, socklen_t);
 
 static long long wanted(const char* variable) {
     const char* const path = getenv(variable);
@@ -61,4 +67,13 @@ int fsync(int fd) {
 
 int fdatasync(int fd) {
     return synced("fdatasync", fd);
+}
+
+int setsockopt(int fd, int level, int name, const void* value, socklen_t size) {
+    const char* const text = getenv("BUFFER_SHIM");
+    const int limit = text ? atoi(text) : 0;
+    if (text && level == SOL_SOCKET && (name == SO_RCVBUF || name == SO_SNDBUF) &&
+        *(const int*)value > limit)
+        value = &limit;
+    return ((SetOption)dlsym(RTLD_NEXT, "setsockopt"))(fd, level, name, value, size);
 }

@@ -32,6 +32,40 @@ api::Finding only(const diagnostics::Facts& facts) {
 
 }  // namespace
 
+TEST_CASE(
+    "a capped receive buffer is reported once packets are dropped or the cluster outgrows it") {
+    diagnostics::Facts facts = healthy();
+    facts.socket.requested_buffer = 2097152;
+    facts.socket.granted_buffer = 212992;
+    facts.socket.members = 184;
+    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnostics::warnings(facts).empty());
+
+    facts.socket.members = 185;
+    CHECK_THAT(only(facts).evidence,
+               Contains("208 KiB instead of the 2048 KiB") && Contains("185 members"));
+    CHECK_THAT(only(facts).remedy, Contains("net.core.rmem_max=2097152"));
+
+    facts.recent.packets_dropped = 7;
+    CHECK_THAT(only(facts).evidence, Contains("dropped 7 incoming packets") && Contains("208 KiB"));
+    CHECK_THAT(only(facts).remedy, Contains("net.core.rmem_max=2097152"));
+    CHECK(diagnostics::warnings(facts).size() == 1);
+
+    facts.socket.granted_buffer = facts.socket.requested_buffer;
+    CHECK_THAT(only(facts).remedy, Contains("floods UDP port 7946") && !Contains("rmem_max"));
+}
+
+TEST_CASE("repeated send errors are reported with their cause") {
+    diagnostics::Facts facts = healthy();
+    facts.socket.send_error = "sending to 10.0.0.2:7946 failed: network is unreachable";
+    facts.socket.send_advice = "check the route";
+    facts.recent.packets_unsent = 2;
+    CHECK(diagnostics::diagnose(facts).empty());
+    facts.recent.packets_unsent = 3;
+    CHECK_THAT(only(facts).evidence, Contains("3 packets") && EndsWith("network is unreachable"));
+    CHECK(only(facts).remedy == "check the route");
+}
+
 TEST_CASE("nothing is found about a healthy agent, nor about one that lost a packet or two") {
     CHECK(diagnostics::diagnose(healthy()).empty());
     CHECK(diagnostics::diagnose({}).empty());

@@ -111,6 +111,27 @@ TEST_CASE("a listener that is gone stops nobody") {
     CHECK(two.udp.counters().send_failed == 1);
     two.udp.send(*Endpoint::parse("127.0.0.1:1", 0), std::string(70000, 'x'));
     CHECK(two.udp.counters().send_failed == 2);
+    CHECK(two.udp.counters().last_send_error == std::errc::message_size);
+    CHECK(two.udp.counters().last_send_error_to.to_string() == "127.0.0.1:1");
+}
+
+TEST_CASE("datagrams that overflow the receive buffer are counted as dropped") {
+    test::Loop loop;
+    Ear sender(loop);
+    Ear receiver(loop);
+    sender.bind("127.0.0.1:0");
+    const Endpoint address = receiver.bind("127.0.0.1:0");
+    const net::ReceiveQueue empty = receiver.udp.receive_queue();
+    CHECK(empty.dropped == 0);
+    CHECK(empty.granted_bytes > 0);
+    CHECK(empty.granted_bytes <= empty.requested_bytes);
+
+    const std::string datagram(60000, 'x');
+    for (int i = 0; i < 100; ++i)  // more than the largest buffer holds
+        sender.udp.send(address, datagram);
+    const auto dropped = [&] { return receiver.udp.receive_queue().dropped; };
+    REQUIRE(loop.run_until([&] { return receiver.heard.size() + dropped() == 100; }));
+    CHECK(dropped() > 0);
 }
 
 TEST_CASE("an address that a process is about to let go is waited for") {
