@@ -102,10 +102,7 @@ struct Agent::Impl {
     swim::Seal seal{config.label, config.verify};
     KeyringUpdater keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file};
     Discovery discovery{loop, driver, log, notices, config.seeds};
-    GossipTransport transport{
-        loop, driver, notices, seal, config.node.swim.tcp_timeout, [this](const Endpoint& peer) {
-            discovery.on_peer_reached(peer);
-        }};
+    GossipTransport transport{loop, driver, notices, seal, config.node.swim.tcp_timeout, discovery};
 
     store::Snapshotter snapshotter{loop.clock(), loop.poster(), notices.writer(),
                                    [this] { return journal.earliest_unwritten_ltime(); },
@@ -166,7 +163,8 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
 std::optional<Error> Agent::Impl::start() {
     if (std::optional<Error> error = transport.bind(config.bind))
         return error;
-    if (std::optional<Error> error = discovery.open(transport.bound(), config.advertise))
+    if (std::optional<Error> error =
+            discovery.open(transport.bound(), config.advertise, config.prefer_ipv4))
         return error;
     if (std::optional<Error> error = create_node())
         return error;

@@ -36,7 +36,8 @@ struct AgentConfig {
     // The agent fills in advertise, bind_port, packet_overhead, has_seeds and the random seed.
     NodeConfig node;
     Endpoint bind;                      // port 0 selects a port that is free for UDP and TCP
-    std::optional<Endpoint> advertise;  // port 0 means the bound port
+    std::optional<Endpoint> advertise;  // port 0 means the bound port; may have only a port
+    bool prefer_ipv4 = false;           // with a dual-stack bind, use IPv6 only where IPv4 fails
     std::vector<std::string> seeds;     // in the syntax of agent/net/seed.h
     Bytes label;                        // empty: packets carry no label
     swim::Keyring keyring;              // empty: gossip is not encrypted

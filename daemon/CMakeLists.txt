@@ -1,5 +1,6 @@
 # Configuration, signals and systemd support.
 add_library(muster_daemon STATIC
+    config/addresses.cpp
     config/effective.cpp
     config/environment.cpp
     config/event_handler.cpp

@@ -13,6 +13,7 @@
 #include "agent/agent.h"
 #include "agent/os/inherited.h"
 #include "agent/store/keyring_file.h"
+#include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
 #include "daemon/config/import_serf.h"
 #include "daemon/config/load.h"
@@ -59,11 +60,8 @@ std::optional<Error> make_directories(const Settings& settings) {
     return make_directory(settings.agent.data_dir, private_mode, "see --data-dir and --ephemeral");
 }
 
-// Logs the notes about the keys. On the first start, saves the credential's keys to the keyring
-// file.
+// On the first start, saves the credential's keys to the keyring file.
 std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
-    for (const std::string& note : settings.notes)
-        log.warn(note);
     if (!settings.seeds_keyring)
         return std::nullopt;
     if (const std::optional<Error> error =
@@ -121,12 +119,17 @@ void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {
 
 int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     Settings& settings = loaded.settings;
+    // Resolve names before signals are blocked, so that a signal can end a lookup that hangs.
+    std::optional<Error> error = resolve_addresses(settings, this_host_network());
     Signals signals;
     MemoryTrimTimer trim_timer;
     Log log(log_config(settings));
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
-    std::optional<Error> error = make_directories(settings);
+    for (const std::string& note : settings.notes)
+        log.warn(note);
+    if (!error)
+        error = make_directories(settings);
     if (!error)
         error = prepare_keys(settings, log);
     AgentConfig config = take_agent_config(settings);

@@ -314,6 +314,11 @@ void Swim::move(TimePoint now, const Endpoint& endpoint, Output& out) {
         if (membership_.leaving() || endpoint.plain() == local_endpoint().plain()) {
             return;
         }
+        // No peer has learned the old address, so there is nothing to retract.
+        if (!config_.previous_run && packets_in_ == 0 && table_.size() == 1) {
+            membership_.announce(now, endpoint, Bytes(self().meta), 0, out);
+            return after_input(now, out);
+        }
         membership_.set_old_endpoint(self().endpoint);
         address_change_.depart(now);
     }

@@ -84,6 +84,9 @@ Result<os::Descriptor> open_listener(const Endpoint& endpoint) {
     }
     os::Descriptor fd(::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int one = 1;
+    // [::] serves IPv4 too, whatever net.ipv6.bindv6only says.
+    if (const int zero = 0; fd && address.ss_family == AF_INET6)
+        ::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
     if (!fd || ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
         ::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
         ::listen(fd.get(), SOMAXCONN) != 0) {

@@ -3,8 +3,10 @@ add_library(muster_net STATIC
     advertise_address.cpp
     connection.cpp
     error_text.cpp
+    host_address.cpp
     host_port.cpp
     interfaces.cpp
+    name_lookup.cpp
     nonces.cpp
     resolver.cpp
     route.cpp

@@ -17,10 +17,18 @@ bool same_address(const Endpoint& a, const Endpoint& b) {
     return a.plain().ip() == b.plain().ip();
 }
 
+std::vector<Endpoint> ips_of(const std::vector<HostAddress>& addresses) {
+    std::vector<Endpoint> ips(addresses.size());
+    std::transform(addresses.begin(), addresses.end(), ips.begin(),
+                   [](const HostAddress& address) { return address.ip; });
+    return ips;
+}
+
 }  // namespace
 
-AdvertiseAddress::AdvertiseAddress(const Endpoint& bind, std::optional<Endpoint> configured)
-    : bind_(bind), configured_(configured) {}
+AdvertiseAddress::AdvertiseAddress(const Endpoint& bind, std::optional<Endpoint> configured,
+                                   bool prefer_ipv4)
+    : bind_(bind), configured_(configured), prefer_ipv4_(prefer_ipv4) {}
 
 AdvertiseFacts AdvertiseAddress::facts() const {
     AdvertiseFacts facts;
@@ -30,12 +38,17 @@ AdvertiseFacts AdvertiseAddress::facts() const {
                                          [](const Endpoint& seed) { return !seed.is_loopback(); });
     if (!is_automatic())
         return facts;
-    facts.own = own_addresses();
+    facts.prefer_ipv4 = prefer_ipv4_;
+    facts.joined_at = joined_at_;
+    facts.remembered = remembered_;
+    facts.seeds_pending = seeds_pending_;
+    facts.own = host_addresses();
+    const std::vector<Endpoint> own = ips_of(facts.own);
     std::vector<Endpoint> targets = seeds_;
     if (first_responder_)
         targets.insert(targets.begin(), *first_responder_);
     // The route to this agent itself does not show how peers reach it.
-    std::erase_if(targets, [&](const Endpoint& target) { return is_bound(target, facts.own); });
+    std::erase_if(targets, [&](const Endpoint& target) { return is_bound(target, own); });
     if (targets.size() > max_seed_routes)
         targets.resize(max_seed_routes);
     for (const Endpoint& target : targets) {
@@ -56,17 +69,17 @@ Result<AdvertiseChoice> AdvertiseAddress::choose() {
     return choice;
 }
 
-const AdvertiseChoice& AdvertiseAddress::restore(const Endpoint& previous) {
-    const bool is_local = is_automatic() && !previous.is_loopback() &&
-                          (!bind_.is_ipv4() || previous.plain().is_ipv4()) &&
-                          is_bound(previous, own_addresses());
-    if (is_local && choice().reason > AdvertiseReason::Restored)
-        tracker_.adopt({previous.mapped(), AdvertiseReason::Restored, {}});
+const AdvertiseChoice& AdvertiseAddress::restore(const Endpoint& previous, bool seeds_pending) {
+    remembered_ = previous;
+    seeds_pending_ = seeds_pending;
+    if (const Result<AdvertiseChoice> restored = choose_advertise(facts()))
+        tracker_.adopt(*restored);
     return choice();
 }
 
 void AdvertiseAddress::on_seeds_resolved() {
-    settled_ = settled_ && choice().reason != AdvertiseReason::Restored;
+    if (std::exchange(seeds_pending_, false) && choice().reason == AdvertiseReason::Restored)
+        settled_ = false;
 }
 
 std::optional<AdvertiseChoice> AdvertiseAddress::refresh() {
@@ -75,12 +88,17 @@ std::optional<AdvertiseChoice> AdvertiseAddress::refresh() {
     const bool settled = std::exchange(settled_, true);
     if (!next)
         return std::nullopt;
-    if (settled)
-        return tracker_.poll(*next, current_facts.own) ? std::optional(choice()) : std::nullopt;
-    if (next->endpoint == choice().endpoint)
+    // Peers may listen only on IPv4, so only a seed can justify replacing a lost address with IPv6.
+    if (prefer_ipv4_ && choice().endpoint.is_ipv4() && !next->endpoint.is_ipv4() &&
+        next->reason > AdvertiseReason::Joined &&
+        find_address(current_facts.own, choice().endpoint) == nullptr)
         return std::nullopt;
+    if (settled)
+        return tracker_.poll(*next, ips_of(current_facts.own)) ? std::optional(choice())
+                                                               : std::nullopt;
+    const bool changed = next->endpoint != choice().endpoint;
     tracker_.adopt(*next);
-    return choice();
+    return changed ? std::optional(choice()) : std::nullopt;
 }
 
 void AdvertiseAddress::set_seeds(std::vector<Endpoint> seeds) {
@@ -92,6 +110,18 @@ bool AdvertiseAddress::record_response(const Endpoint& peer) {
         std::find(seeds_.begin(), seeds_.end(), peer.plain()) == seeds_.end())
         return false;
     first_responder_ = peer.plain();
+    settled_ = false;
+    return true;
+}
+
+bool AdvertiseAddress::record_join(const Endpoint& peer, const Endpoint& local) {
+    if (!is_automatic())
+        return false;
+    // A peer on this host says nothing about the network.
+    const std::optional<Endpoint> source = source_toward(peer);
+    if (!source || peer.is_loopback() || find_address(host_addresses(), peer) != nullptr)
+        return false;
+    joined_at_ = {local, *source};
     settled_ = false;
     return true;
 }

@@ -16,27 +16,31 @@ namespace muster::net {
 class AdvertiseAddress {
 public:
     // `bind` is the address that the socket is bound to, with its actual port.
-    AdvertiseAddress(const Endpoint& bind, std::optional<Endpoint> configured);
+    AdvertiseAddress(const Endpoint& bind, std::optional<Endpoint> configured,
+                     bool prefer_ipv4 = false);
 
     // Makes the initial choice. Fails if --advertise is a wildcard address.
     Result<AdvertiseChoice> choose();
-    // Restores the address that the previous run advertised, so that a restart does not change it.
-    // The address is ignored if this host does not have it or if the route to a seed has already
-    // decided. It applies until the seeds' names are resolved. REQUIRES: choose() succeeded.
-    const AdvertiseChoice& restore(const Endpoint& previous);
+    // Chooses again, preferring the address that the previous run advertised. `seeds_pending` is
+    // true if some seed is a name. REQUIRES: choose() succeeded.
+    const AdvertiseChoice& restore(const Endpoint& previous, bool seeds_pending = false);
     // Call when all seeds are resolved. The next refresh() reconsiders a restored address.
     void on_seeds_resolved();
     // Chooses again. Returns the new choice, or nullopt if the address stays the same. REQUIRES:
     // choose() succeeded.
     std::optional<AdvertiseChoice> refresh();
     // Returns true if the address is chosen automatically, so that refresh() can change it.
-    bool is_automatic() const { return !configured_ && bind_.is_wildcard(); }
+    bool is_automatic() const { return net::is_automatic(bind_, configured_); }
 
     // Sets the seed addresses that are known so far.
     void set_seeds(std::vector<Endpoint> seeds);
     // Records a response from `peer`. Returns true if it is the first seed to respond and the
     // address is automatic. The caller should then call refresh().
     bool record_response(const Endpoint& peer);
+    // Records a join between `peer` and this agent while it has no peers. `local` is the address
+    // that the peer connected to, or unspecified if this agent connects. Returns true if the join
+    // shows how other hosts reach this one. The caller should then call refresh().
+    bool record_join(const Endpoint& peer, const Endpoint& local);
 
     // REQUIRES: choose() succeeded.
     const AdvertiseChoice& choice() const { return tracker_.choice(); }
@@ -59,7 +63,11 @@ private:
 
     Endpoint bind_;
     std::optional<Endpoint> configured_;
+    bool prefer_ipv4_;
     std::vector<Endpoint> seeds_;
+    bool seeds_pending_ = false;
+    std::optional<Endpoint> remembered_;
+    std::vector<Endpoint> joined_at_;
     std::optional<Endpoint> first_responder_;
     AdvertiseTracker tracker_;
     bool settled_ = true;  // false: the next refresh() adopts its choice unconditionally

@@ -35,6 +35,8 @@ void Connection::dial(const tcp::endpoint& to, Bytes bytes, swim::MessageType ki
 }
 
 void Connection::read_request() {
+    asio::error_code ignored;
+    local_ = socket_.local_endpoint(ignored);
     wait_readable();
 }
 

@@ -73,7 +73,7 @@ public:
     const Endpoint& peer() const { return peer_; }
     TimePoint deadline() const { return deadline_; }
     Phase phase() const { return phase_; }
-    // Returns the local address of an outbound connection. Valid once dial() has returned.
+    // Returns the local address. Valid once dial() or read_request() has returned.
     const asio::ip::tcp::endpoint& local() const { return local_; }
     std::size_t bytes_read() const { return bytes_read_; }
     const swim::StreamReader& reader() const { return reader_; }

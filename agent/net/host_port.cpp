@@ -47,7 +47,10 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
                          "' is not a port (a number from 0 to 65535 is expected)"};
         }
     }
-    return HostPort{Endpoint().with_port(port), std::string(host)};
+    std::string name(host);
+    for (char& c : name)
+        c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return HostPort{Endpoint().with_port(port), name};
 }
 
 bool is_host_name(std::string_view text) {

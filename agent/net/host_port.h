@@ -13,7 +13,7 @@ namespace muster::net {
 
 struct HostPort {
     Endpoint endpoint;  // always has the port, but is unspecified for NAME and :PORT
-    std::string name;   // empty for an IP address and for :PORT
+    std::string name;   // in lower case; empty for an IP address and for :PORT
 
     std::string to_string() const;
 };

@@ -2,22 +2,25 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <linux/if_addr.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <bit>
+#include <charconv>
 #include <cstring>
+#include <fstream>
+#include <string>
 
 namespace muster::net {
-
-namespace {
 
 std::optional<Endpoint> from_sockaddr(const sockaddr* address) {
     if (address == nullptr)
         return std::nullopt;
     const auto endpoint = [](const void* ip, std::size_t size) {
-        return Endpoint::from_bytes({static_cast<const char*>(ip), size}, 0);
+        return Endpoint::from_bytes({static_cast<const char*>(ip), size}, 0)->plain();
     };
     if (address->sa_family == AF_INET) {
         sockaddr_in v4{};
@@ -34,8 +37,58 @@ std::optional<Endpoint> from_sockaddr(const sockaddr* address) {
     return std::nullopt;
 }
 
+namespace {
+
 // connect() needs a port. Nothing is ever sent to it.
 constexpr std::uint16_t dummy_port = 9;
+
+unsigned prefix_length(const sockaddr* netmask) {
+    const Endpoint mask = from_sockaddr(netmask).value_or(Endpoint());
+    int bits = 0;
+    for (const char byte : mask.ip())
+        bits += std::popcount(static_cast<unsigned char>(byte));
+    return static_cast<unsigned>(bits);
+}
+
+std::vector<HostAddress> list_addresses() {
+    std::vector<HostAddress> addresses;
+    ifaddrs* all = nullptr;
+    if (getifaddrs(&all) != 0)
+        return addresses;
+    for (const ifaddrs* at = all; at != nullptr; at = at->ifa_next) {
+        const std::optional<Endpoint> ip = from_sockaddr(at->ifa_addr);
+        if (ip && (at->ifa_flags & IFF_UP) != 0) {
+            addresses.push_back({*ip, at->ifa_name, prefix_length(at->ifa_netmask),
+                                 (at->ifa_flags & IFF_RUNNING) != 0});
+        }
+    }
+    freeifaddrs(all);
+    return addresses;
+}
+
+// getifaddrs() omits the flags of IPv6 addresses. Each line of if_inet6 has the address, the
+// interface's index, the prefix length, the scope and the flags, all in hex, and then the name.
+void apply_ipv6_flags(std::vector<HostAddress>& addresses) {
+    std::ifstream file("/proc/self/net/if_inet6");
+    std::string digits;
+    std::string skipped;
+    unsigned flags = 0;
+    while (file >> digits >> skipped >> skipped >> skipped >> std::hex >> flags >> skipped) {
+        Bytes ip;
+        for (std::size_t i = 0; i + 2 <= digits.size(); i += 2) {
+            unsigned byte = 0;
+            std::from_chars(digits.data() + i, digits.data() + i + 2, byte, 16);
+            ip += static_cast<char>(byte);
+        }
+        const auto matches = [&](const HostAddress& address) { return address.ip.ip() == ip; };
+        if ((flags & IFA_F_DADFAILED) != 0)
+            std::erase_if(addresses, matches);
+        for (HostAddress& address : addresses) {
+            if ((flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0 && matches(address))
+                address.kind = HostAddress::Kind::Temporary;
+        }
+    }
+}
 
 }  // namespace
 
@@ -86,17 +139,23 @@ std::optional<Endpoint> default_source_ipv6() {
 
 std::vector<Endpoint> own_addresses() {
     std::vector<Endpoint> addresses;
-    ifaddrs* all = nullptr;
-    if (getifaddrs(&all) != 0)
-        return addresses;
-    for (const ifaddrs* at = all; at != nullptr; at = at->ifa_next) {
-        if ((at->ifa_flags & IFF_UP) == 0)
-            continue;
-        if (const std::optional<Endpoint> address = from_sockaddr(at->ifa_addr))
-            addresses.push_back(*address);
-    }
-    freeifaddrs(all);
+    for (const HostAddress& address : list_addresses())
+        addresses.push_back(address.ip);
     return addresses;
+}
+
+std::vector<HostAddress> host_addresses() {
+    std::vector<HostAddress> addresses = list_addresses();
+    apply_ipv6_flags(addresses);
+    classify(addresses);
+    return addresses;
+}
+
+bool has_ipv6() {
+    const int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
 }
 
 }  // namespace muster::net

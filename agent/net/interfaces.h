@@ -6,7 +6,10 @@
 #include <optional>
 #include <vector>
 
+#include "agent/net/host_address.h"
 #include "swim/base/endpoint.h"
+
+struct sockaddr;
 
 namespace muster::net {
 
@@ -20,5 +23,13 @@ std::optional<Endpoint> default_source_ipv6();
 
 // Returns the addresses (with port 0) of all interfaces that are up, except IPv6 link-local ones.
 std::vector<Endpoint> own_addresses();
+// Returns the same addresses, with their interfaces and kinds.
+std::vector<HostAddress> host_addresses();
+
+// Returns false if the kernel has no IPv6, or this process may not use it.
+bool has_ipv6();
+
+// Returns the IP of `address` with port 0, or nullopt if it is null, IPv6 link-local or not IP.
+std::optional<Endpoint> from_sockaddr(const sockaddr* address);
 
 }  // namespace muster::net

@@ -1,149 +1,207 @@
 #include "agent/net/resolver.h"
 
-#include <netdb.h>
-#include <netinet/in.h>
-
 #include <algorithm>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
-#include <cerrno>
-#include <cstring>
+#include <deque>
 #include <mutex>
 #include <system_error>
 #include <thread>
 
+#include "agent/net/interfaces.h"
+
 namespace muster::net {
-
-// State shared with the lookup threads, which may outlive the Resolver and the loop.
-struct Resolver::Shared {
-    explicit Shared(asio::io_context& a_loop) : loop(&a_loop) {}
-
-    std::mutex mutex;
-    asio::io_context* loop;  // null after the Resolver is destroyed
-};
 
 namespace {
 
-using Done = std::function<void(std::vector<Resolved>)>;
-
-const char* unreachable_family(const AddressFamilies& families) {
-    return families.ipv4 ? "it has only IPv6 addresses, and this agent is bound to an IPv4 address "
-                           "(see --bind)"
-                         : "it has only IPv4 addresses, and this agent is bound to an IPv6 address "
-                           "(see --bind)";
+// Returns those of one host's addresses that the agent should connect to.
+Result<std::vector<Endpoint>> usable_addresses(std::vector<Endpoint> addresses,
+                                               const AddressFamilies& families) {
+    const bool ipv4_suffices =
+        families.prefer_ipv4 &&
+        std::any_of(addresses.begin(), addresses.end(), [](const Endpoint& address) {
+            return address.is_ipv4() && source_toward(address);
+        });
+    std::erase_if(addresses, [&](const Endpoint& address) {
+        return address.is_ipv4() ? !families.ipv4 : !families.ipv6 || ipv4_suffices;
+    });
+    if (!addresses.empty())
+        return addresses;
+    return Error{families.ipv4 ? "it has only IPv6 addresses, and this agent is bound to an IPv4 "
+                                 "address (see --bind)"
+                               : "it has only IPv4 addresses, and this agent is bound to an IPv6 "
+                                 "address (see --bind)"};
 }
 
-bool is_reachable(const AddressFamilies& families, const Endpoint& endpoint) {
-    return endpoint.is_ipv4() ? families.ipv4 : families.ipv6;
-}
-
-std::string lookup_error_text(int code, int system_error) {
-    if (code == EAI_SYSTEM)
-        return std::generic_category().message(system_error);
-    if (code == EAI_NONAME || code == EAI_NODATA)
-        return "no such host (check the name and its DNS record)";
-    if (code == EAI_AGAIN)
-        return "the name server is not responding (see /etc/resolv.conf)";
-    return gai_strerror(code);
-}
-
-Endpoint from_sockaddr(const sockaddr& address, std::uint16_t port) {
-    const auto endpoint = [port](const void* ip, std::size_t size) {
-        return Endpoint::from_bytes({static_cast<const char*>(ip), size}, port)
-            .value_or(Endpoint{})
-            .plain();
-    };
-    if (address.sa_family == AF_INET) {
-        sockaddr_in v4{};
-        std::memcpy(&v4, &address, sizeof v4);
-        return endpoint(&v4.sin_addr, 4);
-    }
-    sockaddr_in6 v6{};
-    std::memcpy(&v6, &address, sizeof v6);
-    return endpoint(&v6.sin6_addr, 16);
-}
-
-void look_up(const Seed& seed, const AddressFamilies& families, Resolved& out) {
-    addrinfo hints{};
-    hints.ai_family = AF_UNSPEC;
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    const int code = getaddrinfo(seed.host.c_str(), nullptr, &hints, &found);
-    if (code != 0) {
-        out.error = lookup_error_text(code, errno);
+// Adds one host's addresses to a seed's result. An error is kept only while there is no address.
+void add_addresses(const Result<std::vector<Endpoint>>& addresses, std::uint16_t port,
+                   const std::string& error_prefix, Resolved& out) {
+    if (!addresses) {
+        if (out.endpoints.empty())
+            out.error = error_prefix + addresses.error().text;
         return;
     }
-    for (const addrinfo* at = found; at != nullptr; at = at->ai_next) {
-        if (at->ai_family != AF_INET && at->ai_family != AF_INET6)
-            continue;
-        const Endpoint endpoint = from_sockaddr(*at->ai_addr, seed.port);
-        if (is_reachable(families, endpoint) &&
-            std::find(out.endpoints.begin(), out.endpoints.end(), endpoint) == out.endpoints.end())
+    out.error.clear();
+    for (const Endpoint& address : *addresses) {
+        const Endpoint endpoint = address.plain().with_port(port);
+        if (std::find(out.endpoints.begin(), out.endpoints.end(), endpoint) == out.endpoints.end())
             out.endpoints.push_back(endpoint);
     }
-    freeaddrinfo(found);
-    if (out.endpoints.empty())
-        out.error = unreachable_family(families);
 }
 
 }  // namespace
 
-Resolver::Resolver(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port)
-    : shared_(std::make_shared<Shared>(loop)), families_(families), default_port_(default_port) {}
+// The lookup threads share this object, and may outlive the Resolver and the loop. They use only
+// the constant members and post().
+class Resolver::Impl : public std::enable_shared_from_this<Impl> {
+public:
+    Impl(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port,
+         NameService names)
+        : families_(families),
+          default_port_(default_port),
+          names_(std::move(names)),
+          loop_(&loop) {}
 
-Resolver::~Resolver() {
-    const std::lock_guard lock(shared_->mutex);
-    shared_->loop = nullptr;
+    void resolve(const std::vector<std::string>& seeds, Callback done, Callback progress);
+    void close();
+
+private:
+    struct Request {
+        std::vector<Resolved> results;
+        Callback done;
+        Callback progress;
+        std::size_t unfinished = 0;  // lookups that are waiting or running
+    };
+    struct Lookup {
+        std::shared_ptr<Request> request;
+        std::size_t position = 0;  // in request->results
+        std::string name;
+        std::uint16_t port = 0;
+        bool is_srv = false;
+        bool is_srv_target = false;
+    };
+    struct Answer {
+        Result<std::vector<Endpoint>> addresses;
+        std::vector<SrvRecord> targets = {};  // if there are any, they replace `addresses`
+    };
+
+    void enqueue(Lookup lookup);
+    void start_waiting();
+    Answer look_up(const Lookup& lookup) const;
+    void on_answer(const Lookup& lookup, const Answer& answer);
+    // Runs `function` on the loop, unless close() is called first.
+    void post(std::function<void()> function);
+
+    const AddressFamilies families_;
+    const std::uint16_t default_port_;
+    const NameService names_;
+    std::deque<Lookup> waiting_;
+    std::size_t running_ = 0;
+    std::mutex mutex_;
+    asio::io_context* loop_;  // null after close(); other threads must hold mutex_ to read it
+};
+
+void Resolver::Impl::resolve(const std::vector<std::string>& seeds, Callback done,
+                             Callback progress) {
+    const auto request = std::make_shared<Request>();
+    request->done = std::move(done);
+    request->progress = std::move(progress);
+    for (const std::string& text : seeds) {
+        Resolved& result = request->results.emplace_back();
+        result.seed = text;
+        const Result<Seed> seed = parse_seed(text, default_port_);
+        if (!seed)
+            result.error = seed.error().text;
+        else if (seed->literal)
+            add_addresses(usable_addresses({*seed->literal}, families_), seed->port, "", result);
+        else
+            enqueue({request, request->results.size() - 1, seed->host, seed->port, seed->is_srv});
+    }
+    if (request->unfinished == 0)
+        post([request] { request->done(std::move(request->results)); });
+    start_waiting();
 }
 
-void Resolver::resolve(const std::vector<std::string>& seeds, Done done) {
-    std::vector<Resolved> results;
-    std::vector<std::pair<std::size_t, Seed>> names;  // with the index of the result
-    for (const std::string& text : seeds) {
-        Resolved& result = results.emplace_back();
-        result.seed = text;
-        Result<Seed> seed = parse_seed(text, default_port_);
-        if (!seed) {
-            result.error = seed.error().text;
-        } else if (!seed->literal) {
-            names.emplace_back(results.size() - 1, *std::move(seed));
-        } else if (is_reachable(families_, *seed->literal)) {
-            result.endpoints.push_back(seed->literal->plain());
-        } else {
-            result.error = unreachable_family(families_);
+void Resolver::Impl::close() {
+    waiting_.clear();
+    const std::lock_guard lock(mutex_);
+    loop_ = nullptr;
+}
+
+void Resolver::Impl::enqueue(Lookup lookup) {
+    ++lookup.request->unfinished;
+    waiting_.push_back(std::move(lookup));
+}
+
+void Resolver::Impl::start_waiting() {
+    for (; !waiting_.empty() && running_ < max_threads; waiting_.pop_front()) {
+        ++running_;
+        const auto deliver = [this, lookup = waiting_.front()](const Answer& answer) {
+            post([this, lookup, answer] { on_answer(lookup, answer); });
+        };
+        try {
+            std::thread([self = shared_from_this(), lookup = waiting_.front(), deliver] {
+                deliver(self->look_up(lookup));
+            }).detach();
+        } catch (const std::system_error& error) {
+            deliver({Error{std::string("cannot start a DNS lookup thread: ") + error.what() +
+                           " (check the thread limit)"}});
         }
     }
-    const auto deliver = [](const std::shared_ptr<Shared>& shared, std::vector<Resolved> all,
-                            Done callback) {
-        const std::lock_guard lock(shared->mutex);
-        if (shared->loop == nullptr)
-            return;
-        asio::post(*shared->loop,
-                   [shared, all = std::move(all), to = std::move(callback)]() mutable {
-                       {
-                           const std::lock_guard inner_lock(shared->mutex);
-                           if (shared->loop == nullptr)
-                               return;
-                       }
-                       to(std::move(all));
-                   });
-    };
-    if (names.empty())
-        return deliver(shared_, std::move(results), std::move(done));
-    // Capture by copy, because the results must still be delivered if the thread cannot start.
-    try {
-        std::thread([shared = shared_, reach = families_, names, deliver, results, done]() mutable {
-            for (const auto& [position, seed] : names)
-                look_up(seed, reach, results[position]);
-            deliver(shared, std::move(results), std::move(done));
-        }).detach();
-    } catch (const std::system_error& error) {
-        for (const auto& [position, seed] : names) {
-            results[position].error = std::string("cannot start a DNS lookup thread: ") +
-                                      error.what() + " (check the thread limit)";
-        }
-        deliver(shared_, std::move(results), std::move(done));
+}
+
+// A name that has the form of an SRV record but no such record is looked up as a host.
+Resolver::Impl::Answer Resolver::Impl::look_up(const Lookup& lookup) const {
+    Result<std::vector<SrvRecord>> targets = std::vector<SrvRecord>();
+    if (lookup.is_srv)
+        targets = names_.srv(lookup.name);
+    if (targets && !targets->empty())
+        return {std::vector<Endpoint>(), *std::move(targets)};
+    const Result<std::vector<Endpoint>> addresses = names_.host(lookup.name);
+    if (addresses)
+        return {usable_addresses(*addresses, families_)};
+    if (!lookup.is_srv)
+        return {addresses};
+    return {targets ? Error{"no SRV record has this name"} : targets.error()};
+}
+
+void Resolver::Impl::on_answer(const Lookup& lookup, const Answer& answer) {
+    --running_;
+    for (const SrvRecord& record : answer.targets) {
+        enqueue({lookup.request, lookup.position, record.target, record.port, /*is_srv=*/false,
+                 /*is_srv_target=*/true});
     }
+    start_waiting();
+    Request& request = *lookup.request;
+    add_addresses(answer.addresses, lookup.port,
+                  lookup.is_srv_target ? "its target " + lookup.name + ": " : "",
+                  request.results[lookup.position]);
+    if (--request.unfinished == 0)
+        request.done(std::move(request.results));
+    else if (request.progress && answer.addresses && !answer.addresses->empty())
+        request.progress(request.results);
+}
+
+void Resolver::Impl::post(std::function<void()> function) {
+    const std::lock_guard lock(mutex_);
+    if (loop_ == nullptr)
+        return;
+    asio::post(*loop_, [self = shared_from_this(), run = std::move(function)] {
+        if (self->loop_ != nullptr)
+            run();
+    });
+}
+
+Resolver::Resolver(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port,
+                   NameService names)
+    : impl_(std::make_shared<Impl>(loop, families, default_port, std::move(names))) {}
+
+Resolver::~Resolver() {
+    impl_->close();
+}
+
+void Resolver::resolve(const std::vector<std::string>& seeds, Callback done, Callback progress) {
+    impl_->resolve(seeds, std::move(done), std::move(progress));
 }
 
 }  // namespace muster::net

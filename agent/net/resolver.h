@@ -1,8 +1,8 @@
-// Resolver looks up the A and AAAA records of seeds without blocking the event loop.
+// Resolver looks up the A, AAAA and SRV records of seeds without blocking the event loop.
 //
-// Each request that contains host names runs on its own short-lived thread, so an idle agent has no
-// resolver thread. A request with only IP addresses needs neither a thread nor DNS. The destructor
-// abandons running lookups and their results, so shutdown never waits for a name server.
+// Each name is looked up on its own short-lived thread, so a name that hangs does not delay the
+// others, and an idle agent has no resolver thread. IP addresses need neither a thread nor DNS. The
+// destructor abandons running lookups and their results, so shutdown never waits for a name server.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agent/net/asio_fwd.h"
+#include "agent/net/name_lookup.h"
 #include "agent/net/seed.h"
 #include "swim/base/endpoint.h"
 
@@ -28,23 +29,34 @@ struct Resolved {
 struct AddressFamilies {
     bool ipv4 = true;
     bool ipv6 = true;
+    // Drop a name's IPv6 addresses if this host has a route to one of its IPv4 addresses.
+    bool prefer_ipv4 = false;
+};
+
+// The blocking calls that Resolver runs on its threads. Tests substitute their own.
+struct NameService {
+    std::function<Result<std::vector<Endpoint>>(const std::string&)> host = look_up_host;
+    std::function<Result<std::vector<SrvRecord>>(const std::string&)> srv = look_up_srv;
 };
 
 class Resolver {
 public:
-    Resolver(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port);
+    static constexpr std::size_t max_threads = 32;  // further lookups wait for a free one
+    using Callback = std::function<void(std::vector<Resolved>)>;
+
+    Resolver(asio::io_context& loop, AddressFamilies families, std::uint16_t default_port,
+             NameService names = {});
     ~Resolver();
 
     // Resolves `seeds`. Calls `done` once on the event loop, after this call has returned, with one
-    // entry per seed in the same order. Does not call it after the Resolver is destroyed.
-    void resolve(const std::vector<std::string>& seeds,
-                 std::function<void(std::vector<Resolved>)> done);
+    // entry per seed in the same order. Before that, calls `progress`, if it is set, whenever a
+    // lookup has found addresses. An entry may then have neither addresses nor an error. Calls
+    // neither after the Resolver is destroyed.
+    void resolve(const std::vector<std::string>& seeds, Callback done, Callback progress = {});
 
 private:
-    struct Shared;
-    std::shared_ptr<Shared> shared_;
-    AddressFamilies families_;
-    std::uint16_t default_port_;
+    class Impl;
+    std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace muster::net

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/net/host_address.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 
@@ -18,13 +19,19 @@ namespace muster::net {
 struct AdvertiseFacts {
     Endpoint bind;                       // with the port that was actually bound
     std::optional<Endpoint> configured;  // --advertise; port 0 means the bind port
+    bool prefer_ipv4 = false;  // applies to a dual-stack bind, which otherwise prefers IPv6
     std::vector<Endpoint> toward_seeds;  // source addresses of the routes to the seeds
     // The address that is advertised now. It is kept if it appears in `toward_seeds`. Unset once a
     // seed has responded, because the route to that seed then comes first in `toward_seeds`.
     std::optional<Endpoint> current;
+    // The local addresses of the first join: the one that the peer connected to, if it did, and the
+    // source address of the route to the peer.
+    std::vector<Endpoint> joined_at;
+    std::optional<Endpoint> remembered;          // the address that the previous run advertised
+    bool seeds_pending = false;                  // some seed's name has not been resolved yet
     std::optional<Endpoint> default_route_ipv4;  // source addresses of the default routes
     std::optional<Endpoint> default_route_ipv6;
-    std::vector<Endpoint> own;      // all addresses of this host
+    std::vector<HostAddress> own;   // all addresses of this host
     bool has_remote_seeds = false;  // some known seed is not a loopback address
 };
 
@@ -33,6 +40,7 @@ enum class AdvertiseReason : std::uint8_t {
     Configured,
     Bound,
     SeedRoute,
+    Joined,
     Restored,
     DefaultRoute,
     Interface,
@@ -46,6 +54,10 @@ struct AdvertiseChoice {
     AdvertiseReason reason = AdvertiseReason::Bound;
     std::string warning;  // empty if there is none
 };
+
+// Returns true if the address is to be chosen from the host's: the bind address is a wildcard, and
+// --advertise gives at most a port.
+bool is_automatic(const Endpoint& bind, const std::optional<Endpoint>& configured);
 
 // Chooses the address. Fails if --advertise is a wildcard. REQUIRES: facts.bind has a port.
 Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts);

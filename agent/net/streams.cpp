@@ -160,6 +160,9 @@ static void limit_segment_size(int socket) {
 tcp::socket Streams::Impl::open_outbound_socket(asio::error_code& error) {
     tcp::socket socket(loop);
     socket.open(ipv6 ? tcp::v6() : tcp::v4(), error);
+    // Otherwise net.ipv6.bindv6only would decide whether IPv4 peers can be reached.
+    if (!error && ipv6)
+        socket.set_option(asio::ip::v6_only(has_specific_address), error);
     if (!error)
         limit_segment_size(socket.native_handle());
     if (!error && has_specific_address) {
@@ -332,6 +335,11 @@ void Streams::reply(const swim::StreamReply& response) {
     impl_->the_seal.seal_stream(response.bytes, nonce_for(impl_->the_seal), bytes);
     found->second->reply(std::move(bytes), response.kind,
                          impl_->clock.now() + impl_->config.timeout);
+}
+
+Endpoint Streams::local_address(swim::StreamId id) const {
+    const auto found = impl_->connections.find(id);
+    return found == impl_->connections.end() ? Endpoint() : from_socket(found->second->local());
 }
 
 TimePoint Streams::next_deadline() const {

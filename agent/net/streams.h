@@ -83,6 +83,10 @@ public:
     // Sends the reply, if it has any bytes, and closes the stream. Ignores a closed stream.
     void reply(const swim::StreamReply& response);
 
+    // Returns the address that the peer of an inbound stream connected to. The result is
+    // unspecified if the stream is closed.
+    Endpoint local_address(swim::StreamId id) const;
+
     // Returns the time at which expire() should be called next.
     TimePoint next_deadline() const;
     // Closes the streams whose deadline has passed. Early and repeated calls are harmless.

@@ -1,7 +1,6 @@
 #include "agent/runtime/discovery.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "agent/net/seed.h"
@@ -11,6 +10,8 @@ namespace muster {
 namespace {
 
 constexpr Duration address_check_interval = std::chrono::seconds(10);
+// How long a resolved seed waits for the others, so that all of them usually share one join.
+constexpr Duration slow_lookup = std::chrono::milliseconds(100);
 
 bool is_ip_address(const std::string& seed) {
     const Result<net::Seed> parsed = net::parse_seed(seed, /*default_port=*/1);
@@ -24,8 +25,9 @@ Discovery::Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& n
     : loop_(loop), driver_(driver), log_(log), notices_(notices), seeds_(std::move(seeds)) {}
 
 std::optional<Error> Discovery::open(const Endpoint& bound,
-                                     const std::optional<Endpoint>& advertise) {
-    address_.emplace(bound, advertise);
+                                     const std::optional<Endpoint>& advertise, bool prefer_ipv4) {
+    address_.emplace(bound, advertise, prefer_ipv4);
+    resolved_seeds_.resize(seeds_.size());
     // Seeds that are IP addresses show the route before any name server has responded.
     std::vector<Endpoint> literals;
     for (const std::string& seed : seeds_) {
@@ -39,15 +41,15 @@ std::optional<Error> Discovery::open(const Endpoint& bound,
     if (const Result<net::AdvertiseChoice> choice = address_->choose(); !choice)
         return choice.error();
     const bool dual_stack = !bound.is_ipv4() && bound.is_wildcard();
-    resolver_.emplace(loop_.io(),
-                      net::AddressFamilies{bound.is_ipv4() || dual_stack, !bound.is_ipv4()},
-                      bound.port());
+    resolver_.emplace(
+        loop_.io(),
+        net::AddressFamilies{bound.is_ipv4() || dual_stack, !bound.is_ipv4(), prefer_ipv4},
+        bound.port());
     return std::nullopt;
 }
 
 void Discovery::restore_address(const Endpoint& previous) {
-    if (!std::all_of(seeds_.begin(), seeds_.end(), is_ip_address))
-        address_->restore(previous);
+    address_->restore(previous, !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
 }
 
 void Discovery::start(TimePoint now) {
@@ -56,54 +58,94 @@ void Discovery::start(TimePoint now) {
 }
 
 void Discovery::tick(TimePoint now) {
+    if (now >= partial_join_at_)
+        join_seeds();
     if (now >= next_address_check_)
         check_address();
 }
 
 void Discovery::resolve_seeds() {
-    // A name server may hang. An agent that is alone tries the IP addresses without waiting for it.
-    std::vector<std::string> literals;
-    std::copy_if(seeds_.begin(), seeds_.end(), std::back_inserter(literals), is_ip_address);
-    if (driver_.reachability().alive <= 1 && !literals.empty() && literals.size() < seeds_.size())
-        resolver_->resolve(literals, [this](const auto& seeds) { on_seeds_resolved(seeds); });
-    if (resolving_)
-        return;
-    resolving_ = true;
-    resolver_->resolve(seeds_, [this](const std::vector<net::Resolved>& seeds) {
-        resolving_ = false;
-        on_seeds_resolved(seeds);
-    });
+    join_due_ = true;
+    for (std::size_t i = 0; i < seeds_.size(); ++i) {
+        if (!resolving_.insert(i).second)
+            continue;
+        const auto callback = [this, i](bool finished) {
+            return [this, i, finished](std::vector<net::Resolved> results) {
+                on_seed_resolved(i, std::move(results.front()), finished);
+            };
+        };
+        resolver_->resolve({seeds_[i]}, callback(/*finished=*/true), callback(/*finished=*/false));
+    }
 }
 
 void Discovery::resolve(const std::vector<std::string>& seeds,
                         std::function<void(std::vector<net::Resolved>)> done) {
-    resolver_->resolve(seeds, std::move(done));
+    resolver_->resolve(seeds, [this, join = std::move(done)](std::vector<net::Resolved> results) {
+        const auto shows_route = [this](const net::Resolved& seed) {
+            return std::any_of(
+                seed.endpoints.begin(), seed.endpoints.end(),
+                [this](const Endpoint& peer) { return address_->record_join(peer, {}); });
+        };
+        if (is_unknown_to_others() && std::any_of(results.begin(), results.end(), shows_route))
+            check_address();
+        join(std::move(results));
+    });
 }
 
-void Discovery::on_seeds_resolved(const std::vector<net::Resolved>& seeds) {
-    std::vector<Endpoint> endpoints;
-    resolved_seeds_ = seeds;
+void Discovery::on_seed_resolved(std::size_t position, net::Resolved seed, bool finished) {
+    if (finished)
+        resolving_.erase(position);
+    const bool has_addresses = !seed.endpoints.empty();
+    if (!has_addresses)
+        notices_.write({Notice::Level::Warning, "seed " + seed.seed + ": " + seed.error});
+    resolved_seeds_[position] = std::move(seed);
     unresolved_seeds_.clear();
-    for (const net::Resolved& seed : seeds) {
-        if (!seed.error.empty()) {
-            unresolved_seeds_.push_back(seed.seed + ": " + seed.error);
-            notices_.write({Notice::Level::Warning, "seed " + unresolved_seeds_.back()});
-        }
-        endpoints.insert(endpoints.end(), seed.endpoints.begin(), seed.endpoints.end());
+    for (const net::Resolved& each : resolved_seeds_) {
+        if (!each.error.empty())
+            unresolved_seeds_.push_back(each.seed + ": " + each.error);
     }
-    const bool all_resolved = unresolved_seeds_.empty() && seeds.size() == seeds_.size();
+    join_due_ = join_due_ || has_addresses;
+    if (resolving_.empty() && join_due_) {
+        join_seeds();
+    } else if (has_addresses) {
+        partial_join_at_ = std::min(partial_join_at_, loop_.now() + slow_lookup);
+        loop_.rearm();
+    }
+}
+
+void Discovery::join_seeds() {
+    join_due_ = false;
+    partial_join_at_ = never;
+    std::vector<Endpoint> endpoints;
+    for (const net::Resolved& seed : resolved_seeds_)
+        endpoints.insert(endpoints.end(), seed.endpoints.begin(), seed.endpoints.end());
+    const bool all_resolved = unresolved_seeds_.empty() && resolving_.empty();
     address_->set_seeds(endpoints);
     if (all_resolved)
         address_->on_seeds_resolved();
     check_address();
     std::vector<Endpoint> peers;
-    for (const net::Resolved& seed : seeds) {
+    for (const net::Resolved& seed : resolved_seeds_) {
         const std::vector<Endpoint> others =
             address_->exclude_self(seed.endpoints, /*is_name=*/!is_ip_address(seed.seed));
         peers.insert(peers.end(), others.begin(), others.end());
     }
     all_seeds_are_self_ = all_resolved && !endpoints.empty() && peers.empty();
     driver_.seeds_resolved(peers, !all_resolved);
+}
+
+bool Discovery::is_unknown_to_others() const {
+    if (driver_.reachability().alive > 1)
+        return false;
+    const std::vector<MemberView> members = driver_.members();
+    return std::all_of(members.begin(), members.end(), [](const MemberView& member) {
+        return member.self || member.status == cluster::Status::Left;
+    });
+}
+
+void Discovery::on_joined_by(const Endpoint& peer, const Endpoint& local) {
+    if (is_unknown_to_others() && address_->record_join(peer, local))
+        check_address();
 }
 
 void Discovery::on_peer_reached(const Endpoint& peer) {

@@ -4,8 +4,10 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,21 +26,26 @@ public:
               std::vector<std::string> seeds);
 
     // Checks the seeds and chooses the address to advertise. Call once, before any other method.
-    std::optional<Error> open(const Endpoint& bound, const std::optional<Endpoint>& advertise);
-    // If any seed is a name, keeps the previous run's address until the names are resolved.
+    std::optional<Error> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
+                              bool prefer_ipv4);
+    // Prefers the previous run's address from now on.
     void restore_address(const Endpoint& previous);
     // Starts checking the host's addresses periodically, if the advertised one can change.
     void start(TimePoint now);
 
     void tick(TimePoint now);
-    TimePoint next_deadline() const { return next_address_check_; }
+    TimePoint next_deadline() const { return std::min(next_address_check_, partial_join_at_); }
 
-    // Resolves the configured seeds and passes the result to the node.
+    // Resolves the configured seeds and passes the result to the node. Seeds are independent: one
+    // whose lookup hangs delays neither the join of the others nor their next lookup.
     void resolve_seeds();
     // Resolves the seeds of a join request.
     void resolve(const std::vector<std::string>& seeds,
                  std::function<void(std::vector<net::Resolved>)> done);
+    // Call when a peer responds on a stream that this agent opened.
     void on_peer_reached(const Endpoint& peer);
+    // Call when a peer's join arrives at the address `local`, before the node handles it.
+    void on_joined_by(const Endpoint& peer, const Endpoint& local);
 
     const net::AdvertiseAddress& address() const { return *address_; }
     // Returns whether there is no peer to join: there are no seeds, or all of them are this agent.
@@ -50,7 +57,11 @@ public:
     std::vector<std::string> silent_seeds(bool alone) const;
 
 private:
-    void on_seeds_resolved(const std::vector<net::Resolved>& seeds);
+    void on_seed_resolved(std::size_t position, net::Resolved seed, bool finished);
+    void join_seeds();
+    // Returns true if this agent knows no other member that has not left, so that a change of its
+    // address disturbs nobody.
+    bool is_unknown_to_others() const;
     void check_address();
 
     EventLoop& loop_;
@@ -62,9 +73,11 @@ private:
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;
     TimePoint next_address_check_ = never;
-    bool resolving_ = false;
+    std::set<std::size_t> resolving_;  // the positions of the seeds that are being looked up
+    bool join_due_ = false;            // the node is waiting for the seeds, or some are new to it
+    TimePoint partial_join_at_ = never;
     bool all_seeds_are_self_ = false;
-    std::vector<net::Resolved> resolved_seeds_;
+    std::vector<net::Resolved> resolved_seeds_;  // the latest result for each seed
     std::vector<std::string> unresolved_seeds_;
 };
 

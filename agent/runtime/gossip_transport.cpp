@@ -1,6 +1,6 @@
 #include "agent/runtime/gossip_transport.h"
 
-#include <utility>
+#include <variant>
 
 #include "agent/net/nonces.h"
 
@@ -16,12 +16,11 @@ constexpr int max_bind_attempts = 16;
 }  // namespace
 
 GossipTransport::GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog& notices,
-                                 swim::Seal& seal, Duration tcp_timeout,
-                                 std::function<void(const Endpoint&)> on_peer_reached)
+                                 swim::Seal& seal, Duration tcp_timeout, Discovery& discovery)
     : driver_(driver),
       notices_(notices),
       seal_(seal),
-      on_peer_reached_(std::move(on_peer_reached)),
+      discovery_(discovery),
       udp_(
           loop.io(), loop.clock(),
           [this](TimePoint now, const Endpoint& from, BytesView datagram) {
@@ -95,8 +94,11 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
 
 void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                                      const swim::StreamMessage& message) {
+    const auto* const state = std::get_if<swim::PushPullMessage>(&message);
     if (!id.inbound)
-        on_peer_reached_(from);
+        discovery_.on_peer_reached(from);
+    else if (state != nullptr && state->join)
+        discovery_.on_joined_by(from, streams_.local_address(id));
     driver_.receive_stream(now, id, from, message);
 }
 

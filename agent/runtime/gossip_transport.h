@@ -4,13 +4,13 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 
 #include "agent/diagnostics/decrypt_failures.h"
 #include "agent/net/streams.h"
 #include "agent/net/udp.h"
+#include "agent/runtime/discovery.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
@@ -20,9 +20,9 @@ namespace muster {
 
 class GossipTransport final : private net::StreamHandler {
 public:
-    // `on_peer_reached` is called when a peer responds on a stream that this agent opened.
+    // `discovery` is notified of the connections that show how peers reach this agent.
     GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog& notices, swim::Seal& seal,
-                    Duration tcp_timeout, std::function<void(const Endpoint&)> on_peer_reached);
+                    Duration tcp_timeout, Discovery& discovery);
 
     // Binds UDP and TCP to the same port. Port 0 selects one that is free for both.
     std::optional<Error> bind(const Endpoint& address);
@@ -56,7 +56,7 @@ private:
     NodeDriver& driver_;
     NoticeLog& notices_;
     swim::Seal& seal_;
-    const std::function<void(const Endpoint&)> on_peer_reached_;
+    Discovery& discovery_;
     diagnostics::DecryptFailures decrypt_failures_;
     net::Udp udp_;
     net::Streams streams_;

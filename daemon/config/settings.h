@@ -55,7 +55,7 @@ struct Settings {
     bool ephemeral = false;                      // keep no state; agent.data_dir is then empty
     bool allow_unencrypted = false;              // start without keys even if the last run had some
     bool seeds_keyring = false;      // agent.keyring must be saved to create agent.keyring_file
-    std::vector<std::string> notes;  // warnings about the keys, logged at startup
+    std::vector<std::string> notes;  // warnings about keys and addresses, logged at startup
 };
 
 }  // namespace muster

@@ -164,6 +164,22 @@ TEST_CASE("with dead-node reclaim a failed member's name is taken over after tha
     sim.settle(repair);
 }
 
+TEST_CASE("address change: a member that has met nobody is joined at its new address") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Sim sim{seed};
+    sim.start(3);
+    const HostId host = sim.add();
+    sim.set_seeds(host, {});
+    sim.boot(host);
+    const Endpoint moved = sim.add_address(host);
+    sim.set_advertise(host, moved);
+    CHECK(sim.sees(host, host, Status::Alive));
+    CHECK(sim.sees(host, host).endpoint == moved);
+    sim.join(host, {0});
+    REQUIRE(sim.run_until([&] { return sim.all_see(host, Status::Alive); }, repair));
+    CHECK(sim.sees(2, host).endpoint == moved);
+}
+
 TEST_CASE("a running member that moves to another address is followed") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};

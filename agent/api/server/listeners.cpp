@@ -126,6 +126,9 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
         ::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP));
     const int on = 1;
     ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    // [::] serves IPv4 too, whatever net.ipv6.bindv6only says.
+    if (const int off = 0; address.ss_family == AF_INET6)
+        ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     if (socket.get() < 0 || ::bind(socket.get(), generic(address), size) != 0 ||
         ::listen(socket.get(), backlog) != 0)
         return Error{"cannot serve the RPC on " + plain.to_string() + ": " + errno_text(errno) +

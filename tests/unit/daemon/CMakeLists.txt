@@ -1,4 +1,5 @@
 muster_test(daemon_tests
+    addresses_test.cpp
     config_files_test.cpp
     directories_test.cpp
     election_options_test.cpp

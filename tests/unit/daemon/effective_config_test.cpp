@@ -66,7 +66,7 @@ TEST_CASE("every option is shown, with its default") {
         CHECK(entries.at(option.full_key()).where.empty());
     }
     CHECK(entries.at("node").value == "host");
-    CHECK(entries.at("bind").value == "0.0.0.0:7946");
+    CHECK(entries.at("bind").value == ":7946");
     CHECK(entries.at("swim.probe_interval").value == "1s");
     CHECK(entries.at("cluster.name_conflict_resolution").value == "true");
     CHECK(entries.at("swim.packet_budget").value == "1400");

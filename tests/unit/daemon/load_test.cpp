@@ -75,7 +75,7 @@ World with_file(std::string file) {
 TEST_CASE("without a word the defaults hold") {
     const Settings s = World{}.settings();
     CHECK(s.agent.node.swim.name == "host");
-    CHECK(s.agent.bind.to_string() == "0.0.0.0:7946");
+    CHECK(s.agent.bind == Endpoint().with_port(7946));
     CHECK_FALSE(s.agent.advertise);
     CHECK(s.agent.seeds.empty());
     CHECK(s.agent.node.tags.empty());
@@ -224,9 +224,9 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
         {"[swim]\ngossip_nodes = -1\n",
          "m.toml:2: swim.gossip_nodes: must be an integer from 1 to 64, got '-1'"},
         {"node = \"\"\n", "m.toml:1: node: must not be empty (omit it to use the host name)"},
-        {"bind = \"here\"\n",
-         "m.toml:1: bind: 'here' is not an address (an IP address with or without a port is "
-         "expected, such as 10.0.0.1, 10.0.0.1:7946, ::1 or [::1]:7946)"},
+        {"bind = \"7946\"\n",
+         "m.toml:1: bind: '7946' is not an address (examples: 10.0.0.1, 10.0.0.1:7946, "
+         "[::1]:7946, host.example.org or :7946)"},
         {"advertise = \"0.0.0.0:7946\"\n",
          "m.toml:1: advertise: '0.0.0.0:7946' is a wildcard address, which other members cannot "
          "connect to (use an address of this host, or omit it)"},
@@ -268,7 +268,7 @@ TEST_CASE("contradictions are said with the place of the one that was given") {
         {"bind = \"10.0.0.1\"\nadvertise = \"2001:db8::1\"\n",
          "m.toml:2: advertise: the advertise address [2001:db8::1]:0 and the bind address "
          "10.0.0.1:7946 must both be IPv4 or both be IPv6"},
-        {"advertise = \"2001:db8::1\"\n",
+        {"advertise = \"2001:db8::1\"\nbind = \"0.0.0.0\"\n",
          "m.toml:1: advertise: the advertise address [2001:db8::1]:0 and the bind address "
          "0.0.0.0:7946 must both be IPv4 or both be IPv6"},
     }));
@@ -311,11 +311,11 @@ TEST_CASE("the file may be named by a variable") {
 
 TEST_CASE("variables are refused by their names") {
     World world;
-    world.variables["MUSTER_BIND"] = "here";
+    world.variables["MUSTER_BIND"] = "10.0.1";
     world.variables["MUSTER_EPHEMERAL"] = "yes";
     world.variables["MUSTER_SWIM_GOSSIP_NODES"] = "many";
     CHECK_THAT(world.errors(),
-               Catch::Contains("MUSTER_BIND: 'here' is not an address") &&
+               Catch::Contains("MUSTER_BIND: '10.0.1' is not an address") &&
                    Catch::Contains("MUSTER_EPHEMERAL: must be true or false, got 'yes'") &&
                    Catch::Contains(
                        "MUSTER_SWIM_GOSSIP_NODES: must be an integer from 1 to 64, got 'many'"));
@@ -374,9 +374,9 @@ TEST_CASE("a wrong command line is said to be one") {
         {{"--probe-interval=1s"},
          "there is no flag --probe-interval (set swim.probe_interval in the file, or "
          "MUSTER_SWIM_PROBE_INTERVAL)"},
-        {{"--bind=here"},
-         "--bind: 'here' is not an address (an IP address with or without a port is expected, such "
-         "as 10.0.0.1, 10.0.0.1:7946, ::1 or [::1]:7946)"},
+        {{"--bind=a b"},
+         "--bind: 'a b' is not an address (examples: 10.0.0.1, 10.0.0.1:7946, [::1]:7946, "
+         "host.example.org or :7946)"},
         {{"--ephemeral", "--data-dir=/d"},
          "--ephemeral: --ephemeral and --data-dir cannot be combined"},
     }));
@@ -403,7 +403,7 @@ TEST_CASE("what the command line wishes for") {
     CHECK(World{}.load({"--validate"}).action == Wish::Validate);
     CHECK(World{}.load({"--version"}).action == Wish::Version);
     // Even where the rest is wrong.
-    CHECK(World{}.load({"--version", "--bind=here"}).errors.empty());
+    CHECK(World{}.load({"--version", "--bind=a b"}).errors.empty());
     const LoadedConfig help = World{}.load({"--help"});
     CHECK(help.action == Wish::Help);
     for (const Option& option : all_options()) {

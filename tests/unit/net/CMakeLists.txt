@@ -1,6 +1,9 @@
 muster_test(net_tests
+    address_choice_test.cpp
     advertise_address_test.cpp
     error_text_test.cpp
+    host_port_test.cpp
+    name_lookup_test.cpp
     nonces_test.cpp
     resolver_test.cpp
     route_test.cpp

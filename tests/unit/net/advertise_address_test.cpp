@@ -87,41 +87,37 @@ TEST_CASE("a seed that is this very agent does not decide what is advertised") {
     CHECK(advertised.choice().endpoint == at("127.0.0.1").mapped());
 }
 
-TEST_CASE("a restart tells the address of before, while this host has it") {
-    const std::vector<Endpoint> own = net::own_addresses();
-    const auto elsewhere = std::find_if(own.begin(), own.end(), [](const Endpoint& address) {
-        return !address.is_loopback() && address.is_ipv4();
-    });
+TEST_CASE("AdvertiseAddress: a restart keeps the previous address while this host has it") {
     net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     REQUIRE(advertised.choose());
     const Endpoint chosen = advertised.choice().endpoint;
     CHECK(advertised.restore(at("192.0.2.1").mapped()).endpoint == chosen);
     CHECK(advertised.restore(at("127.0.0.1").mapped()).endpoint == chosen);
     CHECK(advertised.restore(Endpoint()).endpoint == chosen);
-    if (elsewhere != own.end()) {
-        const Endpoint before = elsewhere->with_port(7946).mapped();
-        CHECK(advertised.restore(before).endpoint == before);
-        CHECK(advertised.restore(elsewhere->with_port(7947).mapped()).endpoint == before);
-        // The way to a seed decides.
-        advertised.set_seeds({at("127.0.0.1:7947")});
-        REQUIRE(advertised.refresh());
-        CHECK(advertised.choice().endpoint == at("127.0.0.1").mapped());
-        CHECK(advertised.restore(before).endpoint == at("127.0.0.1").mapped());
+    for (const net::HostAddress& own : net::host_addresses()) {
+        if (own.ip.is_loopback() || !own.ip.is_ipv4())
+            continue;
+        const Endpoint before = own.ip.with_port(7946).mapped();
+        net::AdvertiseAddress restarted(at("0.0.0.0"), std::nullopt);
+        REQUIRE(restarted.choose());
+        CHECK(restarted.restore(before.with_port(7947), /*seeds_pending=*/true).endpoint == before);
+        // Once the seeds are known, only a stable address is kept.
+        restarted.on_seeds_resolved();
+        restarted.refresh();
+        CHECK(restarted.choice().endpoint ==
+              (own.kind == net::HostAddress::Kind::Stable ? before : chosen));
+        // The route to a seed takes precedence.
+        restarted.set_seeds({at("127.0.0.1:7947")});
+        REQUIRE(restarted.refresh());
+        CHECK(restarted.restore(before).endpoint == at("127.0.0.1").mapped());
     }
-    if (elsewhere != own.end() && own.size() > 1) {
-        // It was a stand-in: when the names are known it is told no more for having been told.
-        net::AdvertiseAddress alone(at("0.0.0.0"), std::nullopt);
-        REQUIRE(alone.choose());
-        const Endpoint usual = alone.choice().endpoint;
-        for (const Endpoint& other : own) {
-            if (other.is_loopback() || !other.is_ipv4())
-                continue;
-            alone.restore(other.with_port(7946).mapped());
-            alone.on_seeds_resolved();
-            alone.refresh();
-            CHECK(alone.choice().endpoint == usual);
-        }
-    }
+}
+
+TEST_CASE("AdvertiseAddress: a join from this host does not change the address") {
+    net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
+    REQUIRE(advertised.choose());
+    for (const Endpoint& own : net::own_addresses())
+        CHECK_FALSE(advertised.record_join(own, own));
 }
 
 TEST_CASE("looking again tells only of a change") {

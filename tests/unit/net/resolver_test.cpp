@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <future>
 
 #include "tests/unit/net/loop.h"
 
@@ -12,9 +13,10 @@ using namespace muster;
 namespace {
 
 std::vector<net::Resolved> resolve(net::AddressFamilies reach,
-                                   const std::vector<std::string>& seeds) {
+                                   const std::vector<std::string>& seeds,
+                                   net::NameService names = {}) {
     test::Loop loop;
-    net::Resolver resolver(loop.io, reach, 7946);
+    net::Resolver resolver(loop.io, reach, 7946, std::move(names));
     std::vector<net::Resolved> all;
     bool done = false;
     resolver.resolve(seeds, [&](std::vector<net::Resolved> answers) {
@@ -24,6 +26,25 @@ std::vector<net::Resolved> resolve(net::AddressFamilies reach,
     REQUIRE_FALSE(done);
     REQUIRE(loop.run_until([&] { return done; }));
     return all;
+}
+
+// Knows the hosts "one", "both" and "_plain._tcp", and the services "_good._tcp" and "_bad._tcp".
+net::NameService fake_names() {
+    return {
+        [](const std::string& name) -> Result<std::vector<Endpoint>> {
+            if (name == "both")
+                return std::vector{*Endpoint::parse("::1", 0), *Endpoint::parse("127.0.0.1", 0)};
+            if (name == "one" || name == "_plain._tcp")
+                return std::vector{*Endpoint::parse("10.0.0.1", 0)};
+            return Error{"no such host"};
+        },
+        [](const std::string& name) -> Result<std::vector<net::SrvRecord>> {
+            if (name == "_good._tcp")
+                return std::vector<net::SrvRecord>{{"gone", 1}, {"one", 8001}};
+            if (name == "_bad._tcp")
+                return std::vector<net::SrvRecord>{{"gone", 1}};
+            return std::vector<net::SrvRecord>();
+        }};
 }
 
 }  // namespace
@@ -95,4 +116,50 @@ TEST_CASE("a resolver that has gone tells nobody") {
     }
     loop.poll();
     CHECK_FALSE(done);
+}
+
+TEST_CASE("Resolver: an SRV seed resolves to its targets at their ports") {
+    const auto all =
+        resolve({}, {"_good._tcp", "_bad._tcp", "_none._tcp", "_plain._tcp"}, fake_names());
+    CHECK(all[0].endpoints == std::vector{*Endpoint::parse("10.0.0.1:8001", 0)});
+    CHECK(all[0].error.empty());
+    CHECK(all[1].error == "its target gone: no such host");
+    CHECK(all[2].error == "no SRV record has this name");
+    CHECK(all[3].endpoints == std::vector{*Endpoint::parse("10.0.0.1:7946", 0)});
+}
+
+TEST_CASE("Resolver: prefer_ipv4 drops the IPv6 addresses of a host that IPv4 reaches") {
+    CHECK(resolve({}, {"both"}, fake_names())[0].endpoints.size() == 2);
+    const auto all = resolve({.prefer_ipv4 = true}, {"both", "::1"}, fake_names());
+    CHECK(all[0].endpoints == std::vector{*Endpoint::parse("127.0.0.1:7946", 0)});
+    CHECK(all[1].endpoints.size() == 1);
+}
+
+TEST_CASE("Resolver: resolves more names than it has threads") {
+    const std::vector<std::string> seeds(net::Resolver::max_threads + 5, "one");
+    for (const net::Resolved& seed : resolve({}, seeds, fake_names()))
+        CHECK(seed.endpoints.size() == 1);
+}
+
+TEST_CASE("Resolver: a lookup that hangs does not delay the others") {
+    std::promise<void> release;
+    net::NameService names = fake_names();
+    names.host = [host = names.host,
+                  released = release.get_future().share()](const std::string& name) {
+        if (name == "gone")
+            released.wait();
+        return host(name);
+    };
+    test::Loop loop;
+    net::Resolver resolver(loop.io, {}, 7946, names);
+    std::vector<net::Resolved> partial;
+    bool done = false;
+    resolver.resolve(
+        {"gone", "_good._tcp"}, [&](const auto&) { done = true; },
+        [&](std::vector<net::Resolved> results) { partial = std::move(results); });
+    REQUIRE(loop.run_until([&] { return !partial.empty(); }));
+    CHECK(partial[1].endpoints.size() == 1);
+    CHECK_FALSE(done);
+    release.set_value();
+    CHECK(loop.run_until([&] { return done; }));
 }

@@ -91,7 +91,7 @@ TEST_CASE("what is told already stays while it is on the way to a seed, and none
 
 TEST_CASE("without seeds the default route decides, then any interface, then nothing is left") {
     AdvertiseFacts f = facts("0.0.0.0");
-    f.own = {at("127.0.0.1"), at("::1"), at("10.3.0.5")};
+    f.own = {{at("127.0.0.1")}, {at("::1")}, {at("10.3.0.5")}};
     SECTION("default route") {
         f.default_route_ipv4 = at("192.0.2.9");
         const auto choice = choose(f);
@@ -104,13 +104,13 @@ TEST_CASE("without seeds the default route decides, then any interface, then not
         CHECK(choice.endpoint.plain().to_string() == "10.3.0.5:7946");
     }
     SECTION("only loopback") {
-        f.own = {at("127.0.0.1"), at("::1")};
+        f.own = {{at("127.0.0.1")}, {at("::1")}};
         const auto choice = choose(f);
         CHECK(choice.reason == AdvertiseReason::OnlyLoopback);
         CHECK(choice.endpoint.plain().to_string() == "127.0.0.1:7946");
         CHECK(choice.warning ==
               "only a loopback address was found: advertising 127.0.0.1:7946, which other hosts "
-              "cannot reach (set --advertise, or --bind [::] on an IPv6-only host)");
+              "cannot reach (see --bind and --advertise)");
     }
 }
 

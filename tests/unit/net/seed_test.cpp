@@ -22,6 +22,7 @@ TEST_CASE("a seed is a name or an address, with or without a port") {
         {"[2001:db8::1]:8000", "", "[2001:db8::1]:8000", 8000},
         {"n2/10.0.0.2:7946", "", "10.0.0.2:7946", 7946},
         {"n2/h2", "h2", "", 7946},
+        {":8000", "", "127.0.0.1:8000", 8000},
     }));
     CAPTURE(row.text);
     const Result<net::Seed> seed = net::parse_seed(row.text, 7946);
@@ -52,4 +53,10 @@ TEST_CASE("what is no seed is refused with what is expected") {
     const Result<net::Seed> seed = net::parse_seed(row.text, 7946);
     REQUIRE_FALSE(seed);
     CHECK(seed.error().text == row.error);
+}
+
+TEST_CASE("parse_seed: only a service name without a port is an SRV seed") {
+    CHECK(net::parse_seed("_gossip._tcp.example.org", 7946)->is_srv);
+    CHECK_FALSE(net::parse_seed("_gossip._tcp.example.org:7946", 7946)->is_srv);
+    CHECK_FALSE(net::parse_seed("_host.example.org", 7946)->is_srv);
 }

@@ -1,0 +1,167 @@
+#include "daemon/config/addresses.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "agent/net/interfaces.h"
+#include "agent/net/name_lookup.h"
+
+namespace muster {
+
+namespace {
+
+class AddressResolver {
+public:
+    AddressResolver(Settings& settings, const HostNetwork& host)
+        : settings_(settings), agent_(settings.agent), names_(settings.names), host_(host) {}
+
+    std::optional<Error> run() {
+        std::optional<Error> error = resolve_bind();
+        if (!error && !names_.advertise.empty())
+            error = resolve_advertise();
+        if (!error && agent_.api.rpc)
+            error = resolve_listener("rpc_addr", names_.rpc, *agent_.api.rpc);
+        if (!error && settings_.serves_http)
+            error = resolve_listener("http_addr", names_.http, settings_.http.listen);
+        // Clients will send this name in their Host header.
+        if (!names_.http.empty())
+            settings_.http.names.push_back(names_.http);
+        return error;
+    }
+
+private:
+    std::optional<Error> resolve_bind() {
+        const bool only_port = agent_.bind.is_unspecified() && names_.bind.empty();
+        const std::optional<Endpoint>& advertise = agent_.advertise;
+        const bool advertises_ip = advertise && !advertise->is_unspecified();
+        const bool wants_ipv4 = advertises_ip
+                                    ? advertise->is_ipv4()
+                                    : agent_.bind.is_unspecified() || agent_.bind.is_ipv4();
+        std::optional<Error> error;
+        if (!names_.bind.empty())
+            error = resolve_name("bind", names_.bind, wants_ipv4, agent_.bind);
+        else if (only_port)
+            agent_.bind = wildcard(agent_.bind.port());
+        if (!error && !names_.interface.empty())
+            error = apply_interface(wants_ipv4);
+        if (error)
+            return error;
+        agent_.prefer_ipv4 = only_port && wants_ipv4;
+        warn_if_loopback("bind", names_.bind, agent_.bind);
+        return advertises_ip ? check_families() : std::nullopt;
+    }
+
+    std::optional<Error> apply_interface(bool wants_ipv4) {
+        const std::string& name = names_.interface;
+        std::vector<net::HostAddress> candidates = addresses_of(name);
+        if (candidates.empty()) {
+            return Error{"interface: '" + name +
+                         "' does not exist, is down or has no address (see `ip address`)"};
+        }
+        if (!agent_.bind.is_wildcard()) {
+            if (net::find_address(candidates, agent_.bind) != nullptr)
+                return std::nullopt;
+            return Error{"interface: '" + name + "' does not have the bind address " +
+                         agent_.bind.ip_text() + " (set only one of interface and bind)"};
+        }
+        const auto best = std::min_element(
+            candidates.begin(), candidates.end(),
+            [&](const auto& a, const auto& b) { return net::is_better(a, b, wants_ipv4); });
+        agent_.bind = best->ip.with_port(agent_.bind.port());
+        return std::nullopt;
+    }
+
+    std::optional<Error> resolve_advertise() {
+        const bool wants_ipv4 = agent_.bind.is_ipv4() || agent_.prefer_ipv4;
+        if (auto error = resolve_name("advertise", names_.advertise, wants_ipv4, *agent_.advertise))
+            return error;
+        warn_if_loopback("advertise", names_.advertise, *agent_.advertise);
+        return check_families();
+    }
+
+    std::optional<Error> resolve_listener(const std::string& key, const std::string& name,
+                                          Endpoint& address) const {
+        if (!name.empty())
+            return resolve_name(key, name, /*wants_ipv4=*/true, address);
+        if (address.is_unspecified())
+            address = wildcard(address.port());
+        return std::nullopt;
+    }
+
+    // Sets the IP of `address` to the best one of `name`. The order of the DNS records does not
+    // matter, so that a restart gives the same result.
+    std::optional<Error> resolve_name(const std::string& key, const std::string& name,
+                                      bool wants_ipv4, Endpoint& address) const {
+        const Result<std::vector<Endpoint>> found = host_.look_up(name);
+        if (!found) {
+            return Error{key + ": cannot resolve '" + name + "': " +
+                         (addresses_of(name).empty() ? found.error().text
+                                                     : "it is an interface (see --interface)")};
+        }
+        // An advertised address may belong to a NAT, but a socket needs one of this host.
+        const auto rank = [&, binds = key != "advertise"](const Endpoint& ip) {
+            const bool is_foreign = net::find_address(host_.addresses, ip) == nullptr;
+            return std::tuple(binds && is_foreign && !ip.is_loopback(), ip.is_loopback(),
+                              ip.is_ipv4() != wants_ipv4, is_foreign, ip);
+        };
+        const Endpoint best = *std::min_element(
+            found->begin(), found->end(),
+            [&](const Endpoint& a, const Endpoint& b) { return rank(a) < rank(b); });
+        if (best.is_wildcard())
+            return Error{key + ": '" + name + "' resolves to the wildcard address " +
+                         best.ip_text()};
+        address = best.with_port(address.port());
+        return std::nullopt;
+    }
+
+    // REQUIRES: both addresses are resolved.
+    std::optional<Error> check_families() const {
+        const Endpoint& bind = agent_.bind;
+        if (agent_.advertise->is_ipv4() == bind.is_ipv4() ||
+            (bind.is_wildcard() && !bind.is_ipv4()))
+            return std::nullopt;
+        return Error{"the advertise address " + agent_.advertise->ip_text() +
+                     " and the bind address " + bind.ip_text() +
+                     " must both be IPv4 or both be IPv6"};
+    }
+
+    // Debian maps the host's own name to 127.0.1.1.
+    void warn_if_loopback(const std::string& key, const std::string& name,
+                          const Endpoint& address) {
+        if (!name.empty() && name != "localhost" && address.is_loopback()) {
+            settings_.notes.push_back(key + ": '" + name + "' resolves to the loopback address " +
+                                      address.ip_text() +
+                                      ", which other hosts cannot reach (see /etc/hosts)");
+        }
+    }
+
+    std::vector<net::HostAddress> addresses_of(const std::string& interface) const {
+        std::vector<net::HostAddress> found = host_.addresses;
+        std::erase_if(found, [&](const net::HostAddress& address) {
+            return address.interface != interface && address.device() != interface;
+        });
+        return found;
+    }
+
+    // An IPv6 wildcard serves IPv4 too.
+    Endpoint wildcard(std::uint16_t port) const {
+        return *Endpoint::parse(host_.has_ipv6 ? "::" : "0.0.0.0", port);
+    }
+
+    Settings& settings_;
+    AgentConfig& agent_;
+    const AddressNames& names_;
+    const HostNetwork& host_;
+};
+
+}  // namespace
+
+HostNetwork this_host_network() {
+    return {net::host_addresses(), net::has_ipv6(), net::look_up_host};
+}
+
+std::optional<Error> resolve_addresses(Settings& settings, const HostNetwork& host) {
+    return AddressResolver(settings, host).run();
+}
+
+}  // namespace muster
