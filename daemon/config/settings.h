@@ -56,7 +56,7 @@ struct Settings {
     bool allow_unencrypted = false;              // start without keys even if the last run had some
     bool uses_encrypt_key = false;   // agent.keyring_file, if any, was derived from encrypt_key
     bool seeds_keyring = false;      // agent.keyring must be saved to create agent.keyring_file
-    std::vector<std::string> notes;  // warnings about the keys, logged at startup
+    std::vector<std::string> notes;  // warnings about keys and addresses, logged at startup
 };
 
 }  // namespace muster
