@@ -185,7 +185,6 @@ private:
                                  " and musterd does not: set rpc_addr to keep using Serf's tools");
         }
         put("rpc_auth");
-        line("serf_stats", true);
     }
 
     void write_log_level() {

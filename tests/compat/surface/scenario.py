@@ -74,8 +74,11 @@ class Scenario:
 
     def add(self, name: str, config: str, *flags: str, ip: str | None = None) -> MusterAgent:
         keyring = write_file(self.run, f"{name}.keyring", json.dumps([KEY]))
+        # The release sent every section of `stats` to plain Serf clients, although its manual promised Serf's five.
+        # That result is corrected, and this setting must still restore it. The release ignores the variable.
         agent: MusterAgent = self.cluster.add("muster", name, ip=ip, config=config, data=True, tags={"role": "web"},
-                                              log_level="info", extra=[f"--keyring={keyring}", *flags])
+                                              log_level="info", extra=[f"--keyring={keyring}", *flags],
+                                              under=["env", "MUSTER_SERF_STATS=false"])
         return agent
 
     def append_config(self, text: str) -> None:

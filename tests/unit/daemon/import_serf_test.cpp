@@ -234,7 +234,6 @@ TEST_CASE("import_serf: flags override the files, wherever they are on the comma
     CHECK_FALSE(s.agent.node.swim.compression);
     CHECK(s.agent.node.cluster.seed_retry_max == 1min);
     CHECK(s.agent.node.cluster.broadcast_timeout == 9s);
-    CHECK(s.agent.api.serf_stats);
 }
 
 TEST_CASE("import_serf: the command line ends at the first word that is not a flag") {
