@@ -7,6 +7,7 @@
 #include <mutex>
 #include <system_error>
 #include <thread>
+#include <utility>
 
 #include "agent/net/interfaces.h"
 
@@ -176,10 +177,13 @@ void Resolver::Impl::on_answer(const Lookup& lookup, const Answer& answer) {
     add_addresses(answer.addresses, lookup.port,
                   lookup.is_srv_target ? "its target " + lookup.name + ": " : "",
                   request.results[lookup.position]);
-    if (--request.unfinished == 0)
-        request.done(std::move(request.results));
-    else if (request.progress && answer.addresses && !answer.addresses->empty())
+    if (--request.unfinished == 0) {
+        // A lookup thread may release the request last, so destroy the callbacks on this thread.
+        request.progress = nullptr;
+        std::exchange(request.done, nullptr)(std::move(request.results));
+    } else if (request.progress && answer.addresses && !answer.addresses->empty()) {
         request.progress(request.results);
+    }
 }
 
 void Resolver::Impl::post(std::function<void()> function) {
