@@ -52,7 +52,7 @@ Result<Settings> resolved(const Arguments& arguments, const HostNetwork& host = 
 
 TEST_CASE("resolve_addresses: finds the bind address") {
     const auto [arguments, bind] = GENERATE(table<Arguments, std::string>({
-        {{}, "[::]:7946"},
+        {Arguments(), "[::]:7946"},
         {{"--bind=:1"}, "[::]:1"},
         {{"--bind=0.0.0.0"}, "0.0.0.0:7946"},
         {{"--bind=box:1"}, "10.0.0.1:1"},
