@@ -6,6 +6,7 @@
 #include "agent/format/escape.h"
 #include "agent/format/input.h"
 #include "agent/format/suggest.h"
+#include "agent/net/host_port.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
@@ -48,13 +49,15 @@ public:
         out_.errors = flags_.errors;
         out_.warnings = flags_.warnings;
         out_.help = flags_.help;
-        out_.action = !flags_.help.empty()         ? LoadedConfig::Action::Help
-                      : flags_.version             ? LoadedConfig::Action::Version
-                      : !flags_.serf_files.empty() ? LoadedConfig::Action::ImportSerf
-                      : flags_.validate            ? LoadedConfig::Action::Validate
-                      : flags_.rehearsal           ? LoadedConfig::Action::Rehearse
-                                                   : LoadedConfig::Action::Run;
-        out_.serf_files = flags_.serf_files;
+        out_.action = !flags_.help.empty()  ? LoadedConfig::Action::Help
+                      : flags_.version      ? LoadedConfig::Action::Version
+                      : flags_.serf_sources ? LoadedConfig::Action::ImportSerf
+                      : flags_.validate     ? LoadedConfig::Action::Validate
+                      : flags_.rehearsal    ? LoadedConfig::Action::Rehearse
+                                            : LoadedConfig::Action::Run;
+        out_.serf_sources = flags_.serf_sources.value_or(SerfSources{});
+        if (out_.action == LoadedConfig::Action::ImportSerf)
+            warn_about_flags_in_import();
         out_.rehearsal = flags_.rehearsal.value_or(RehearseFlags{});
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
             out_.action == LoadedConfig::Action::Version ||
@@ -166,11 +169,17 @@ private:
         }
     }
 
+    void warn_about_flags_in_import() {
+        for (const ConfigValue& value : flags_.values)
+            out_.warnings.push_back(value.option->flag() +
+                                    " is not imported (put Serf's flags after --)");
+    }
+
     void warn_about_rpc_token() {
         const AgentConfig& agent = out_.settings.agent;
         if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty())
             out_.warnings.push_back(
-                "rpc_addr " + agent.api.rpc->to_string() +
+                "rpc_addr " + net::HostPort{*agent.api.rpc, out_.settings.names.rpc}.to_string() +
                 " has no token: every local user can read the cluster key (set rpc_auth)");
     }
 

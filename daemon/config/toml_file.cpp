@@ -41,6 +41,16 @@ bool takes_list(ValueKind kind) {
            kind == ValueKind::Command;
 }
 
+// Returns false for the top-level keys that are errors below [tag]. Do not add new options: an
+// existing configuration may have a tag with that name.
+bool may_be_tag(const std::string& key) {
+    constexpr std::string_view refused =
+        " advertise allow_unencrypted bind data_dir encrypt_key ephemeral event_burst"
+        " event_handler event_handlers event_rate expect http_addr http_files http_names join"
+        " keyring keyring_file log_format log_level rpc_addr rpc_auth tag tags voter ";
+    return refused.find(" " + key + " ") == std::string_view::npos;
+}
+
 const char* expected_type(ValueKind kind) {
     switch (kind) {
         case ValueKind::Text:
@@ -260,8 +270,6 @@ private:
         const std::size_t before = errors_.size();
         for (const auto& [key, value] : table) {
             const std::string name(key.str());
-            const bool is_plausible_tag =
-                name == "node" || name == "api" || name == "profile" || name == "label";
             if (find_option(options_, "", name) == nullptr)
                 continue;
             std::string error = "'" + name + "' in [" + std::string(section);
@@ -272,7 +280,7 @@ private:
                 .append(name)
                 .append(" = \"...\" } there)");
             const auto line = static_cast<unsigned>(key.source().begin.line);
-            if (is_plausible_tag)
+            if (may_be_tag(name))
                 warn(line, "this sets a tag, not the option: " + error);
             else
                 fail(line, error);

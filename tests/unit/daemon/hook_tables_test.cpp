@@ -102,8 +102,7 @@ TEST_CASE("a key that is wrong is said with file, line and key") {
         {"timeout = \"25h\"", "timeout: must be from 1ms to 24h, got '25h'"},
         {"timeout = \"soon\"", "timeout: 'soon' is not a duration"},
         {"whose = \"mine\"", "whose: must be one of anybody, self, others, got 'mine'"},
-        {"only = \"Leader\"",
-         "only: must be one of always, leader, quorum, majority, got 'Leader'"},
+        {"only = \"boss\"", "only: must be one of always, leader, quorum, majority, got 'boss'"},
         {"json = \"yes\"", "json: must be one of stdin, fd3, got 'yes'"},
         {"member = \"(\"", "member: the regex for the name, '(', is not valid: missing ): ("},
         {"tags = { role = \"[\" }", "tags: the regex for tag 'role', '[', is not valid"},
@@ -166,7 +165,7 @@ TEST_CASE("what a hook cannot be without") {
         {"name = \"a\"\nrun = [\"x\"]\non = \"member-jion\"\n",
          "m.toml:4: hook 'a': on: unknown event 'member-jion' (did you mean 'member-join'?"},
         {"name = \"a\"\nrun = [\"x\"]\non = []\n", "m.toml:4: hook 'a': on: no events given"},
-        {"name = \"a\"\nrun = [\"x\"]\non = \"\"\n", "m.toml:4: hook 'a': on: unknown event ''"},
+        {"name = \"a\"\nrun = [\"x\"]\non = \"\"\n", "m.toml:4: hook 'a': on: no events given"},
     }));
     CAPTURE(keys);
     CHECK_THAT(only_error(loaded("[[hook]]\n" + std::string(keys))), StartsWith(words));

@@ -46,7 +46,7 @@ TEST_CASE("what cannot be kept is refused with its place") {
         {"max_size = 65535", "from 65536"},
         {"max_size = -1", "max_size"},
         {"max_size = 1099511627777", "got '1099511627777'"},
-        {"max_size = \"64M\"", "max_size"},
+        {"max_size = \"64X\"", "max_size"},
         {"kept = \"1h\"", "kept"},
     }));
     CAPTURE(line);

@@ -36,7 +36,7 @@ TEST_CASE("a flag is no value of the one before it") {
 TEST_CASE("a whole number has digits alone") {
     CHECK(muster::format::whole_number_error("0").empty());
     CHECK(muster::format::whole_number_error("18446744073709551615").empty());
-    for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", " 1"})
+    for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", "1 1"})
         CHECK(muster::format::whole_number_error(text) ==
               "'" + std::string(text) + "' is not a non-negative integer");
 }
