@@ -45,7 +45,7 @@ bool takes_list(ValueKind kind) {
 // existing configuration may have a tag with that name.
 bool may_be_tag(const std::string& key) {
     constexpr std::string_view refused =
-        " advertise allow_unencrypted bind data_dir encrypt_key ephemeral event_burst"
+        " advertise bind data_dir encrypt_key ephemeral event_burst"
         " event_handler event_handlers event_rate expect http_addr http_files http_names join"
         " keyring keyring_file log_format log_level rpc_addr rpc_auth tag tags voter ";
     return refused.find(" " + key + " ") == std::string_view::npos;
