@@ -17,6 +17,17 @@ Error tag_regex_error(BytesView tag, BytesView regex, const Error& cause) {
     return Error{"the regex for tag '" + Bytes(tag) + "', '" + Bytes(regex) + "', " + cause.text};
 }
 
+// Returns the cost of compiling a regex, in instructions. A Unicode class is slow to parse even
+// where it compiles to few of them.
+std::uint64_t compile_cost(const format::Regex& compiled, BytesView regex) {
+    constexpr std::uint64_t cost_per_class = 1000;
+    std::uint64_t classes = 0;
+    for (std::size_t i = 1; i < regex.size(); ++i) {
+        classes += regex[i - 1] == '\\' && (regex[i] == 'p' || regex[i] == 'P') ? 1U : 0U;
+    }
+    return std::max(compiled.cost(0), classes * cost_per_class);
+}
+
 }  // namespace
 
 Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
@@ -36,7 +47,7 @@ Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
         if (!expression) {
             return tag_regex_error(tag, text, expression.error());
         }
-        cost += expression->cost(0);
+        cost += compile_cost(*expression, text);
         if (cost > format::max_filter_program_size) {
             return Error{filters_too_complex};
         }
@@ -67,7 +78,8 @@ Result<bool> filters_match(const std::vector<BytesView>& filters, BytesView name
         const auto tag = tags.find(filter.tag->tag);
         const BytesView value = tag != tags.end() ? BytesView(tag->second) : BytesView();
         const auto expression = format::Regex::compile_for(filter.tag->expression, value);
-        cost += expression ? expression->cost(0) : format::max_regex_program_size;
+        cost += expression ? compile_cost(*expression, filter.tag->expression)
+                           : format::max_regex_program_size;
         if (!expression) {
             return tag_regex_error(filter.tag->tag, filter.tag->expression, expression.error());
         }

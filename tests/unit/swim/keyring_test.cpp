@@ -150,7 +150,7 @@ TEST_CASE("a damaged keyring is refused with the place, and without a key") {
         {"  ", no_array},
         {"{}", no_array},
         {"\"YWFhYWFhYWFhYWFhYWFhYQ==\"", no_array},
-        {"YWFhYWFhYWFhYWFhYWFhYQ==", no_array},
+        {"c2VjcmV0", no_array},
         {"[]", "the keyring: expected at least one key, found none"},
         {"[", no_string},
         {"[,]", no_string},
