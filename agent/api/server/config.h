@@ -40,7 +40,7 @@ struct ServerConfig {
     std::vector<uid_t> writers;
     // Serf's RPC over TCP. An address other than loopback requires an auth_key.
     std::optional<Endpoint> rpc;
-    std::string auth_key;     // the token of TCP clients; empty if none is required
+    std::string auth_key;    // the token of TCP clients; empty if none is required
     bool serf_stats = true;  // clients that are not extended get only Serf's sections of `stats`
     Limits limits;
     std::function<void(const Notice&)> notice;  // receives warnings for the log; may be empty
