@@ -9,6 +9,7 @@
 #include "agent/events/log_lines.h"
 #include "agent/history/explain.h"
 #include "agent/net/error_text.h"
+#include "agent/net/interfaces.h"
 #include "agent/os/replace_file.h"
 
 namespace muster {
@@ -34,13 +35,20 @@ std::vector<std::string> members_at_address(const std::vector<MemberView>& membe
     return names;
 }
 
-// Returns the members whose address family this agent's sockets cannot reach.
+// Returns the members whose address family this agent cannot reach. A dual-stack socket reaches the
+// family that the agent does not advertise only if the host has an address in it.
 std::vector<std::string> members_of_other_family(const std::vector<MemberView>& members,
-                                                 const Endpoint& bind) {
+                                                 const diagnostics::Facts& facts) {
+    const auto is_other = [&](const Endpoint& ip) { return ip.is_ipv4() != facts.uses_ipv4(); };
+    const std::vector<Endpoint> own = net::own_addresses();
+    const bool has_both = std::any_of(own.begin(), own.end(), [&](const Endpoint& ip) {
+        return is_other(ip) && !ip.is_loopback();
+    });
     std::vector<std::string> found;
     for (const MemberView& member : members) {
-        const bool is_reachable = member.endpoint.plain().is_ipv4() == bind.is_ipv4() ||
-                                  (bind.is_wildcard() && !bind.is_ipv4());
+        const bool is_reachable =
+            !is_other(member.endpoint) ||
+            (facts.is_dual_stack() && (has_both || member.endpoint.is_loopback()));
         if (!is_reachable && member.status != cluster::Status::Left)
             found.push_back(events::quote_name(member.name) + " at " + member.endpoint.to_string());
     }
@@ -56,6 +64,7 @@ diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::s
     socket.members = members;
     if (udp.last_send_error) {
         socket.send_error = net::send_error_text(udp.last_send_error_to, udp.last_send_error);
+        socket.send_error_to = udp.last_send_error_to;
         socket.send_advice = net::send_error_advice(udp.last_send_error);
     }
     return socket;
@@ -244,7 +253,7 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.bind = address.bind();
     facts.advertise = node.advertise();
     facts.members_at_own_address = members_at_address(members, node.advertise());
-    facts.other_family_members = members_of_other_family(members, facts.bind);
+    facts.other_family_members = members_of_other_family(members, facts);
     facts.paths = node.probe_paths(now());
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
 }

@@ -154,7 +154,9 @@ void check_receive_buffer(const Facts& facts, Report& out) {
 
 void check_send_errors(const Facts& facts, Report& out) {
     // check_address_family() explains the errors for members of another family.
-    if (facts.recent.packets_unsent < min_unsent_packets || !facts.other_family_members.empty())
+    const bool is_explained = !facts.other_family_members.empty() &&
+                              facts.socket.send_error_to.is_ipv4() != facts.uses_ipv4();
+    if (facts.recent.packets_unsent < min_unsent_packets || is_explained)
         return;
     const std::string evidence = std::to_string(facts.recent.packets_unsent) +
                                  " packets could not be sent recently; " + facts.socket.send_error;
@@ -181,13 +183,21 @@ void check_tcp(const Facts& facts, Report& out) {
 void check_address_family(const Facts& facts, Report& out) {
     if (facts.other_family_members.empty())
         return;
-    const std::string ours = facts.bind.is_ipv4() ? "IPv4" : "IPv6";
-    const std::string theirs = facts.bind.is_ipv4() ? "IPv6" : "IPv4";
-    out.add({"members advertise " + theirs + " addresses, but this agent is bound only to " + ours,
+    const std::string ours = facts.uses_ipv4() ? "IPv4" : "IPv6";
+    const std::string theirs = facts.uses_ipv4() ? "IPv6" : "IPv4";
+    // Both forms listen on both families. Each prefers to advertise the family in use now.
+    const std::string wildcard =
+        (facts.uses_ipv4() ? ":" : "[::]:") + std::to_string(facts.bind.port());
+    const std::string cause = facts.is_dual_stack() ? "this host has no " + theirs + " address"
+                                                    : "this agent is bound only to " + ours;
+    const std::string remedy =
+        facts.is_dual_stack()
+            ? "give this host an " + theirs + " address"
+            : "bind this agent to both families (musterd --bind " + wildcard + ")";
+    out.add({"members advertise " + theirs + " addresses, but " + cause,
              join_names(facts.other_family_members),
-             "bind this agent to both families (musterd --bind [::]), or make those members "
-             "advertise an " +
-                 ours + " address (musterd --advertise)"});
+             remedy + ", or make those members advertise an " + ours +
+                 " address (musterd --advertise)"});
 }
 
 void check_refutations(const Facts& facts, Report& out) {

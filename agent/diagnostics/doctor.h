@@ -20,6 +20,10 @@
 namespace muster::diagnostics {
 
 struct Facts {
+    bool is_dual_stack() const { return bind.is_wildcard() && !bind.is_ipv4(); }
+    // Returns true if the agent is bound to IPv4, or is dual-stack and advertises IPv4.
+    bool uses_ipv4() const { return (is_dual_stack() ? advertise : bind).is_ipv4(); }
+
     bool alone = false;  // no other member is present
     // Seed names that do not resolve, each with the error.
     std::vector<std::string> unresolved_seeds;
@@ -31,8 +35,8 @@ struct Facts {
     // belong to this host.
     std::string own_seed;
     std::vector<std::string> members_at_own_address;  // other members that advertise our address
-    std::vector<std::string>
-        other_family_members;  // members in an address family that we are not bound to
+    // Members in an address family that this agent is not bound to, or that its host lacks.
+    std::vector<std::string> other_family_members;
     Endpoint bind;
     // The UDP socket. `recent` counts the packets that it dropped or could not send.
     struct Socket {
@@ -40,6 +44,7 @@ struct Facts {
         std::uint64_t granted_buffer = 0;
         std::size_t members = 0;  // that can send to it
         std::string send_error;   // the most recent one; empty if there was none
+        Endpoint send_error_to;
         std::string send_advice;
     };
     Socket socket;

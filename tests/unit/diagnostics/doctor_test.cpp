@@ -287,6 +287,20 @@ TEST_CASE("members of a family of addresses that is not bound here") {
           "members advertise IPv4 addresses, but this agent is bound only to IPv6");
 }
 
+TEST_CASE("diagnose: a dual-stack agent reports the address family that its host lacks") {
+    diagnostics::Facts facts = healthy();
+    facts.bind = *Endpoint::parse("[::]:7946", 0);
+    facts.advertise = Endpoint::parse("10.0.0.1:7946", 0)->mapped();
+    facts.other_family_members = {"n2 at [fd07::1]:7946"};
+    facts.recent.packets_unsent = 10;
+    facts.socket.send_error_to = *Endpoint::parse("[fd07::1]:7946", 0);
+    CHECK(only(facts).finding ==
+          "members advertise IPv6 addresses, but this host has no IPv6 address");
+    // That does not explain errors for IPv4 members.
+    facts.socket.send_error_to = *Endpoint::parse("10.0.0.3:7946", 0);
+    CHECK(diagnostics::diagnose(facts).size() == 2);
+}
+
 TEST_CASE("a voter that is missing") {
     diagnostics::Facts facts = healthy();
     facts.reduced_quorum = {"03:12", {"n3"}, 3, 2};
