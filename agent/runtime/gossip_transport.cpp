@@ -1,5 +1,6 @@
 #include "agent/runtime/gossip_transport.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "agent/net/nonces.h"
@@ -12,6 +13,15 @@ namespace {
 constexpr std::size_t max_waiting_datagrams = 8192;
 // A port that is free for UDP may be taken for TCP.
 constexpr int max_bind_attempts = 16;
+
+// Returns true if some member in `state` advertises an address in the family of `peer`. A
+// dual-stack peer may connect over IPv6 although its cluster uses only IPv4.
+bool lists_family_of(const swim::PushPullMessage& state, const Endpoint& peer) {
+    return std::any_of(state.nodes.begin(), state.nodes.end(), [&](const swim::NodeState& node) {
+        const std::optional<Endpoint> address = Endpoint::from_bytes(node.ip, node.port);
+        return address && address->is_ipv4() == peer.is_ipv4();
+    });
+}
 
 }  // namespace
 
@@ -97,7 +107,7 @@ void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const End
     const auto* const state = std::get_if<swim::PushPullMessage>(&message);
     if (!id.inbound)
         discovery_.on_peer_reached(from);
-    else if (state != nullptr && state->join)
+    else if (state != nullptr && state->join && lists_family_of(*state, from))
         discovery_.on_joined_by(from, streams_.local_address(id));
     driver_.receive_stream(now, id, from, message);
 }

@@ -47,6 +47,16 @@ def the_first_agent_learns_its_address_from_a_join_and_keeps_it(run):
 
 
 @case(needs="root")
+def a_join_over_ipv6_from_an_ipv4_member_keeps_the_ipv4_address(run):
+    world, cluster = run.closing(World(2)), run.cluster()
+    here, there = world.hosts
+    first = cluster.add("muster", host=here, bind=ANY).start()
+    second = cluster.add("muster", host=there, bind=ANY, extra=[f"--advertise={there.ip}"]).start(here.ipv6)
+    wait_until(lambda: second.name in first.table(), 20, "the join")
+    check_equal(advertised(first), first.ip, "the address after the join")
+
+
+@case(needs="root")
 def ipv6_only_hosts_advertise_their_stable_addresses(run):
     world, cluster = run.closing(World(2)), run.cluster()
     for host in world.hosts:
