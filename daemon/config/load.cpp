@@ -139,7 +139,7 @@ private:
     void gather_environment() {
         for (const Option& option : options_) {
             const char* value = environment_.variable(option.variable().c_str());
-            if ((value == nullptr || format::trim(value).empty()) && !option.alias.empty())
+            if ((value == nullptr || is_unset(option, value)) && !option.alias.empty())
                 value = environment_.variable(option.alias_variable().c_str());
             if (value == nullptr || is_unset(option, value))
                 continue;

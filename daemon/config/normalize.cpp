@@ -16,9 +16,12 @@ bool is_verbatim(const Option& option) {
            key == "api";
 }
 
-// Works in place, so that it leaves no copy of a key.
+// Works in place, so that it leaves no copy of a key. Leaves a blank value for the option's parser
+// to refuse, because an empty one may turn the option off.
 void trim_in_place(std::string& text) {
     const std::string_view trimmed = format::trim(text);
+    if (trimmed.empty())
+        return;
     const auto begin = static_cast<std::size_t>(trimmed.data() - text.data());
     text.erase(begin + trimmed.size());
     text.erase(0, begin);
@@ -49,7 +52,9 @@ std::vector<std::string> split_values(const OptionValue& value, std::string_view
 }
 
 bool is_unset(const Option& option, std::string_view text) {
-    return (is_verbatim(option) ? text : format::trim(text)).empty();
+    // A secret that holds only a line ending must not start the agent without encryption.
+    const bool is_key = option.key == "keyring" || option.key == "encrypt_key";
+    return (is_verbatim(option) || is_key ? text : format::trim(text)).empty();
 }
 
 std::optional<std::string> normalize(ConfigValue& setting, std::vector<std::string>& warnings) {

@@ -498,6 +498,18 @@ TEST_CASE("load: sizes have units, and zero needs none") {
     CHECK(settings.agent.node.swim.push_pull_interval == 0s);
 }
 
+TEST_CASE("load: a blank key or keyring is an error, and does not turn encryption off") {
+    const auto refused = [](const std::string& variable) {
+        World world;
+        world.variables[variable] = "\n";
+        return !world.errors({"--validate"}).empty();
+    };
+    CHECK(refused("MUSTER_ENCRYPT_KEY"));
+    CHECK(refused("MUSTER_KEYRING"));
+    CHECK_FALSE(World{}.errors({"--validate", "--keyring", " "}).empty());
+    CHECK_FALSE(with_file("keyring = ' '").errors({"--validate"}).empty());
+}
+
 TEST_CASE("load: a switch flag takes a value") {
     CHECK_FALSE(
         with_file("ephemeral = true").settings({"--ephemeral=false", "--data-dir=/d"}).ephemeral);
