@@ -55,9 +55,10 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
         for (const std::string& word : words)
             regex += (regex.empty() ? "" : "|") + word;
     }
-    // Inside a group, a word between two bars may be only a part of a status.
+    // Inside a group or a class, a word between two separators may be only a part of a status.
+    const bool is_flat = text.find_first_of("([") == std::string::npos;
     for (const std::string& word : words) {
-        if (is_plain_word(word) && !is_member_status(word) && text.find('(') == std::string::npos)
+        if (is_plain_word(word) && !is_member_status(word) && is_flat)
             return unknown_status_error(word);
     }
     // The agent reports an invalid regex. Serf's anchoring matches whatever musterd's does.

@@ -73,9 +73,11 @@ std::optional<std::pair<std::string, std::string>> split_pair(std::string_view t
 
 std::optional<bool> parse_bool(std::string_view text) {
     const std::string word = keyword(text);
-    if (word == "true" || word == "yes" || word == "on" || word == "1")
+    if (word == "true" || word == "yes" || word == "on" || word == "1" || word == "t" ||
+        word == "y")
         return true;
-    if (word == "false" || word == "no" || word == "off" || word == "0")
+    if (word == "false" || word == "no" || word == "off" || word == "0" || word == "f" ||
+        word == "n")
         return false;
     return std::nullopt;
 }

@@ -26,7 +26,7 @@ std::vector<std::string> split_list(std::string_view text);
 // "KEY = VALUE".
 std::optional<std::pair<std::string, std::string>> split_pair(std::string_view text);
 
-// Accepts true, yes, on and 1, or false, no, off and 0, in any letter case.
+// Accepts true, t, yes, y, on and 1, or false, f, no, n, off and 0, in any letter case.
 std::optional<bool> parse_bool(std::string_view text);
 
 // Accepts a decimal number. Returns nullopt if it is negative or does not fit.

@@ -20,9 +20,9 @@ TEST_CASE("split_pair: trims the value only if the pair is spaced") {
 }
 
 TEST_CASE("parse_bool: accepts the usual words in any letter case") {
-    for (const char* text : {"true", "YES", "On", "1\r"})
+    for (const char* text : {"true", "YES", "On", "1\r", "t", "Y"})
         CHECK(format::parse_bool(text) == true);
-    for (const char* text : {"False", "no", " OFF", "0"})
+    for (const char* text : {"False", "no", " OFF", "0", "F", "n"})
         CHECK(format::parse_bool(text) == false);
     for (const char* text : {"", "2", "none"})
         CHECK_FALSE(format::parse_bool(text).has_value());
