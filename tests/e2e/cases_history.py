@@ -36,7 +36,7 @@ def what_happened_is_told_in_order_and_how_it_was(run):
     check_equal(statuses(agents[0], "--at=0s")[victim], "failed", "how it is")
     check_equal(agents[0].cli("members", "--at=2200-01-01T00:00:00Z").returncode, 2, "a time that is yet to come")
     check_equal(agents[0].cli("members", "--at=999999").returncode, 1, "a change that is not yet there")
-    check_equal(agents[0].cli("members", "--at=yesterday").returncode, 2, "no moment")
+    check_equal(agents[0].cli("members", "--at=earlier").returncode, 2, "an invalid time")
     for question in (("members",), ("ring", "diff")):
         before = agents[0].cli(*question, "--at=24h")
         check(before.returncode == 1 and "the history begins at 20" in before.stderr, f"a day before the start: {before}")

@@ -171,7 +171,8 @@ def wrong_rings_are_refused_by_file_line_and_key(run):
 
     refused("[[ring]]\nvnodes = 3\n", "c.toml:1", "needs a name")
     refused("[[ring]]\nname = \"a\"\nvnodes = 0\n", "c.toml:3", "vnodes", "65536")
-    refused("[[ring]]\nname = \"a\"\nvnodes = \"many\"\n", "c.toml:3", "ring.vnodes", "must be an integer")
+    refused("[[ring]]\nname = \"a\"\nvnodes = \"many\"\n", "c.toml:3", "vnodes: 'many'", "an integer")
+    refused("[[ring]]\nname = \"a\"\nvnodes = true\n", "c.toml:3", "ring.vnodes", "must be an integer")
     refused("[[ring]]\nname = \"a b\"\n", "c.toml:2", "name")
     refused("[[ring]]\nname = \"a\"\n\n[[ring]]\nname = \"a\"\n", "c.toml:4", "duplicate name", "line 1")
     refused("[[ring]]\nname = \"a\"\nalgorithm = \"jump\"\n", "c.toml:3", "rendezvous")
