@@ -396,7 +396,9 @@ std::string metrics(const MetricsInput& input) {
     out.family("muster_stream_bytes_total", Type::Counter,
                "Bytes in TCP streams, by kind of message.");
     traffic(input, "streams", swim::stream_messages, "_bytes", out);
-    out.family("muster_rejected_total", Type::Counter, "Rejected packets and streams, by reason.");
+    out.family("muster_rejected_total", Type::Counter,
+               "Rejected packets and streams, by reason. The reason filter counts queries whose "
+               "filters could not be evaluated.");
     per_key(input, "rejected", "", "reason", out);
     out.family("muster_api_refused_total", Type::Counter,
                "Refused connections and requests to the local API, by reason.");

@@ -206,8 +206,8 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} rejects packets: {{ $labels.reason }}"
-          description: "The agent discards {{ $value }} invalid packets per second."
-          action: "Find what else sends to port 7946. The agent's debug log has details."
+          description: "The agent discards {{ $value }} invalid packets or queries per second."
+          action: "If the reason is filter, the agent's log names the query and its sender: correct or simplify its filters. Otherwise find what else sends to port 7946. The agent's debug log has details."
 
       - alert: MusterLogLinesDropped
         expr: increase(muster_log_lines_dropped_total[15m]) > 0
