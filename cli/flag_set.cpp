@@ -38,7 +38,9 @@ std::string parse_value(const std::string& text, std::uint64_t& target) {
     char* end = nullptr;
     errno = 0;
     target = std::strtoull(number.c_str(), &end, 0);
-    if (end == number.c_str() + number.size() && errno == 0 && !number.starts_with('-'))
+    const bool is_blank = number.empty() && !text.empty();
+    if (end == number.c_str() + number.size() && errno == 0 && !is_blank &&
+        !number.starts_with('-'))
         return {};
     const std::optional<std::uint64_t> decimal = format::parse_uint(number);  // such as 08
     if (!decimal)
