@@ -80,6 +80,11 @@ STEPS = (
     agents("monitoring", "metrics, alerts and the dashboard with a real Prometheus", "tests/monitoring/run.sh", 10,
            needs=("prometheus",), packages=("monitoring",),
            paths=("agent/http/metrics*", "docs/monitoring/*", *HARNESS, "tests/monitoring/*")),
+    download("nginx", "nginx"),
+    download("haproxy", "haproxy"),
+    agents("services", "service discovery with real nginx, HAProxy, dig and Prometheus", "tests/services/run.sh", 10,
+           needs=("nginx", "haproxy", "prometheus"), packages=("proxies", "services", "monitoring"),
+           paths=("agent/*service*", "agent/*dns*", "cli/commands/services/*", *HARNESS, "tests/services/*")),
     Step("docs", "the commands in the README, the docs and the man pages", bash("tests/docs/run.sh"), Load.WAITING,
          15, needs=("release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True, needs_root=True,
          builds_release=True, pattern="a page, or PAGE:LINE",
@@ -143,6 +148,6 @@ STEPS = (
 QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
 LINTERS = ("format", "python", "javascript", "tidy")
 # `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
-FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "docs", "install", "lint",
-        "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript", "bench")
+FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs", "install",
+        "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript", "bench")
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants", "fuzz", "tidy-all")

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # unpack.sh PACKAGE: unpacks a Debian package into build/PACKAGE, unless it is already there, and
-# prints the folder of its programs. Installing serf, etcd-server or prometheus would start a
-# service, and Serf's would take muster's port.
+# prints the folder of its programs. Installing a server such as serf, prometheus or nginx would
+# start a service, and Serf's would take muster's port.
 #
 # Exits with 77 (skipped) if the download fails and only root could refresh the package lists.
 set -euo pipefail
 package=$1
 build=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/build
-if [[ ! -d $build/$package/usr/bin ]]; then
+if [[ ! -d $build/$package/usr ]]; then
     mkdir -p "$build"
     work=$(mktemp -d "$build/$package.XXXXXX")
     trap 'rm -rf "$work"' EXIT
@@ -24,4 +24,8 @@ if [[ ! -d $build/$package/usr/bin ]]; then
     rm -rf "${build:?}/$package"
     mv files "$build/$package"
 fi
-echo "$build/$package/usr/bin"
+if [[ -d $build/$package/usr/sbin ]]; then
+    echo "$build/$package/usr/sbin"
+else
+    echo "$build/$package/usr/bin"
+fi
