@@ -4,6 +4,7 @@ add_library(muster_api_protocol STATIC
     protocol/history.cpp
     protocol/member_record.cpp
     protocol/members.cpp
+    protocol/services.cpp
     protocol/socket_path.cpp
     protocol/status.cpp
     protocol/time_spec.cpp
@@ -15,7 +16,7 @@ add_library(muster_api_protocol STATIC
     wire/schema.cpp
     wire/value.cpp)
 target_link_libraries(muster_api_protocol
-    PUBLIC muster_format muster_hooks muster_history muster_cluster
+    PUBLIC muster_format muster_hooks muster_history muster_services muster_cluster
     PRIVATE muster_msgpack)
 
 # A blocking client, for the CLI and for the installed library.

@@ -31,6 +31,7 @@ add_library(muster_cluster STATIC
     reconnect_list.cpp
     seed_schedule.cpp
     seen_events.cpp
+    service_tag.cpp
     status.cpp
     tags.cpp
     trace.cpp

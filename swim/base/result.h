@@ -24,6 +24,9 @@ enum class ErrorCode : std::uint8_t {
     LeadershipHeld,     // another command on this host holds the leadership
     KeyUsed,            // another request has claimed the `--once` key
     PastDeadline,       // a query expired before the response was sent
+    NotJoined,          // the agent cannot list services before it has joined
+    NoInstance,         // no healthy instance matches a pick
+    AlreadyAttached,    // another connection is attached to the instance
 };
 
 // `text` is for people: it states what went wrong and what was affected. Code branches on `code`,

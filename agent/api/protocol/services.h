@@ -1,0 +1,157 @@
+// Commands that list services, pick instances, and report the health of this host's instances
+// (docs/services.md).
+//
+// To wait for a change, send `services` with the header's MinIndex set to the last reply's Index
+// plus one, as for `members`. The index is the view's, so the instances may be unchanged.
+//
+// Until the agent has joined, `services` and `pick` fail with ErrorCode::NotJoined. The Local form
+// of `services`, `service-attach` and `service-report` work from the start.
+#pragma once
+
+#include "agent/api/protocol/command.h"
+#include "agent/services/instance.h"
+
+namespace muster::api {
+
+// The health check of one of this agent's instances.
+struct CheckInfo {
+    Bytes kind = {};                              // tcp, http, command, ttl, attached or none
+    bool declared = true;                         // false if `service-attach` created the instance
+    bool passing = false;                         // the check's state, after `rise` and `fall`
+    std::optional<std::int64_t> checked_ns = {};  // the time of the last result, if any
+    Bytes output = {};                            // of the last result; at most max_note_size bytes
+    // Set while the check passes but the instance is still announced as down, because it flapped.
+    std::optional<Duration> up_in = {};
+
+    Fields fields() {
+        return {
+            {"Kind", "kind", kind},          {"Declared", "declared", declared},
+            {"Passing", "passing", passing}, {"Checked", "checked", checked_ns, Field::Timestamp},
+            {"Output", "output", output},    {"UpIn", "up_in_ms", up_in, Field::WholeMillis}};
+    }
+};
+
+struct InstanceInfo {
+    Bytes service = {};
+    Bytes id = {};
+    Bytes member = {};
+    Bytes addr = {};  // an IP address as text, without brackets
+    std::uint64_t port = 0;
+    std::uint64_t weight = 0;
+    bool healthy = false;
+    Bytes reason = {};     // see services::reason_name(); empty if healthy
+    bool suspect = false;  // see services::skips_suspects()
+    // The member's tags, without those of its services. The reply to `pick` has none.
+    std::optional<format::TextMap> tags = {};
+    std::optional<CheckInfo> check = {};  // only in the Local form
+
+    Fields fields() {
+        return {{"Service", "service", service},
+                {"ID", "id", id},
+                {"Member", "member", member},
+                {"Addr", "addr", addr},
+                {"Port", "port", port},
+                {"Weight", "weight", weight},
+                {"Healthy", "healthy", healthy},
+                {"Reason", "reason", reason, Field::JsonNullIfEmpty},
+                {"Suspect", "suspect", suspect},
+                {"Tags", "tags", tags, Field::OmitIfEmpty},
+                {"Check", "check", check, Field::OmitIfEmpty}};
+    }
+    // Checks the names, the address and the numbers. In a decoded reply they are therefore safe to
+    // write into a configuration file. The member's name and its tags are not.
+    std::string validate() const;
+    // Returns the record of an instance, without `tags` and `check`.
+    static InstanceInfo of(const services::Instance& instance);
+    // REQUIRES: validate() returns no error.
+    Endpoint endpoint() const;
+};
+
+inline constexpr std::size_t max_tag_filters = 32;
+
+struct ServicesRequest {
+    Bytes name = {};            // empty selects all services; an unknown one has no instances
+    bool healthy = false;       // only healthy instances
+    format::TextMap tags = {};  // exact values of the member's tags; a missing tag counts as empty
+    bool local = false;         // only the instances that this agent checks, with their checks
+
+    Fields fields() {
+        return {{"Name", name}, {"Healthy", healthy}, {"Tags", tags}, {"Local", local}};
+    }
+    std::string validate() const;
+};
+
+struct ServicesReply {
+    std::uint64_t index = 0;
+    std::vector<InstanceInfo> instances = {};  // sorted by service, member and ID
+
+    Fields fields() { return {{"Index", "index", index}, {"Instances", "instances", instances}}; }
+};
+
+inline constexpr std::uint64_t max_picks = 65535;
+
+// Fails with ErrorCode::NoInstance if no healthy instance matches.
+struct PickRequest {
+    Bytes name = {};
+    Bytes by = {};                  // round-robin, random or nearest; empty selects round-robin
+    std::optional<Bytes> key = {};  // picks by rendezvous hashing; excludes `by`
+    std::uint64_t count = 0;        // at most this many distinct instances; 0 selects 1
+    format::TextMap tags = {};      // as in ServicesRequest
+
+    Fields fields() {
+        return {{"Name", name},
+                {"By", by, Field::OmitIfEmpty},
+                {"Key", key, Field::OmitIfEmpty},
+                {"N", count, Field::OmitIfEmpty},
+                {"Tags", tags, Field::OmitIfEmpty}};
+    }
+    std::string validate() const;
+};
+
+struct PickReply {
+    std::vector<InstanceInfo> instances = {};  // the best first; never empty on success
+
+    Fields fields() { return {{"Instances", "instances", instances}}; }
+};
+
+// Keeps an instance up until this connection closes. A declared instance must have the check
+// `attached`, and `port` and `weight` must then be absent or as declared. Otherwise `port` is
+// required and creates an instance that vanishes with the connection. Fails with
+// ErrorCode::AlreadyAttached while another connection is attached to the instance.
+struct ServiceAttachRequest {
+    Bytes name = {};
+    Bytes id = {};
+    std::uint64_t port = 0;
+    std::optional<std::uint64_t> weight = {};  // 1 if absent
+
+    Fields fields() {
+        return {{"Name", name},
+                {"ID", id},
+                {"Port", port, Field::OmitIfEmpty},
+                {"Weight", weight, Field::OmitIfEmpty}};
+    }
+    std::string validate() const;
+};
+
+inline constexpr std::size_t max_note_size = 1024;
+
+// Reports a result for a declared instance with the check `ttl`.
+struct ServiceReportRequest {
+    Bytes name = {};
+    Bytes id = {};
+    std::optional<bool> up = {};  // required
+    Bytes note = {};              // becomes the check's output
+
+    Fields fields() { return {{"Name", name}, {"ID", id}, {"Up", up}, {"Note", note}}; }
+    std::string validate() const;
+};
+
+namespace commands {
+inline constexpr Command<ServicesRequest, ServicesReply> services{"services", Read, WaitsForIndex};
+inline constexpr Command<PickRequest, PickReply> pick{"pick", Read, WaitsForIndex};
+// These need the right to make changes, or the instance's declared `user`. The handler checks that.
+inline constexpr Command<ServiceAttachRequest, NoBody> service_attach{"service-attach", Read};
+inline constexpr Command<ServiceReportRequest, NoBody> service_report{"service-report", Read};
+}  // namespace commands
+
+}  // namespace muster::api

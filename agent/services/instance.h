@@ -1,0 +1,58 @@
+// An instance of a service as any agent sees it, and the rules for its health (docs/services.md,
+// "Health"). Names and the tag's format are in agent/cluster/service_tag.h. Pure.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "agent/cluster/service_tag.h"
+#include "agent/cluster/status.h"
+
+namespace muster::services {
+
+using cluster::InstanceName;
+using cluster::ServiceTag;
+
+// Healthy, or else the first reason in this order that applies.
+enum class Health : std::uint8_t { Healthy, HeldOut, Failed, Leaving, Drained, Down, ZeroWeight };
+
+// Returns "", "held-out", "failed", "leaving", "drained", "down" or "zero-weight".
+const char* reason_name(Health health);
+
+// What the health of a member's instances depends on.
+struct Host {
+    BytesView name;
+    Endpoint endpoint;
+    BytesView tags;                                   // encoded
+    cluster::Status status = cluster::Status::Alive;  // as reported, so Failed while held out
+    bool suspect = false;
+    bool held_out = false;
+};
+
+struct Instance {
+    InstanceName name;
+    Bytes member;
+    Endpoint endpoint;  // in its shortest form
+    std::uint32_t weight = 1;
+    Health health = Health::Healthy;
+    bool suspect = false;  // its member is suspected, which does not make it unhealthy
+    // The member's tags, without those of its services. Never null.
+    std::shared_ptr<const cluster::Tags> tags;
+
+    bool healthy() const { return health == Health::Healthy; }
+    // Returns true if the member has all these tag values. A missing tag counts as empty.
+    bool has_tags(const cluster::Tags& required) const;
+};
+
+// Returns the instances of one member, sorted by name. A member that has left has none.
+std::vector<Instance> instances_of(const Host& host);
+
+// Returns true if picks without a key, and DNS answers, should omit the instances on suspected
+// members. `suspects` counts those among the `healthy` instances. If most are suspected, the fault
+// is more likely with this agent.
+constexpr bool skips_suspects(std::size_t healthy, std::size_t suspects) {
+    return 2 * suspects <= healthy;
+}
+
+}  // namespace muster::services
