@@ -35,6 +35,7 @@ public:
         waiting_.push_back(std::move(callback));
         if (std::exchange(fetching_, true))
             return;
+        value_ = nullptr;
         fetched_at_ = now;
         fetch_([this](Result<T> reply) {
             fetching_ = false;
@@ -53,12 +54,14 @@ public:
         value_ = std::move(value);
         fetched_at_ = now;
     }
+    // Makes the next get() fetch the value again.
+    void expire() { value_ = nullptr; }
     std::size_t waiting() const { return waiting_.size(); }
 
 private:
     Fetch fetch_;
     Duration ttl_;
-    Shared value_;  // null before the first reply and after an error
+    Shared value_;  // null unless the last fetch has succeeded
     TimePoint fetched_at_{};
     bool fetching_ = false;
     std::vector<Callback> waiting_;

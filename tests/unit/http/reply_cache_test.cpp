@@ -60,3 +60,13 @@ TEST_CASE("an error is told to those who wait, and not kept") {
     asked.get(TimePoint(2s));
     CHECK(asked.told == "silent silent 3 4 ");
 }
+
+TEST_CASE("ReplyCache: an expired value is not served while its replacement is fetched") {
+    Asked asked;
+    asked.get(TimePoint(1s));
+    asked.done(1);
+    asked.get(TimePoint(1h));
+    asked.get(TimePoint(1h + 1ms));
+    asked.done(2);
+    CHECK(asked.told == "1 2 2 ");
+}
