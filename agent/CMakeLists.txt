@@ -17,6 +17,7 @@ add_subdirectory(hooks)
 add_subdirectory(api)
 add_subdirectory(diagnostics)
 add_subdirectory(client)
+add_subdirectory(dns)
 add_subdirectory(http)
 
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).

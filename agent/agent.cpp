@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <span>
 #include <utility>
 
 #include "agent/api/handlers/all.h"
@@ -85,6 +86,7 @@ struct Agent::Impl {
     std::optional<Error> start_api();
     std::optional<Error> start_hooks();
     std::optional<Error> start_http();
+    http::Config http_settings();
     void log_startup();
 
     void on_timer();
@@ -252,20 +254,38 @@ std::optional<Error> Agent::Impl::start_hooks() {
     return std::nullopt;
 }
 
-// The HTTP server is a read-only client of the local API, connected through socket pairs.
+// HTTP and DNS share a thread. It is a read-only client of the local API, connected through socket
+// pairs.
 std::optional<Error> Agent::Impl::start_http() {
-    if (!config.http)
+    if (!config.http && !config.dns.enabled())
         return std::nullopt;
     http::Server::Descriptors descriptors{};
-    for (int& descriptor : descriptors) {
+    descriptors.fill(-1);
+    for (int& descriptor : std::span(descriptors).first(config.http ? descriptors.size() : 1)) {
         std::array<int, 2> ends{};
         if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-            return Error{"cannot serve HTTP: " + errno_text(errno)};
+            return Error{"cannot serve HTTP or DNS: " + errno_text(errno)};
         api::Access access;
         access.denial = "HTTP access is read-only";
         server->adopt(ends[0], access);
         descriptor = ends[1];
     }
+    config.dns.seed = random_seed();
+    if (std::optional<Error> error =
+            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns))
+        return error;
+    if (config.http) {
+        log.info("serving HTTP at http://" + http.bound().to_string() + "/");
+        if (!http.bound().is_loopback())
+            log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
+                     http.bound().to_string() + " can read members, tags and history");
+    }
+    if (config.dns.enabled())
+        log.info("serving DNS for " + config.dns.domain + " at " + http.dns_bound().to_string());
+    return std::nullopt;
+}
+
+http::Config Agent::Impl::http_settings() {
     http::Config settings = *config.http;
     settings.max_connections = reserve_http_clients(settings.max_connections, log);
     settings.warn = [this](const std::string& text) {
@@ -276,13 +296,7 @@ std::optional<Error> Agent::Impl::start_http() {
                  " is not a directory (see http_files)");
         settings.files.clear();
     }
-    if (std::optional<Error> error = http.start(settings, descriptors))
-        return error;
-    log.info("serving HTTP at http://" + http.bound().to_string() + "/");
-    if (!settings.listen.is_loopback())
-        log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
-                 http.bound().to_string() + " can read members, tags and history");
-    return std::nullopt;
+    return settings;
 }
 
 void Agent::Impl::log_startup() {

@@ -15,6 +15,7 @@
 #include "agent/api/server/config.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/reloaded_config.h"
+#include "agent/dns/config.h"
 #include "agent/history/retention.h"
 #include "agent/hooks/spec.h"
 #include "agent/http/server.h"
@@ -46,7 +47,8 @@ struct AgentConfig {
     api::ServerConfig api;
     history::Retention retention;
     std::optional<http::Config> http;  // nullopt: HTTP is not served
-    std::string data_dir;              // must exist; empty: no state is stored
+    dns::Config dns;
+    std::string data_dir;  // must exist; empty: no state is stored
     std::string version;
     TokenBucket::Limits event_limits;  // for user events from local clients
     std::vector<hooks::Spec> hooks;

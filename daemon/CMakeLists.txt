@@ -22,7 +22,7 @@ add_library(muster_daemon STATIC
     lifecycle/status_reporter.cpp
     resident_memory.cpp)
 target_link_libraries(muster_daemon PUBLIC muster_api_protocol muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
-    muster_net muster_cli11 muster_json muster_toml)
+    muster_dns muster_net muster_cli11 muster_json muster_toml)
 
 # `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)

@@ -1,15 +1,18 @@
 // Renders the Prometheus metrics of an agent and its cluster. Performs no I/O.
 //
 // Label cardinality is bounded. Label values are statuses, reasons, kinds and the names of
-// configured hooks and rings, never member names.
+// hooks, rings and services, never member names.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "agent/api/protocol/hooks.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/status.h"
+#include "agent/dns/counters.h"
+#include "agent/http/services.h"
 
 namespace muster::http {
 
@@ -17,6 +20,9 @@ struct MetricsInput {
     api::StatsReply stats;
     api::LeaderReply leader;
     std::vector<api::HookInfo> hooks;
+    ServiceCounts services = {};
+    std::vector<api::InstanceInfo> local_instances = {};
+    std::optional<dns::Counters> dns_counters = {};  // nullopt if DNS is off
 };
 
 std::string metrics(const MetricsInput& input);

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "agent/api/protocol/watch.h"
+#include "agent/cluster/service_tag.h"
 #include "agent/format/duration.h"
 #include "agent/format/suggest.h"
 #include "swim/base/endpoint.h"
@@ -37,16 +38,30 @@ std::optional<Error> set_status(const Argument& argument, MembersQuery& query) {
     return std::nullopt;
 }
 
-std::optional<Error> add_tag(const Argument& argument, MembersQuery& query) {
+template <class Query>
+std::optional<Error> add_tag(const Argument& argument, Query& query) {
     query.tags.emplace_back(argument.name.substr(tag_prefix.size()), argument.value);
     return std::nullopt;
 }
 
-std::optional<Error> set_wait(const Argument& argument, MembersQuery& query) {
+template <class Query>
+std::optional<Error> set_wait(const Argument& argument, Query& query) {
     const Result<Duration> wait = format::parse_duration(argument.value);
     if (!wait)
         return wait.error();
     query.wait = std::min(*wait, max_long_poll_wait);
+    return std::nullopt;
+}
+
+std::optional<Error> set_service(const Argument& argument, ServicesQuery& query) {
+    query.name = argument.value;
+    return cluster::validate_service_name(argument.value);
+}
+
+std::optional<Error> set_healthy(const Argument& argument, ServicesQuery& query) {
+    if (argument.value != "true" && argument.value != "false")
+        return Error{"expected true or false, got '" + argument.value + "'"};
+    query.healthy = argument.value == "true";
     return std::nullopt;
 }
 
@@ -98,12 +113,26 @@ Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int
                                       param("index", &MembersQuery::after_index),
                                       param("name", &MembersQuery::name),
                                       {"status", set_status},
-                                      {any_tag, add_tag},
-                                      {"wait", set_wait}};
+                                      {any_tag, add_tag<MembersQuery>},
+                                      {"wait", set_wait<MembersQuery>}};
     Result<MembersQuery> query = parse_params(params, parameters, now_ns);
     if (query && query->at && query->after_index)
         return Error{"parameters 'at' and 'index' cannot be used together"};
     return query;
+}
+
+Result<ServicesQuery> parse_services_query(const QueryParams& parameters) {
+    return parse_params<ServicesQuery>({{"healthy", set_healthy},
+                                        param("index", &ServicesQuery::after_index),
+                                        {"name", set_service},
+                                        {any_tag, add_tag<ServicesQuery>},
+                                        {"wait", set_wait<ServicesQuery>}},
+                                       parameters, /*now_ns=*/0);
+}
+
+Result<ServicesQuery> parse_discovery_query(const QueryParams& parameters) {
+    return parse_params<ServicesQuery>(
+        {{"service", set_service}, {any_tag, add_tag<ServicesQuery>}}, parameters, /*now_ns=*/0);
 }
 
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters,

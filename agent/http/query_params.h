@@ -102,6 +102,17 @@ struct MembersQuery {
 };
 inline constexpr Duration max_long_poll_wait = std::chrono::minutes(5);
 
+struct ServicesQuery {
+    std::optional<std::uint64_t> after_index;  // as in MembersQuery
+    Duration wait = std::chrono::seconds(30);
+    // Exact-match filters. A tag that the member lacks counts as empty.
+    Bytes name;
+    std::optional<bool> healthy;
+    std::vector<std::pair<Bytes, Bytes>> tags;
+
+    bool has_filters() const { return !name.empty() || healthy.has_value() || !tags.empty(); }
+};
+
 struct WatchQuery {
     std::optional<std::uint64_t> from;  // nullopt: start with the next change
     Bytes journal;                      // the journal that `from` refers to; empty: the current one
@@ -109,6 +120,9 @@ struct WatchQuery {
 };
 
 Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns);
+Result<ServicesQuery> parse_services_query(const QueryParams& parameters);
+// Parses the parameters of Prometheus service discovery, which cannot wait.
+Result<ServicesQuery> parse_discovery_query(const QueryParams& parameters);
 // `last_event_id` is the Last-Event-ID header of a reconnecting client, or empty.
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters, std::string_view last_event_id);
 

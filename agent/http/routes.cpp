@@ -7,7 +7,7 @@
 #include "agent/api/protocol/trace.h"
 #include "agent/format/duration.h"
 #include "agent/format/encoder.h"
-#include "agent/http/metrics.h"
+#include "agent/http/services.h"
 
 namespace muster::http {
 
@@ -97,6 +97,8 @@ void Routes::add_routes() {
          custom<RingStatusRequest>({param("ring", &RingStatusRequest::ring)},
                                    std::bind_front(&Routes::serve_ring_status, this))},
         {"/v1/members", std::bind_front(&Routes::serve_members, this)},
+        {"/v1/services", std::bind_front(&Routes::serve_services, this)},
+        {"/v1/sd", std::bind_front(&Routes::serve_discovery, this)},
         {"/metrics",
          custom<api::NoBody>({}, [this](api::NoBody, const Done& done) { serve_metrics(done); })},
         {"/healthz/live", health(Health::Live)},
@@ -105,8 +107,12 @@ void Routes::add_routes() {
     };
 }
 
-Routes::Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes)
-    : clock_(clock), connections_(connections), on_changes_(std::move(on_changes)) {
+Routes::Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes,
+               const dns::Counters* dns_counters)
+    : clock_(clock),
+      connections_(connections),
+      on_changes_(std::move(on_changes)),
+      dns_counters_(dns_counters) {
     add_routes();
     start_watch();
 }
@@ -185,11 +191,10 @@ void Routes::serve_past(const api::Command<Request, Reply>& command, const Reque
     });
 }
 
-template <class Reply, class Use>
-void Routes::with_current(const api::Command<api::NoBody, Reply>& command, const Done& done,
-                          Use use) {
-    const auto on_reply = [&command, done, use](const Result<Cache::Shared>& cached) {
-        cached ? use(**cached) : done(failure_response(command, cached.error()));
+template <class Request, class Reply, class Use>
+void Routes::with_current(const api::Command<Request, Reply>& command, const Done& done, Use use) {
+    const auto on_reply = [done, use](const Result<Cache::Shared>& cached) {
+        cached ? use(**cached) : done(error_response(unavailable, cached.error().text));
     };
     cache(connections_.current, command).get(clock_.now(), on_reply);
 }
@@ -215,14 +220,60 @@ void Routes::serve_members(const QueryParams& parameters, const Done& done) {
         return connections_.past.call(commands::members_at, *query.at, respond);
     }
     with_current(commands::members, done, [this, query, done](const CachedReply& all) {
-        seen_index_ = all.as<api::MembersReply>().index.value_or(0);
+        const std::uint64_t index = all.as<api::MembersReply>().index.value_or(0);
         // Reply at once to a higher index too. It comes from a run before the clock was set back,
         // and might never be reached.
-        if (query.after_index != seen_index_)
+        if (query.after_index != index)
             return done(members_response(all, query));
-        long_polls_.push_back({seen_index_, clock_.now() + query.wait, query, done});
-        poll_view();
+        add_long_poll(index, query.wait, [this, query, done] {
+            with_current(commands::members, done, [query, done](const CachedReply& latest) {
+                done(members_response(latest, query));
+            });
+        });
     });
+}
+
+// ---- services ----
+
+Response Routes::services_response(const CachedReply& all, const ServicesQuery& query) {
+    if (query.has_filters())
+        return make_response(to_json(filter_services(all.as<api::ServicesReply>(), query)));
+    return all.response<api::ServicesReply>();
+}
+
+void Routes::serve_services(const QueryParams& parameters, const Done& done) {
+    const Result<ServicesQuery> parsed = parse_services_query(parameters);
+    if (!parsed)
+        return done(error_response(bad_request, parsed.error().text));
+    const ServicesQuery& query = *parsed;
+    with_current(commands::services, done, [this, query, done](const CachedReply& all) {
+        const std::uint64_t index = all.as<api::ServicesReply>().index;
+        if (query.after_index != index)
+            return done(services_response(all, query));
+        add_long_poll(index, query.wait, [this, query, done] {
+            with_current(commands::services, done, [query, done](const CachedReply& latest) {
+                done(services_response(latest, query));
+            });
+        });
+    });
+}
+
+void Routes::serve_discovery(const QueryParams& parameters, const Done& done) {
+    const Result<ServicesQuery> parsed = parse_discovery_query(parameters);
+    if (!parsed)
+        return done(error_response(bad_request, parsed.error().text));
+    with_current(commands::services, done, [query = *parsed, done](const CachedReply& all) {
+        done(make_response(target_groups(filter_services(all.as<api::ServicesReply>(), query))));
+    });
+}
+
+// ---- long polls ----
+
+// Calls `respond` once the view's index exceeds `index`, or after `wait`.
+void Routes::add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond) {
+    seen_index_ = std::max(seen_index_, index);
+    long_polls_.push_back({index, clock_.now() + wait, std::move(respond)});
+    poll_view();
 }
 
 // Sends one request on behalf of all long polls. It waits for the next change of the view,
@@ -243,12 +294,10 @@ void Routes::poll_view() {
 }
 
 void Routes::on_view(api::MembersReply members) {
-    seen_index_ = members.index.value_or(0);
+    seen_index_ = std::max(seen_index_, members.index.value_or(0));
     const auto all = std::make_shared<const CachedReply>(CachedReply{std::move(members)});
     cache(connections_.current, commands::members).put(clock_.now(), all);
-    const auto is_outdated = [this](const LongPoll& poll) { return poll.index < seen_index_; };
-    for (const LongPoll& each : take_long_polls(is_outdated))
-        each.done(members_response(*all, each.query));
+    cache(connections_.current, commands::services).expire();
 }
 
 // Removes the long polls that are due and returns them.
@@ -262,17 +311,15 @@ std::list<Routes::LongPoll> Routes::take_long_polls(
     return due;
 }
 
-// An expired long poll receives the current view.
 void Routes::tick(TimePoint now) {
-    poll_view();
     if (!watching_ && now >= retry_watch_at_ && !connections_.changes.is_closed())
         start_watch();
-    const auto has_expired = [now](const LongPoll& poll) { return poll.deadline <= now; };
-    for (const LongPoll& each : take_long_polls(has_expired)) {
-        with_current(commands::members, each.done, [each](const CachedReply& all) {
-            each.done(members_response(all, each.query));
-        });
-    }
+    const auto is_due = [this, now](const LongPoll& poll) {
+        return poll.index < seen_index_ || poll.deadline <= now;
+    };
+    for (const LongPoll& each : take_long_polls(is_due))
+        each.respond();
+    poll_view();
 }
 
 // ---- rings ----
@@ -334,18 +381,36 @@ void Routes::start_watch() {
 
 void Routes::serve_metrics(const Done& done) {
     const auto input = std::make_shared<MetricsInput>();
-    // Fetch sequentially. The three requests share a connection, which replies in order anyway.
+    // Fetch sequentially. The requests share a connection, which replies in order anyway.
     with_current(commands::stats, done, [=, this](const CachedReply& stats) {
         input->stats = stats.as<api::StatsReply>();
         with_current(commands::leader, done, [=, this](const CachedReply& leader) {
             input->leader = leader.as<api::LeaderReply>();
-            with_current(commands::hooks, done, [=](const CachedReply& list) {
+            with_current(commands::hooks, done, [=, this](const CachedReply& list) {
                 input->hooks = list.as<api::HooksReply>().hooks;
-                done(make_response(metrics(*input), 200,
-                                   "text/plain; version=0.0.4; charset=utf-8"));
+                add_service_metrics(input, done);
             });
         });
     });
+}
+
+// Completes the input and responds. The other metrics are served even if the services are not
+// known, as before the agent has joined.
+void Routes::add_service_metrics(const std::shared_ptr<MetricsInput>& input, const Done& done) {
+    const auto on_local = [=, this](const Result<Cache::Shared>& local) {
+        if (local)
+            input->local_instances = (*local)->as<api::ServicesReply>().instances;
+        if (dns_counters_ != nullptr)
+            input->dns_counters = *dns_counters_;
+        done(make_response(metrics(*input), 200, "text/plain; version=0.0.4; charset=utf-8"));
+    };
+    const auto on_all = [=, this](const Result<Cache::Shared>& all) {
+        if (all)
+            input->services = count_instances((*all)->as<api::ServicesReply>());
+        cache(connections_.current, commands::services, {.local = true})
+            .get(clock_.now(), on_local);
+    };
+    cache(connections_.current, commands::services).get(clock_.now(), on_all);
 }
 
 // Live succeeds if the agent's event loop responds. It ignores the cluster's state, which a restart

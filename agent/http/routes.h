@@ -17,8 +17,10 @@
 #include <type_traits>
 
 #include "agent/api/protocol/ring.h"
+#include "agent/dns/counters.h"
 #include "agent/http/api_client.h"
 #include "agent/http/change_buffer.h"
+#include "agent/http/metrics.h"
 #include "agent/http/query_params.h"
 #include "agent/http/reply_cache.h"
 #include "agent/http/response.h"
@@ -40,15 +42,18 @@ public:
         ApiClient& changes;    // the watch; starting it waits for the disk
     };
     // `on_changes` is called when the change buffer grows or is reset, and when the watch starts.
-    // REQUIRES: `clock` and the connections outlive this object.
-    Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes);
+    // `dns_counters` is null if DNS is off. REQUIRES: `clock`, the connections and the counters
+    // outlive this object.
+    Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes,
+           const dns::Counters* dns_counters = nullptr);
     Routes(const Routes&) = delete;
     Routes& operator=(const Routes&) = delete;
 
     // Handles a request for `path`, which excludes the query string. May call `done` before
     // returning. Returns false if no route matches.
     bool handle(const std::string& path, const QueryParams& parameters, const Done& done);
-    // Completes expired long polls and restarts the watch if it has failed. Call periodically.
+    // Completes the long polls that are due and restarts the watch if it has failed. Call
+    // periodically.
     void tick(TimePoint now);
     std::size_t long_polls() const { return long_polls_.size(); }
 
@@ -86,8 +91,7 @@ private:
     struct LongPoll {
         std::uint64_t index = 0;
         TimePoint deadline{};
-        MembersQuery query;
-        Done done;
+        std::function<void()> respond;  // sends the current state
     };
 
     void add_routes();
@@ -111,18 +115,23 @@ private:
     template <class Request, class Reply>
     void serve_past(const api::Command<Request, Reply>& command, const Request& request,
                     const Done& done);
-    // Passes the cached reply of `command` to `use`, or responds with an error.
-    template <class Reply, class Use>
-    void with_current(const api::Command<api::NoBody, Reply>& command, const Done& done, Use use);
+    // Passes the cached reply of `command` without arguments to `use`, or responds with an error.
+    template <class Request, class Reply, class Use>
+    void with_current(const api::Command<Request, Reply>& command, const Done& done, Use use);
 
     void serve_members(const QueryParams& parameters, const Done& done);
+    void serve_services(const QueryParams& parameters, const Done& done);
+    void serve_discovery(const QueryParams& parameters, const Done& done);
     void serve_ring(const api::RingRequest& request, const Done& done);
     void serve_ring_status(api::RingStatusRequest request, const Done& done);
     void serve_metrics(const Done& done);
+    void add_service_metrics(const std::shared_ptr<MetricsInput>& input, const Done& done);
     enum class Health : std::uint8_t { Live, Ready, Startup };
     void serve_health(Health check, const Done& done);
 
     static Response members_response(const CachedReply& all, const MembersQuery& query);
+    static Response services_response(const CachedReply& all, const ServicesQuery& query);
+    void add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond);
     void poll_view();
     void on_view(api::MembersReply members);
     std::list<LongPoll> take_long_polls(const std::function<bool(const LongPoll&)>& is_due);
@@ -133,13 +142,14 @@ private:
     os::Clock& clock_;
     Connections connections_;
     std::function<void()> on_changes_;
+    const dns::Counters* dns_counters_;
     std::map<std::string_view, Handler> handlers_;  // by path
     // By command name and encoded request.
     std::map<std::string_view, std::map<std::string, Cache>> caches_;
     std::list<LongPoll> long_polls_;
     bool polling_ = false;  // a long poll request to the agent is in flight
     TimePoint next_poll_at_{};
-    std::uint64_t seen_index_ = 0;  // index of the last view received
+    std::uint64_t seen_index_ = 0;  // the highest index that a reply has had
     ChangeBuffer change_buffer_;
     Bytes journal_;
     std::uint64_t journal_oldest_ = 1;

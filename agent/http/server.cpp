@@ -18,16 +18,18 @@
 #include <array>
 #include <condition_variable>
 #include <cstdint>
-#include <cstring>
 #include <mutex>
 #include <thread>
 
+#include "agent/dns/server/server.h"
 #include "agent/http/api_client.h"
 #include "agent/http/query_params.h"
 #include "agent/http/request.h"
 #include "agent/http/routes.h"
 #include "agent/http/sse.h"
+#include "agent/http/zone_cache.h"
 #include "agent/os/descriptor.h"
+#include "agent/os/socket.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::http {
@@ -67,26 +69,8 @@ std::string_view content_type_of(std::string_view name) {
 }
 
 Result<os::Descriptor> open_listener(const Endpoint& endpoint) {
-    sockaddr_storage address{};
-    socklen_t size = 0;
-    if (endpoint.ip().size() == sizeof(in_addr)) {
-        auto& v4 = reinterpret_cast<sockaddr_in&>(address);
-        v4.sin_family = AF_INET;
-        v4.sin_port = htons(endpoint.port());
-        std::memcpy(&v4.sin_addr, endpoint.ip().data(), endpoint.ip().size());
-        size = sizeof v4;
-    } else {
-        auto& v6 = reinterpret_cast<sockaddr_in6&>(address);
-        v6.sin6_family = AF_INET6;
-        v6.sin6_port = htons(endpoint.port());
-        std::memcpy(&v6.sin6_addr, endpoint.ip().data(), endpoint.ip().size());
-        size = sizeof v6;
-    }
-    os::Descriptor fd(::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    const int one = 1;
-    if (!fd || ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
-        ::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
-        ::listen(fd.get(), SOMAXCONN) != 0) {
+    os::Descriptor fd = os::open_server_socket(endpoint, SOCK_STREAM);
+    if (!fd) {
         const std::string reason = errno_text(errno);
         return Error{"cannot listen for HTTP on " + endpoint.to_string() + ": " + reason +
                      " (see --http-addr)"};
@@ -107,15 +91,6 @@ bufferevent* bounded_connection(event_base* base) {
     return connection;
 }
 
-Endpoint address_of(int fd, const Endpoint& requested) {
-    sockaddr_storage address{};
-    socklen_t size = sizeof address;
-    ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size);
-    return requested.with_port(ntohs(
-        address.ss_family == AF_INET ? reinterpret_cast<const sockaddr_in&>(address).sin_port
-                                     : reinterpret_cast<const sockaddr_in6&>(address).sin6_port));
-}
-
 }  // namespace
 
 struct Server::Impl {
@@ -126,7 +101,9 @@ struct Server::Impl {
     os::Clock clock;  // for the HTTP thread only
     // One per field of Routes::Connections.
     std::array<std::unique_ptr<ApiClient>, std::tuple_size_v<Descriptors>> api_clients;
-    std::unique_ptr<Routes> routes;
+    std::unique_ptr<ZoneCache> zone;
+    std::unique_ptr<dns::Server> dns_server;  // null if DNS is off
+    std::unique_ptr<Routes> routes;           // null if HTTP is off
     std::unique_ptr<SseStreams> streams;
     std::unique_ptr<evhttp, LibeventDeleter> http;
     std::unique_ptr<event, LibeventDeleter> tick_timer;
@@ -140,7 +117,9 @@ struct Server::Impl {
     std::condition_variable exited;
     bool has_exited = false;
 
-    bool open(os::Descriptor socket, OwnedDescriptors descriptors);
+    bool open(OwnedDescriptors descriptors);
+    std::optional<Error> open_dns(const dns::Config& dns_config);
+    bool open_http(os::Descriptor socket);
     void run();
     void serve(evhttp_request* request) const;
     void serve_file(evhttp_request* request, const std::string& path) const;
@@ -156,19 +135,40 @@ struct Server::Impl {
 
 thread_local Server::Impl* Server::Impl::this_thread_impl = nullptr;
 
-bool Server::Impl::open(os::Descriptor socket, OwnedDescriptors descriptors) {
+// Creates the event loop and the API clients.
+bool Server::Impl::open(OwnedDescriptors descriptors) {
     base.reset(event_base_new());
-    if (!base)
+    std::array<int, 2> ends{};
+    if (!base || ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0)
         return false;
-    for (std::size_t i = 0; i < api_clients.size(); ++i)
+    stop_read_fd = os::Descriptor(ends[0]);
+    stop_write_fd = os::Descriptor(ends[1]);
+    for (std::size_t i = 0; i < api_clients.size() && descriptors[i]; ++i)
         api_clients[i] = std::make_unique<ApiClient>(base.get(), clock, descriptors[i].release());
+    return event_base_once(
+               base.get(), stop_read_fd.get(), EV_READ,
+               [](evutil_socket_t, std::int16_t, void* arg) {
+                   event_base_loopbreak(static_cast<event_base*>(arg));
+               },
+               base.get(), nullptr) == 0;
+}
+
+std::optional<Error> Server::Impl::open_dns(const dns::Config& dns_config) {
+    zone = std::make_unique<ZoneCache>(clock, *api_clients.front());
+    dns_server =
+        std::make_unique<dns::Server>(dns_config, std::bind_front(&ZoneCache::get, zone.get()));
+    return dns_server->start(base.get());
+}
+
+bool Server::Impl::open_http(os::Descriptor socket) {
     const auto& [current, past, long_poll, rings, broadcast, changes] = api_clients;
     routes = std::make_unique<Routes>(
         clock, Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes},
         [this] {
             if (streams)
                 streams->on_changes();
-        });
+        },
+        dns_server ? &dns_server->counters() : nullptr);
     streams = std::make_unique<SseStreams>(clock, *routes);
     http.reset(evhttp_new(base.get()));
     if (http)
@@ -208,24 +208,15 @@ bool Server::Impl::open(os::Descriptor socket, OwnedDescriptors descriptors) {
     tick_timer.reset(event_new(
         base.get(), -1, EV_PERSIST,
         [](evutil_socket_t, std::int16_t, void* impl) { static_cast<Impl*>(impl)->tick(); }, this));
-    std::array<int, 2> ends{};
-    if (!tick_timer || ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0)
-        return false;
-    stop_read_fd = os::Descriptor(ends[0]);
-    stop_write_fd = os::Descriptor(ends[1]);
-    return event_base_once(
-               base.get(), stop_read_fd.get(), EV_READ,
-               [](evutil_socket_t, std::int16_t, void* arg) {
-                   event_base_loopbreak(static_cast<event_base*>(arg));
-               },
-               base.get(), nullptr) == 0;
+    return tick_timer != nullptr;
 }
 
 // Estimates the number of clients, erring high, because evhttp does not report it. A client that is
 // sending or receiving has an event and a timeout. A waiting long poll or stream has neither and is
 // counted separately.
 std::size_t Server::Impl::clients() const {
-    const int events = event_base_get_num_events(base.get(), EVENT_BASE_COUNT_ADDED);
+    const int dns_events = dns_server ? 2 * static_cast<int>(dns_server->connections()) : 0;
+    const int events = event_base_get_num_events(base.get(), EVENT_BASE_COUNT_ADDED) - dns_events;
     return static_cast<std::size_t>(std::max(0, events - idle_events)) / 2 + routes->long_polls() +
            streams->size();
 }
@@ -346,6 +337,8 @@ void Server::Impl::run() {
     streams.reset();
     http.reset();
     routes.reset();
+    dns_server.reset();
+    zone.reset();
     for (std::unique_ptr<ApiClient>& each : api_clients)
         each.reset();
     tick_timer.reset();
@@ -362,19 +355,29 @@ Server::~Server() {
     stop();
 }
 
-std::optional<Error> Server::start(const Config& config, const Descriptors& descriptors) {
+std::optional<Error> Server::start(const Config& config, const Descriptors& descriptors,
+                                   const dns::Config& dns_config) {
     Impl::OwnedDescriptors owned;
     for (std::size_t i = 0; i < owned.size(); ++i)
         owned[i] = os::Descriptor(descriptors[i]);
-    Result<os::Descriptor> socket = open_listener(config.listen);
-    if (!socket)
-        return socket.error();
-    bound_ = address_of(socket->get(), config.listen);
     auto impl = std::make_shared<Impl>();
     impl->config = config;
-    if (!impl->open(*std::move(socket), std::move(owned)))
-        return Error{"cannot start the HTTP server on " + config.listen.to_string() +
-                     ": out of memory or file descriptors"};
+    if (!impl->open(std::move(owned)))
+        return Error{"cannot start the thread for HTTP and DNS: out of memory or file descriptors"};
+    if (dns_config.enabled()) {
+        if (std::optional<Error> error = impl->open_dns(dns_config))
+            return error;
+        dns_bound_ = impl->dns_server->bound();
+    }
+    if (!config.listen.is_unspecified()) {
+        Result<os::Descriptor> socket = open_listener(config.listen);
+        if (!socket)
+            return socket.error();
+        bound_ = os::local_endpoint(socket->get());
+        if (!impl->open_http(*std::move(socket)))
+            return Error{"cannot start the HTTP server on " + config.listen.to_string() +
+                         ": out of memory or file descriptors"};
+    }
     impl_ = impl;
     std::thread([impl] { impl->run(); }).detach();
     return std::nullopt;

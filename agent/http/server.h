@@ -1,5 +1,6 @@
 // Server is the agent's read-only HTTP server. It serves metrics, health checks, the view and the
-// history as JSON, a stream of changes, and the web page.
+// history as JSON, a stream of changes, and the web page. Its thread also runs the DNS responder,
+// with or without HTTP.
 //
 // It runs on its own thread and reaches the agent through read-only connections to the local API.
 // The cost of each client and the rate of requests to the agent are bounded, so clients cannot
@@ -16,13 +17,14 @@
 #include <string>
 #include <vector>
 
+#include "agent/dns/config.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 
 namespace muster::http {
 
 struct Config {
-    Endpoint listen;                 // port 0 picks a free port
+    Endpoint listen;                 // unspecified: HTTP is off; port 0 picks a free port
     std::vector<std::string> names;  // allowed Host names, besides addresses and localhost
     std::string files;               // the page's directory; empty disables the page
     std::size_t max_connections = 2000;
@@ -37,19 +39,23 @@ public:
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    // Connections to the local API. The server closes them, even if start() fails.
+    // Connections to the local API. The server closes them, even if start() fails. Without HTTP
+    // only the first is used, and the others may be -1.
     using Descriptors = std::array<int, 6>;
     // Starts listening and starts the HTTP thread. Call at most once.
-    std::optional<Error> start(const Config& config, const Descriptors& descriptors);
+    std::optional<Error> start(const Config& config, const Descriptors& descriptors,
+                               const dns::Config& dns_config = {});
     // Closes all connections. Waits at most a second for the thread, even if a disk hangs.
     void stop();
-    // Returns the listening address with the actual port. REQUIRES: start() has succeeded.
+    // These return a listening address with the actual port. REQUIRES: start() has succeeded.
     const Endpoint& bound() const { return bound_; }
+    const Endpoint& dns_bound() const { return dns_bound_; }
 
 private:
     struct Impl;
     std::shared_ptr<Impl> impl_;  // shared with the HTTP thread
     Endpoint bound_;
+    Endpoint dns_bound_;
 };
 
 }  // namespace muster::http

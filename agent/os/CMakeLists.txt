@@ -5,5 +5,6 @@ add_library(muster_os STATIC
     inherited.cpp
     locked_memory.cpp
     replace_file.cpp
+    socket.cpp
     worker_thread.cpp)
 target_link_libraries(muster_os PUBLIC muster_swim PRIVATE Threads::Threads)

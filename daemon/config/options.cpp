@@ -68,6 +68,18 @@ ParseError parse_address(const std::string& text, std::uint16_t fallback_port, T
     return std::nullopt;
 }
 
+ParseError parse_dns_addr(const std::string& text, Endpoint& out) {
+    return parse_address(text, dns::default_port, out);
+}
+
+ParseError parse_dns_domain(const std::string& text, std::string& out) {
+    const Result<std::string> domain = dns::parse_domain(text);
+    if (!domain)
+        return domain.error().text;
+    out = *domain;
+    return std::nullopt;
+}
+
 ParseError parse_node_name(const std::string& text, Bytes& out) {
     if (text.empty())
         return "must not be empty (omit it to use the host name)";
@@ -299,6 +311,8 @@ auto& field_in(S& s, T Owner::*member) {
         return s.agent.event_limits.*member;
     else if constexpr (std::is_same_v<Owner, http::Config>)
         return s.http.*member;
+    else if constexpr (std::is_same_v<Owner, dns::Config>)
+        return s.agent.dns.*member;
     else if constexpr (std::is_same_v<Owner, LogConfig>)
         return s.log.*member;
     else if constexpr (std::is_same_v<Owner, ServiceSettings>)
@@ -591,6 +605,10 @@ std::vector<Option> all_options() {
                    "serve metrics, JSON and the web page (default port: 7374)")},
         {"", "http_names", list_field<&http::Config::names>()},
         {"", "http_files", text_field<&http::Config::files>()},
+        {"", "dns_addr", text_field<&dns::Config::listen, parse_dns_addr>(),
+         with_flag(FlagGroup::Clients, "ADDR[:PORT]",
+                   "answer DNS queries for services (default port: 8600)")},
+        {"", "dns_domain", text_field<&dns::Config::domain, parse_dns_domain>()},
         {"", "event_rate", number_field<&TokenBucket::Limits::rate>(0, 1'000'000)},
         {"", "event_burst", number_field<&TokenBucket::Limits::burst>(1, 1'000'000)},
         // The defaults of these two depend on each other, so load.cpp sets them.

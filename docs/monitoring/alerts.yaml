@@ -131,6 +131,16 @@ groups:
           description: "Agents return different owners for some keys."
           action: "`muster ring status` shows the differences. Check that the ring's settings are the same everywhere."
 
+      - alert: MusterServiceDown
+        expr: max by (job, service) (muster_service_instances{health="healthy"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Service {{ $labels.service }} of {{ $labels.job }} has no healthy instance"
+          description: "The service has instances, but no agent sees a healthy one."
+          action: "`muster services NAME` gives each instance's reason. On its host, `muster services --local` shows the check's output."
+
       - alert: MusterHookStopped
         expr: muster_hook_stopped == 1
         for: 1m

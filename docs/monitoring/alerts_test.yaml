@@ -366,3 +366,22 @@ tests:
         exp_samples:
           - labels: '{alertname="MusterUnhealthy", instance="a"}'
             value: 1
+
+  - name: MusterServiceDown needs every agent to see no healthy instance
+    interval: 15s
+    input_series:
+      - series: 'muster_service_instances{job="muster", instance="a", service="web", health="healthy"}'
+        values: '2x3 0x20'
+      - series: 'muster_service_instances{job="muster", instance="a", service="db", health="healthy"}'
+        values: '0x24'
+      - series: 'muster_service_instances{job="muster", instance="b", service="db", health="healthy"}'
+        values: '1x24'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m45s
+        exp_samples: []
+      - expr: count by (alertname, service) (ALERTS{alertstate="firing"})
+        eval_time: 2m15s
+        exp_samples:
+          - labels: '{alertname="MusterServiceDown", service="web"}'
+            value: 1

@@ -481,8 +481,8 @@ def http_goes_on_after_there_was_no_descriptor_for_a_client(run):
 @case(budget=60)
 def every_answer_is_as_the_openapi_file_says(run):
     cluster = run.cluster()
-    agent = serving(cluster, data=True, tags={"role": "web"}, extra=["--voter", "--expect=1"]).start()
-    other = cluster.add("muster", tags={"odd": "<&\"\u00fc"}).start(agent)
+    agent = serving(cluster, data=True, tags={"role": "web", "svc.web": "80/up"}, extra=["--voter", "--expect=1"]).start()
+    other = cluster.add("muster", tags={"odd": "<&\"\u00fc", "svc.web.b": "81/up"}).start(agent)
     cluster.converge()
     wait_until(lambda: answer(agent, "/v1/leader").json["leader"] == agent.name, 20, "a leader")
     send(agent, "e")
@@ -491,7 +491,7 @@ def every_answer_is_as_the_openapi_file_says(run):
     wait_until(lambda: agent.table()[other.name][2] == "failed", 30, "the failure")
     asked = ["/v1/members", "/v1/members?at=1", "/v1/members?x=1", "/v1/leader", "/v1/leader?x=1", "/v1/coordinates",
              "/v1/coordinates?x=1", "/v1/ring", "/v1/ring?ring=nope", "/v1/ring?at=1", "/v1/ring/status", "/v1/ring/status?x=1",
-             "/v1/trace", "/v1/trace?x=1",
+             "/v1/trace", "/v1/trace?x=1", "/v1/services", "/v1/services?name=X", "/v1/sd", "/v1/sd?x=1",
              "/v1/history?limit=1000", "/v1/history?from=x", f"/v1/explain?member={other.name}", f"/v1/explain?member={agent.name}",
              "/v1/explain?member=nobody", "/v1/explain", "/v1/info", "/v1/watch?on=nothing", "/healthz/live", "/healthz/ready",
              "/healthz/startup", "/metrics"]

@@ -5,6 +5,7 @@ target_link_libraries(muster_corpus_replay PRIVATE muster_test_options)
 # One fuzz target for each decoder, and one for the node. See tests/CMakeLists.txt.
 muster_fuzz(api api_fuzz.cpp LIBS muster_fake_backend)
 muster_fuzz(config config_fuzz.cpp LIBS muster_daemon)
+muster_fuzz(dns dns_fuzz.cpp LIBS muster_dns resolv)
 muster_fuzz(election election_fuzz.cpp LIBS muster_election)
 muster_fuzz(endpoint endpoint_fuzz.cpp LIBS muster_swim)
 muster_fuzz(lzw lzw_fuzz.cpp LIBS muster_swim)

@@ -18,6 +18,10 @@ beacon_interval = "1s"
 name = "page"
 on = "member-failed"
 run = ["/bin/true"]
+[[provide]]
+name = "web"
+port = 8080
+check = "none"
 """
 
 
@@ -26,6 +30,7 @@ def three_voters(run):
     agents = [cluster.add("muster", data=True, config=CONFIG, extra=["--voter", "--expect=3"]) for _ in range(3)]
     for agent in agents:
         agent.extra.append(f"--http-addr={agent.ip}:{HTTP_PORT}")
+        agent.extra.append(f"--dns-addr={agent.ip}")
         agent.start(*agents[:1] if agent is not agents[0] else ())
     cluster.converge()
     return cluster, agents

@@ -66,14 +66,14 @@ def families(text) -> dict:
 class Prometheus:
     """Scrapes each second; `address` is free for it. The shipped rules wait for two seconds at most."""
 
-    def __init__(self, directory, address, agents):
+    def __init__(self, directory, address, agents, more_jobs=()):
         os.makedirs(directory)
         self.url = f"http://{address}:9090"
         self.log_path = os.path.join(directory, "prometheus.log")
         config = {"global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"},
                   "rule_files": ["alerts.yaml"],
                   "scrape_configs": [{"job_name": "muster", "static_configs":
-                                      [{"targets": [f"{agent.ip}:{HTTP_PORT}" for agent in agents]}]}]}
+                                      [{"targets": [f"{agent.ip}:{HTTP_PORT}" for agent in agents]}]}, *more_jobs]}
         with open(os.path.join(directory, "prometheus.yml"), "w") as file:
             yaml.safe_dump(config, file)
         hurried, count = re.subn(r"^( +for:) \d+[smh]$", r"\1 2s", shipped("alerts.yaml"), flags=re.MULTILINE)

@@ -20,6 +20,29 @@ paths:
       responses:
         "200": {description: Members, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/services:
+    get:
+      summary: List the instances of services, or wait for a change
+      description: Returns 503 until the agent has joined.
+      parameters:
+        - {name: index, in: query, description: "Wait until the view's index exceeds this value", schema: {type: integer, minimum: 0}}
+        - {name: wait, in: query, description: "Timeout for `index` (default 30s, maximum 5m), after which the current instances are returned", schema: {type: string}}
+        - {name: name, in: query, description: "Only instances of this service", schema: {type: string}}
+        - {name: healthy, in: query, description: "Only healthy instances, or only the others", schema: {type: boolean}}
+        - {name: tag.KEY, in: query, description: "Only instances on members whose tag KEY has this value; a missing tag counts as empty", schema: {type: string}}
+      responses:
+        "200": {description: Instances, content: {application/json: {schema: {$ref: "#/components/schemas/Services"}}}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/sd:
+    get:
+      summary: List all instances as targets for Prometheus's HTTP service discovery
+      description: Returns 503 until the agent has joined.
+      parameters:
+        - {name: service, in: query, description: "Only instances of this service", schema: {type: string}}
+        - {name: tag.KEY, in: query, description: "Only instances on members whose tag KEY has this value; a missing tag counts as empty", schema: {type: string}}
+      responses:
+        "200": {description: One target group per instance, content: {application/json: {schema: {$ref: "#/components/schemas/TargetGroups"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/leader:
     get:
       summary: Get the leader and the voters
@@ -143,6 +166,42 @@ components:
         index: {type: integer}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
       additionalProperties: false
+    Instance:
+      type: object
+      required: [service, id, member, addr, port, weight, healthy, reason, suspect]
+      properties:
+        service: {type: string}
+        id: {type: string, description: "Empty if the instance has none"}
+        member: {type: string}
+        member_base64: {type: string}
+        addr: {type: string}
+        port: {type: integer}
+        weight: {type: integer, minimum: 0, maximum: 100}
+        healthy: {type: boolean}
+        reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, null], description: "Why the instance is unhealthy"}
+        suspect: {type: boolean}
+        tags: {$ref: "#/components/schemas/Tags"}
+        tags_base64: {type: object}
+      additionalProperties: false
+    Services:
+      type: object
+      required: [index, instances]
+      properties:
+        index: {type: integer}
+        instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+      additionalProperties: false
+    TargetGroups:
+      type: array
+      items:
+        type: object
+        required: [targets, labels]
+        properties:
+          targets: {type: array, items: {type: string}, minItems: 1, maxItems: 1}
+          labels:
+            type: object
+            required: [__meta_muster_service, __meta_muster_id, __meta_muster_member, __meta_muster_healthy]
+            additionalProperties: {type: string}
+        additionalProperties: false
     Leader:
       type: object
       required: [mode, fenced, leader, addr, self, term, lease_ms, needed, reachable, voters, cluster_id, age_ms]

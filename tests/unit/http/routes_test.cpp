@@ -81,7 +81,9 @@ public:
 private:
     api::Value next_value(Link link) {
         constexpr api::ValueLimits limits{.values = 1000, .depth = 16};
-        REQUIRE(event_base_loop(base_.get(), EVLOOP_NONBLOCK) == 0);
+        // The first pass may read a reply, and the second then sends the request that it causes.
+        for (int pass = 0; pass < 2; ++pass)
+            REQUIRE(event_base_loop(base_.get(), EVLOOP_NONBLOCK) == 0);
         api::Framer framer(api::Framing::Msgpack, 4096, limits);
         std::string bytes;
         do {
@@ -193,4 +195,23 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: invalid parameters give 400") {
     get(path, parameters);
     CHECK(response().status == bad_request);
     CHECK_THAT(*response().body, Contains(text));
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: services give 503 until the agent has joined") {
+    get(GENERATE("/v1/services", "/v1/sd"));
+    receive<api::ServicesRequest>(Current, "services");
+    reply(Current, {.error = "not joined yet", .code = "not-joined"},
+          api::encode(api::ServicesReply{}));
+    CHECK(response().status == unavailable);
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: a long poll of services returns a list fetched anew") {
+    get("/v1/services", {{"index", "41"}});
+    receive<api::ServicesRequest>(Current, "services");
+    reply(Current, {}, api::encode(api::ServicesReply{.index = 41}));
+    receive<api::NoBody>(LongPolls, "members");
+    reply(LongPolls, {}, "\x82\xA5Index\x2A\xA7Members\x90");  // index 42, no members
+    receive<api::ServicesRequest>(Current, "services");
+    reply(Current, {}, api::encode(api::ServicesReply{.index = 42}));
+    CHECK(*response().body == "{\"index\":42,\"instances\":[]}\n");
 }

@@ -1,0 +1,13 @@
+# DNS for services (docs/dns.md). The first library is pure, and the second has the sockets.
+add_library(muster_dns STATIC
+    config.cpp
+    message.cpp
+    responder.cpp
+    zone.cpp)
+target_link_libraries(muster_dns PUBLIC muster_services)
+
+add_library(muster_dns_server STATIC
+    server/server.cpp
+    server/tcp_listener.cpp
+    server/udp_listener.cpp)
+target_link_libraries(muster_dns_server PUBLIC muster_dns muster_os PRIVATE muster_libevent)

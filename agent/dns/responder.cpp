@@ -1,0 +1,199 @@
+#include "agent/dns/responder.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace muster::dns {
+
+namespace {
+
+using Section = ResponseBuilder::Section;
+using Labels = std::vector<BytesView>;
+
+// A compression pointer to the question's name, which follows the header.
+constexpr BytesView question_name = "\xC0\x0C";
+
+std::size_t max_response_size(const Query& query, Transport transport) {
+    constexpr std::size_t plain_udp_size = 512;
+    constexpr std::size_t loopback_udp_size = 8192;
+    if (transport == Transport::Tcp)
+        return UINT16_MAX;
+    const std::size_t limit = transport == Transport::Udp ? safe_udp_size : loopback_udp_size;
+    return std::clamp<std::size_t>(query.edns ? query.edns->udp_size : 0, plain_udp_size, limit);
+}
+
+// Returns the labels of `name` that precede `domain`, or nullopt if it is outside the domain.
+// REQUIRES: both are valid names in wire form.
+std::optional<Labels> labels_below(BytesView name, BytesView domain) {
+    Labels labels;
+    while (name.size() > domain.size()) {
+        labels.push_back(name.substr(1, octet(name.front())));
+        name.remove_prefix(1 + labels.back().size());
+    }
+    return name == domain ? std::optional(std::move(labels)) : std::nullopt;
+}
+
+// Parses an address of 8 or 32 hex digits.
+std::optional<Endpoint> parse_address_label(BytesView label) {
+    if (label.size() % 2 != 0)
+        return std::nullopt;
+    Bytes ip;
+    for (; !label.empty(); label.remove_prefix(2)) {
+        std::uint8_t byte = 0;
+        if (std::from_chars(label.data(), label.data() + 2, byte, 16).ptr != label.data() + 2)
+            return std::nullopt;
+        ip.push_back(static_cast<char>(byte));
+    }
+    return Endpoint::from_bytes(ip, 0);
+}
+
+Type address_type(const Endpoint& address) {
+    return address.ip().size() == 4 ? Type::A : Type::Aaaa;
+}
+
+// What a name in the domain stands for. A name that is only the parent of others exists too,
+// because NXDOMAIN would tell resolvers that nothing exists below it (RFC 8020).
+struct Lookup {
+    bool exists = false;
+    const Zone::Service* service = nullptr;
+    std::optional<Endpoint> address = {};
+};
+
+Lookup look_up(Labels labels, const Zone& zone) {
+    const auto take = [&labels](BytesView last) {
+        const bool matches = !labels.empty() && labels.back() == last;
+        if (matches)
+            labels.pop_back();
+        return matches;
+    };
+    Lookup found;
+    if (take("addr")) {
+        if (labels.size() == 1)
+            found.address = parse_address_label(labels.front());
+    } else if (take("service")) {
+        const BytesView prefix = take("_tcp") ? "_" : "";
+        if (labels.size() == 1 && labels.front().starts_with(prefix))
+            found.service = zone.find(labels.front().substr(prefix.size()));
+    }
+    found.exists = labels.empty() || found.service != nullptr || found.address;
+    return found;
+}
+
+// Only the minimum of 0 matters: it stops resolvers from caching negative answers (RFC 2308).
+void add_soa(Section section, BytesView domain, ResponseBuilder& out) {
+    Bytes data(domain);
+    data.append("\x0Ahostmaster").append(domain);
+    // The serial number, refresh, retry, expire and minimum.
+    for (const std::uint32_t value : {1U, 3600U, 600U, 86400U, 0U}) {
+        append_uint16(data, value >> 16U);
+        append_uint16(data, value);
+    }
+    out.add(section, domain, Type::Soa, data);
+}
+
+}  // namespace
+
+Responder::Responder(const std::string& domain, std::uint64_t seed)
+    : domain_(lower_case(encode_name(domain))),
+      addr_domain_(lower_case(encode_name("addr." + domain))),
+      random_(seed) {}
+
+std::optional<Response> Responder::respond(BytesView message, Transport transport,
+                                           const Zone* zone) {
+    const std::optional<Query> query = parse_query(message);
+    if (!query)
+        return std::nullopt;
+    ResponseBuilder out(*query, max_response_size(*query, transport));
+    if (query->error != Rcode::NoError)
+        return out.finish(query->error);
+    return out.finish(answer(*query->question, zone, out));
+}
+
+Rcode Responder::answer(const Question& question, const Zone* zone, ResponseBuilder& out) {
+    const Bytes name = lower_case(question.name);
+    std::optional<Labels> labels = labels_below(name, domain_);
+    const bool is_internet =
+        question.record_class == Class::Internet || question.record_class == Class::Any;
+    if (!labels || !is_internet || question.type == Type::Axfr || question.type == Type::Ixfr)
+        return Rcode::Refused;
+    if (zone == nullptr)
+        return Rcode::ServFail;
+
+    const auto asks_for = [&](Type type) {
+        return question.type == type || question.type == Type::Any;
+    };
+    const Lookup found = look_up(*std::move(labels), *zone);
+    if (found.service != nullptr && add_service(*found.service, question.type, out))
+        return Rcode::NoError;
+    if (found.address && asks_for(address_type(*found.address))) {
+        out.add(Section::Answer, question_name, address_type(*found.address), found.address->ip());
+        return Rcode::NoError;
+    }
+    const bool is_soa_query = name == domain_ && asks_for(Type::Soa);
+    add_soa(is_soa_query ? Section::Answer : Section::Authority,
+            *pointer_to(header_size + name.size() - domain_.size()), out);
+    return found.exists ? Rcode::NoError : Rcode::NxDomain;
+}
+
+bool Responder::add_service(const Zone::Service& service, Type type, ResponseBuilder& out) {
+    // One set of records is enough for ANY (RFC 8482 section 4.1).
+    if (type == Type::Srv || type == Type::Any) {
+        add_srv_records(service.targets, out);
+        return !service.targets.empty();
+    }
+    if (type != Type::A && type != Type::Aaaa)
+        return false;
+    std::vector<Endpoint> addresses = type == Type::A ? service.ipv4 : service.ipv6;
+    random_.shuffle(addresses);
+    for (const Endpoint& address : addresses) {
+        if (!out.add(Section::Answer, question_name, type, address.ip()))
+            break;
+    }
+    return !addresses.empty();
+}
+
+void Responder::add_srv_records(std::vector<Zone::Target> targets, ResponseBuilder& out) {
+    constexpr std::size_t priority = 1;
+    constexpr std::size_t name_offset = 6;  // after priority, weight and port
+    random_.shuffle(targets);
+    std::vector<std::pair<Endpoint, std::size_t>> names;  // each address, and where its name is
+    names.reserve(targets.size());
+    Bytes data;
+    for (const Zone::Target& target : targets) {
+        data.clear();
+        append_uint16(data, priority);
+        append_uint16(data, target.weight);
+        append_uint16(data, target.endpoint.port());
+        append_target_name(data, target.endpoint);  // RFC 2782 forbids compressing it
+        const auto offset = out.add(Section::Answer, question_name, Type::Srv, data);
+        if (!offset)
+            return;
+        names.emplace_back(target.endpoint, *offset + name_offset);
+    }
+    std::sort(names.begin(), names.end(),
+              [](const auto& a, const auto& b) { return a.first.ip() < b.first.ip(); });
+    BytesView previous;
+    for (const auto& [address, offset] : names) {
+        if (std::exchange(previous, address.ip()) == address.ip())
+            continue;
+        Bytes owner = pointer_to(offset).value_or("");
+        if (owner.empty())
+            append_target_name(owner, address);
+        if (!out.add(Section::Additional, owner, address_type(address), address.ip()))
+            return;
+    }
+}
+
+// Appends HEX.addr.DOMAIN in wire form.
+void Responder::append_target_name(Bytes& out, const Endpoint& address) const {
+    constexpr BytesView digits = "0123456789abcdef";
+    out.push_back(static_cast<char>(2 * address.ip().size()));
+    for (const char byte : address.ip()) {
+        out.push_back(digits[octet(byte) >> 4U]);
+        out.push_back(digits[octet(byte) & 15U]);
+    }
+    out += addr_domain_;
+}
+
+}  // namespace muster::dns

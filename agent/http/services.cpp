@@ -1,0 +1,107 @@
+#include "agent/http/services.h"
+
+#include <algorithm>
+
+#include "agent/format/encoder.h"
+#include "agent/format/escape.h"
+
+namespace muster::http {
+
+namespace {
+
+// Returns the value of the member's tag, or an empty string if it has none.
+BytesView tag_value(const api::InstanceInfo& instance, BytesView key) {
+    if (!instance.tags)
+        return {};
+    const auto found = instance.tags->find(key);
+    return found != instance.tags->end() ? BytesView(found->second) : BytesView();
+}
+
+// Prometheus rejects the whole response if one label's name has any other character.
+std::string to_label_name(BytesView key) {
+    const auto is_invalid = [](char c) {
+        return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9');
+    };
+    std::string name(key);
+    std::replace_if(name.begin(), name.end(), is_invalid, '_');
+    return name;
+}
+
+// Returns the labels without their common prefix.
+format::TextMap target_labels(const api::InstanceInfo& instance) {
+    format::TextMap labels{{"service", instance.service},
+                           {"id", instance.id},
+                           {"member", instance.member},
+                           {"healthy", instance.healthy ? "true" : "false"}};
+    for (const auto& [key, value] : instance.tags.value_or(format::TextMap{})) {
+        // If several tags map to one label, the one whose key needs no change wins.
+        const std::string name = to_label_name(key);
+        if (name == key || !labels.contains("tag_" + name))
+            labels["tag_" + name] = value;
+    }
+    return labels;
+}
+
+}  // namespace
+
+api::ServicesReply filter_services(const api::ServicesReply& all, const ServicesQuery& query) {
+    const auto matches = [&query](const api::InstanceInfo& instance) {
+        return (query.name.empty() || instance.service == query.name) &&
+               query.healthy.value_or(instance.healthy) == instance.healthy &&
+               std::all_of(query.tags.begin(), query.tags.end(), [&](const auto& tag) {
+                   return tag_value(instance, tag.first) == tag.second;
+               });
+    };
+    api::ServicesReply filtered{.index = all.index};
+    std::copy_if(all.instances.begin(), all.instances.end(), std::back_inserter(filtered.instances),
+                 matches);
+    return filtered;
+}
+
+std::string target_groups(const api::ServicesReply& reply) {
+    std::string text;
+    format::JsonEncoder json(text);
+    json.begin_list(reply.instances.size());
+    for (const api::InstanceInfo& instance : reply.instances) {
+        const std::string target = instance.endpoint().to_string();
+        const format::TextMap labels = target_labels(instance);
+        json.begin_map(2);
+        json.text_list_field("targets", {&target, 1});
+        json.key("labels");
+        json.begin_map(labels.size());
+        for (const auto& [name, value] : labels) {
+            // For invalid UTF-8 the encoder would add a second label in base64.
+            std::string utf8;
+            format::append_utf8(value, utf8);
+            json.text_field("__meta_muster_" + name, utf8);
+        }
+        json.end_map();
+        json.end_map();
+    }
+    json.end_list();
+    return text += '\n';
+}
+
+ServiceCounts count_instances(const api::ServicesReply& reply) {
+    ServiceCounts counts;
+    for (const api::InstanceInfo& instance : reply.instances) {
+        InstanceCount& count = counts[instance.service];
+        ++(instance.healthy ? count.healthy : count.unhealthy);
+    }
+    return counts;
+}
+
+dns::Zone make_zone(const api::ServicesReply& reply) {
+    std::vector<dns::Zone::Instance> instances;
+    instances.reserve(reply.instances.size());
+    for (const api::InstanceInfo& instance : reply.instances) {
+        instances.push_back({.service = instance.service,
+                             .endpoint = instance.endpoint(),
+                             .weight = static_cast<std::uint16_t>(instance.weight),
+                             .healthy = instance.healthy,
+                             .suspect = instance.suspect});
+    }
+    return dns::Zone(instances);
+}
+
+}  // namespace muster::http

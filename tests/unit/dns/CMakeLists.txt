@@ -1,0 +1,5 @@
+muster_test(dns_tests
+    config_test.cpp
+    responder_test.cpp
+    server_test.cpp
+    LIBS muster_dns_server muster_libevent resolv)
