@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # run.sh [--short] [--mixed] [--rounds N] [--json FILE] [--plot FILE] [--markdown FILE] [--list] [EXPERIMENT...]:
 # musterd beside Debian's serf and etcd, on this machine, at the same settings, in turn, or at once where both mostly wait.
+# Services are also compared with Consul, if `consul` is on PATH or $CONSUL names it.
 # Prints a table: medians with their spread, and ours as a ratio of theirs.
 #
 # In namespaces of its own (needs root): what is counted there is the agents' own, and they end with it. Absolute figures say something

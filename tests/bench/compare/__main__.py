@@ -11,7 +11,7 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-from . import traffic
+from . import services, traffic  # noqa: F401 (importing services registers its experiments)
 from .experiments import EXPERIMENTS, Scale
 from .plot import plot
 

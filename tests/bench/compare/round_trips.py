@@ -14,10 +14,10 @@ ROUND_TRIPS = os.path.join(ROOT, "build/release/tests/bench/round_trips")
 QUESTION = packing.encode({"Command": "members", "Seq": 1})
 
 
-def answer_size(agent) -> int:
+def answer_size(agent, question=QUESTION) -> int:
     """Bytes of its header and body."""
     with contextlib.closing(Rpc(agent.connect)) as rpc:
-        rpc.socket.sendall(QUESTION)
+        rpc.socket.sendall(question)
         answer = b""
         while True:
             answer += rpc.socket.recv(1 << 20)
@@ -25,10 +25,10 @@ def answer_size(agent) -> int:
                 return packing.decode(answer, packing.decode(answer)[1])[1]
 
 
-def ask(sockets, size, seconds, pid) -> tuple:
+def ask(sockets, size, seconds, pid, question=QUESTION) -> tuple:
     """(answers a second, microseconds of CPU that process `pid` spends on one). Each socket has one question under way."""
     descriptors, cpu = [each.fileno() for each in sockets], cpu_seconds(pid)
-    done = subprocess.run([ROUND_TRIPS, "ask", str(size), str(seconds), *map(str, descriptors)], input=QUESTION,
+    done = subprocess.run([ROUND_TRIPS, "ask", str(size), str(seconds), *map(str, descriptors)], input=question,
                           stdout=subprocess.PIPE, pass_fds=descriptors, check=True)
     answers = int(done.stdout)
     return answers / seconds, (cpu_seconds(pid) - cpu) / answers * 1e6
