@@ -30,6 +30,7 @@ add_library(muster_agent STATIC
     controllers/pending_join.cpp
     controllers/ring_cache.cpp
     controllers/ring_controller.cpp
+    controllers/service_controller.cpp
     controllers/stats.cpp
     controllers/status_controller.cpp
     runtime/discovery.cpp
@@ -42,7 +43,8 @@ add_library(muster_agent STATIC
     runtime/loss_reporter.cpp
     runtime/node_driver.cpp
     runtime/notice_log.cpp
+    runtime/service_monitor.cpp
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent
-    PUBLIC muster_api muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
+    PUBLIC muster_api muster_check_runner muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
     PRIVATE muster_asio muster_http muster_version)

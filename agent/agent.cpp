@@ -17,6 +17,7 @@
 #include "agent/controllers/member_controller.h"
 #include "agent/controllers/messaging_controller.h"
 #include "agent/controllers/ring_controller.h"
+#include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
 #include "agent/os/descriptor_limit.h"
 #include "agent/runtime/discovery.h"
@@ -29,6 +30,7 @@
 #include "agent/runtime/loss_reporter.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
+#include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
 #include "swim/base/assert.h"
 #include "swim/base/errno_text.h"
@@ -117,6 +119,7 @@ struct Agent::Impl {
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     HealthMonitor health{loop, driver, recorder, log, journal};
+    ServiceMonitor checks{loop, driver, notices.writer(), random_seed()};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter};
@@ -126,8 +129,9 @@ struct Agent::Impl {
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{loop, dispatcher, journal};
+    ServiceController instances{loop, driver, checks, random_seed()};
     ConfigReloader reloader{loop,
-                            driver,
+                            checks,
                             dispatcher,
                             log,
                             std::move(config.reload),
@@ -135,8 +139,10 @@ struct Agent::Impl {
                             config.node.tags};
     StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
                              dispatcher, health, shutdown, leader, server, log, config.version,
-                             config.api.path, config.keyring_file, losses.log(), config.api}};
-    api::Backend backend{members, messaging, rings, leader, history, hooks, reloader, status, bus};
+                             config.api.path, config.keyring_file, losses.log(), config.api,
+                             instances}};
+    api::Backend backend{members, messaging, rings,  leader, history,
+                         hooks,   reloader,  status, bus,    instances};
 
     std::optional<api::Server> server;
     http::Server http;
@@ -186,6 +192,7 @@ std::optional<Error> Agent::Impl::start() {
     losses.start();
     health.start(now + settling_time);
     driver.start(now);
+    checks.start(now, config.services);
     transport.start();
     loop.rearm();
     return std::nullopt;
@@ -213,6 +220,7 @@ std::optional<Error> Agent::Impl::create_node() {
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
+    node.services = services::initial_tags(config.services);
     node.has_seeds = !config.seeds.empty();
     node.cluster.sends_beacons = config.http.has_value();
     // The view's index starts at the wall time in milliseconds. No run makes more changes than it
@@ -327,6 +335,7 @@ void Agent::Impl::tick() {
     health.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
+    checks.tick(now);
     if (shutdown.exit_if_overdue(now))
         return;
     loop.rearm();
@@ -337,7 +346,7 @@ TimePoint Agent::Impl::next_deadline() const {
     return std::min({driver.node().next_deadline(), transport.next_deadline(),
                      discovery.next_deadline(), shutdown.next_deadline(),
                      snapshotter.next_deadline(), journal.next_deadline(),
-                     dispatcher.next_deadline()});
+                     dispatcher.next_deadline(), checks.next_deadline()});
 }
 
 // ---- Effects ----

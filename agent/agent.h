@@ -20,6 +20,7 @@
 #include "agent/http/server.h"
 #include "agent/log/log.h"
 #include "agent/node/node.h"
+#include "agent/services/spec.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 #include "swim/base/token_bucket.h"
@@ -33,7 +34,7 @@ namespace muster {
 inline constexpr int exit_code_name_lost = 3;
 
 struct AgentConfig {
-    // The agent fills in advertise, bind_port, packet_overhead, has_seeds and the random seed.
+    // The agent fills in advertise, bind_port, packet_overhead, has_seeds, services and the seed.
     NodeConfig node;
     Endpoint bind;                      // port 0 selects a port that is free for UDP and TCP
     std::optional<Endpoint> advertise;  // port 0 means the bound port
@@ -50,6 +51,7 @@ struct AgentConfig {
     std::string version;
     TokenBucket::Limits event_limits;  // for user events from local clients
     std::vector<hooks::Spec> hooks;
+    std::vector<services::Spec> services;
     std::vector<api::ConfigEntry> entries;  // the configuration as `muster config` shows it
     // Reads the configuration again. Null if it cannot be reloaded.
     std::function<Result<ReloadedConfig>()> reload;

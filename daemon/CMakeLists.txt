@@ -12,7 +12,9 @@ add_library(muster_daemon STATIC
     config/load.cpp
     config/options.cpp
     config/origin.cpp
+    config/provide_tables.cpp
     config/ring_tables.cpp
+    config/table_reader.cpp
     config/toml_file.cpp
     config/validate.cpp
     directories.cpp

@@ -101,8 +101,9 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
         return Error{"the configuration is invalid and was not applied: " + all};
     }
     const Settings& settings = loaded.settings;
-    return ReloadedConfig{settings.agent.hooks, settings.agent.node.tags, settings.log.level,
-                          changes_needing_restart(running, loaded), loaded.entries};
+    return ReloadedConfig{settings.agent.hooks, settings.agent.node.tags,
+                          settings.log.level,   changes_needing_restart(running, loaded),
+                          loaded.entries,       settings.agent.services};
 }
 
 void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {

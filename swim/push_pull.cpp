@@ -211,8 +211,9 @@ void PushPull::merge_batch(TimePoint now, std::span<const NodeState> nodes, Byte
     const std::size_t before = out.events.size();
     membership_.merge(now, nodes, peer, out);
     const auto events = std::span(out.events).subspan(before);
-    if (std::any_of(events.begin(), events.end(),
-                    [](const WireEvent& event) { return event.kind == WireEvent::Kind::Join; })) {
+    if (std::any_of(events.begin(), events.end(), [](const WireEvent& event) {
+            return event.kind == WireEvent::Kind::Join || event.kind == WireEvent::Kind::Update;
+        })) {
         expedite_window_ = config_.push_pull_interval / 10;
     }
 }

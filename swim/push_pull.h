@@ -43,7 +43,7 @@ public:
 
     // Brings the next periodic push/pull forward. Call when gossip is overloaded or has missed
     // updates. The delay doubles with each push/pull, and is reset when one brings a member that
-    // was not known to be alive.
+    // was not known to be alive, or new metadata.
     void expedite(TimePoint now);
 
     // Counts members that have become live. After many arrive in quick succession, as in a mass

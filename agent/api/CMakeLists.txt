@@ -27,6 +27,7 @@ target_link_libraries(muster_api_client PUBLIC muster_api_protocol)
 add_library(muster_api STATIC
     handlers/all.cpp
     handlers/broadcast_query.cpp
+    handlers/catalog_cache.cpp
     handlers/history.cpp
     handlers/hooks.cpp
     handlers/key_text.cpp
@@ -38,6 +39,7 @@ add_library(muster_api STATIC
     handlers/messaging.cpp
     handlers/read_limiter.cpp
     handlers/ring.cpp
+    handlers/services.cpp
     handlers/status.cpp
     handlers/trace.cpp
     handlers/watch.cpp

@@ -650,10 +650,11 @@ void Cluster::track_flapping(TimePoint now, const swim::WireEvent& event,
                                                  members_.expected());
         case Kind::Update:
         case Kind::Refreshed:
-            if (event.incarnation > member->incarnation) {
-                flap_damper_.incarnation_rose(
-                    now, event.name, event.kind == Kind::Update && record.meta != member->meta,
-                    members_.expected());
+            // New tags are no sign of trouble. A flapping health check must not prolong a hold.
+            if (event.incarnation > member->incarnation &&
+                (event.kind == Kind::Refreshed || record.meta == member->meta)) {
+                flap_damper_.incarnation_rose(now, event.name, /*tags_changed=*/false,
+                                              members_.expected());
             }
             return;
         case Kind::Join:

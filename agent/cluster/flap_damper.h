@@ -2,8 +2,8 @@
 // failed (docs/internals/detection.md, "Held out").
 //
 // A member that fails and returns without restarting is held until it has been alive, unsuspected
-// and at the same incarnation for the hold time. Any suspicion or rise in incarnation restarts the
-// timer. The hold time doubles with each recent rise.
+// and without a refutation for the hold time. Any suspicion restarts the timer, and so does a rise
+// in incarnation that brings no new tags. The hold time doubles with each recent rise.
 //
 // A hold starts only if the local wire table had the member dead, if the member is degraded or in a
 // crash loop, or if the peer in a local join holds it. Holds affect what is reported, never what

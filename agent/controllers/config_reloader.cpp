@@ -11,7 +11,8 @@ namespace {
 
 bool is_reloadable(const api::ConfigEntry& entry) {
     return entry.key == "event_handler" || entry.key == "log_level" ||
-           entry.key.starts_with("hook.") || entry.key.starts_with("tag.");
+           entry.key.starts_with("hook.") || entry.key.starts_with("tag.") ||
+           entry.key.starts_with("provide.");
 }
 
 // Appends one phrase for each tag that was added, changed or removed.
@@ -30,11 +31,11 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
 
 }  // namespace
 
-ConfigReloader::ConfigReloader(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks,
+ConfigReloader::ConfigReloader(EventLoop& loop, ServiceMonitor& monitor, hooks::Dispatcher& hooks,
                                Log& log, std::function<Result<ReloadedConfig>()> read,
                                std::vector<api::ConfigEntry> entries, cluster::Tags tags)
     : loop_(loop),
-      driver_(driver),
+      monitor_(monitor),
       hooks_(hooks),
       log_(log),
       read_(std::move(read)),
@@ -62,15 +63,16 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     api::ReloadReply reloaded{.changed = hooks_.describe_changes(config.hooks),
                               .needs_restart = config.needs_restart};
     describe_tag_changes(configured_tags_, config.tags, reloaded.changed);
-    if (config.tags != configured_tags_) {
-        if (const std::optional<Error> error = driver_.configure_tags(config.tags)) {
-            return Error{
-                "nothing was applied: the configured tags do not fit together with the tags set at "
-                "runtime: " +
-                error->text};
-        }
-        configured_tags_ = config.tags;
+    const Result<std::vector<std::string>> changed =
+        monitor_.configure(config.services, config.tags);
+    if (!changed) {
+        return Error{
+            "nothing was applied: the configured tags do not fit together with the tags set at "
+            "runtime: " +
+            changed.error().text};
     }
+    reloaded.changed.insert(reloaded.changed.end(), changed->begin(), changed->end());
+    configured_tags_ = config.tags;
     if (const std::optional<Error> error = hooks_.configure(config.hooks))
         return *error;
     if (config.log_level != log_.level()) {

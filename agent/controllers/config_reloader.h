@@ -1,5 +1,5 @@
-// ConfigReloader holds the configuration in effect, and applies the hooks, tags and log level of a
-// reloaded one.
+// ConfigReloader holds the configuration in effect, and applies the hooks, tags, services and log
+// level of a reloaded one.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,7 @@
 #include "agent/hooks/runner/dispatcher.h"
 #include "agent/log/log.h"
 #include "agent/runtime/event_loop.h"
-#include "agent/runtime/node_driver.h"
+#include "agent/runtime/service_monitor.h"
 
 namespace muster {
 
@@ -18,7 +18,7 @@ class ConfigReloader final : public api::ConfigBackend {
 public:
     // `read` reads the configuration again; it may be null. `entries` and `tags` are what the agent
     // started with.
-    ConfigReloader(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks, Log& log,
+    ConfigReloader(EventLoop& loop, ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
                    std::function<Result<ReloadedConfig>()> read,
                    std::vector<api::ConfigEntry> entries, cluster::Tags tags);
 
@@ -31,7 +31,7 @@ private:
     void log_changes(const api::ReloadReply& reloaded);
 
     EventLoop& loop_;
-    NodeDriver& driver_;
+    ServiceMonitor& monitor_;
     hooks::Dispatcher& hooks_;
     Log& log_;
     const std::function<Result<ReloadedConfig>()> read_;

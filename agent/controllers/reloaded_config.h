@@ -7,6 +7,7 @@
 #include "agent/api/protocol/status.h"
 #include "agent/cluster/tags.h"
 #include "agent/hooks/spec.h"
+#include "agent/services/spec.h"
 #include "swim/base/notice.h"
 
 namespace muster {
@@ -17,6 +18,7 @@ struct ReloadedConfig {
     LogLevel log_level = LogLevel::Info;
     std::vector<std::string> needs_restart;  // one phrase for each other setting that changed
     std::vector<api::ConfigEntry> entries;   // the whole new configuration
+    std::vector<services::Spec> services = {};
 };
 
 }  // namespace muster

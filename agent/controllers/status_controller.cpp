@@ -85,40 +85,42 @@ AgentStatus StatusController::summary() const {
 api::Stats StatusController::stats() const {
     const Node& node = agent_.driver.node();
     const AgentStatus status = summary();
-    return describe(StatsSource{.node = node.stats(),
-                                .udp = agent_.transport.udp_counters(),
-                                .streams = agent_.transport.stream_counters(),
-                                .api = agent_.server->stats(),
-                                .advertise = agent_.discovery.address().choice(),
-                                .bind = agent_.transport.bound(),
-                                .rpc = agent_.server->rpc_endpoint(),
-                                .api_path = agent_.api_path,
-                                .data_dir = agent_.snapshotter.directory(),
-                                .store_error = agent_.snapshotter.last_error(),
-                                .store_writes = agent_.snapshotter.writes(),
-                                .store_failures = agent_.snapshotter.failures(),
-                                .journal_error = agent_.journal.last_error(),
-                                .journal_recorded = agent_.journal.recorded(),
-                                .journal_lost = agent_.journal.lost(),
-                                .journal_failures = agent_.journal.failures(),
-                                .journal_bytes = agent_.journal.bytes(),
-                                .log_dropped = agent_.log.dropped(),
-                                .loop_lag = agent_.loop.lag(),
-                                .worst_lag = agent_.loop.lag().worst(now()),
-                                .now = now(),
-                                .uptime = now() - started_,
-                                .name = node.name(),
-                                .version = agent_.version,
-                                .joined = status.joined,
-                                .ending = status.shutting_down,
-                                .drained = node.draining(),
-                                .held_out = node.own_hold().has_value(),
-                                .hooks = agent_.hooks.specs(),
-                                .tags = node.tags(),
-                                .cpus = usable_cpus(),
-                                .encrypted = agent_.seal.has_keys(),
-                                .view_fingerprint = node.view_fingerprint(),
-                                .rings = &node.rings()});
+    api::Stats all = describe(StatsSource{.node = node.stats(),
+                                          .udp = agent_.transport.udp_counters(),
+                                          .streams = agent_.transport.stream_counters(),
+                                          .api = agent_.server->stats(),
+                                          .advertise = agent_.discovery.address().choice(),
+                                          .bind = agent_.transport.bound(),
+                                          .rpc = agent_.server->rpc_endpoint(),
+                                          .api_path = agent_.api_path,
+                                          .data_dir = agent_.snapshotter.directory(),
+                                          .store_error = agent_.snapshotter.last_error(),
+                                          .store_writes = agent_.snapshotter.writes(),
+                                          .store_failures = agent_.snapshotter.failures(),
+                                          .journal_error = agent_.journal.last_error(),
+                                          .journal_recorded = agent_.journal.recorded(),
+                                          .journal_lost = agent_.journal.lost(),
+                                          .journal_failures = agent_.journal.failures(),
+                                          .journal_bytes = agent_.journal.bytes(),
+                                          .log_dropped = agent_.log.dropped(),
+                                          .loop_lag = agent_.loop.lag(),
+                                          .worst_lag = agent_.loop.lag().worst(now()),
+                                          .now = now(),
+                                          .uptime = now() - started_,
+                                          .name = node.name(),
+                                          .version = agent_.version,
+                                          .joined = status.joined,
+                                          .ending = status.shutting_down,
+                                          .drained = node.draining(),
+                                          .held_out = node.own_hold().has_value(),
+                                          .hooks = agent_.hooks.specs(),
+                                          .tags = node.tags(),
+                                          .cpus = usable_cpus(),
+                                          .encrypted = agent_.seal.has_keys(),
+                                          .view_fingerprint = node.view_fingerprint(),
+                                          .rings = &node.rings()});
+    agent_.instances.add_stats(all);
+    return all;
 }
 
 void StatusController::replay_log(events::Subscriber& subscriber) const {
@@ -206,6 +208,7 @@ std::vector<api::Finding> StatusController::findings() const {
     diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
     add_election_facts(facts);
+    facts.instances = agent_.instances.local_instances();
     facts.recent = agent_.health.recent_counters();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =

@@ -10,6 +10,7 @@
 #include "agent/api/server/server.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/leader_controller.h"
+#include "agent/controllers/service_controller.h"
 #include "agent/diagnostics/doctor.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/gossip_transport.h"
@@ -41,6 +42,7 @@ public:
         const std::string& keyring_file;
         const store::LossLog& losses;
         const api::ServerConfig& api_config;
+        const ServiceController& instances;
     };
 
     explicit StatusController(const Sources& sources) : agent_(sources) {}

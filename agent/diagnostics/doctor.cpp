@@ -412,6 +412,29 @@ void check_hooks(const Facts& facts, Report& out) {
     }
 }
 
+void check_services(const Facts& facts, Report& out) {
+    for (const api::InstanceInfo& instance : facts.instances) {
+        if (!instance.check)
+            continue;
+        const api::CheckInfo& check = *instance.check;
+        const std::string name = cluster::InstanceName{instance.service, instance.id}.to_string();
+        if (check.up_in) {
+            out.add({"service " + name + " is still announced as down",
+                     "its check passes again, but failed recently; it is announced as up in " +
+                         rounded(*check.up_in),
+                     "if this recurs, find out why the check fails (see the agent's log)"});
+        } else if (!check.passing) {
+            const std::string last = check.output.empty() ? "failed" : check.output;
+            out.add({"service " + name + " is down on this host",
+                     check.kind + " check: " + (check.checked_ns ? last : "no result yet"),
+                     check.kind == "attached" ? "start it with muster service run " + name
+                     : check.kind == "ttl"
+                         ? "have it run muster service pass " + name + " before its ttl expires"
+                         : "start or repair the service, or correct its [[provide]] table"});
+        }
+    }
+}
+
 Report apply_rules(const Facts& facts) {
     Report out;
     for (const auto rule : {check_seeds,
@@ -437,6 +460,7 @@ Report apply_rules(const Facts& facts) {
                             check_clock,
                             check_data_loss,
                             check_disk,
+                            check_services,
                             check_hooks})
         rule(facts, out);
     return out;

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/protocol/services.h"
 #include "agent/api/protocol/status.h"
 #include "agent/diagnostics/decrypt_failures.h"
 #include "agent/diagnostics/health_window.h"
@@ -95,6 +96,7 @@ struct Facts {
     };
     std::vector<Conflict> conflicts;  // recent name conflicts
     std::vector<hooks::HookStatus> hooks;
+    std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
 };
 
 // Applies all rules. Findings that can explain other findings come first.

@@ -6,5 +6,6 @@ add_library(muster_history STATIC
     explain.cpp
     member_snapshot.cpp
     retention.cpp
-    ring_diff.cpp)
-target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring)
+    ring_diff.cpp
+    service_changes.cpp)
+target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring muster_services)

@@ -28,6 +28,11 @@ constexpr Field gap_fields[] = {{Source::SubjectIfAny, "hook", nullptr},
                                 {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
 constexpr Field reachability_fields[] = {{Source::Number, "alive", "MUSTER_ALIVE"},
                                          {Source::NumberBefore, "known", "MUSTER_KNOWN"}};
+constexpr Field service_fields[] = {{Source::Subject, "member", "MUSTER_MEMBER"},
+                                    {Source::ServiceName, "service", "MUSTER_SERVICE"},
+                                    {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
+                                    {Source::Address, "address", "MUSTER_ADDR"},
+                                    {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
 
 constexpr KindInfo kind_table[] = {
     {Kind::Start, "start", Category::Other, Streams::None, start_fields},
@@ -51,6 +56,8 @@ constexpr KindInfo kind_table[] = {
      reachability_fields},
     {Kind::MembersBack, "members-back", Category::Reachability, Streams::Extended,
      reachability_fields},
+    {Kind::ServiceUp, "service-up", Category::Service, Streams::None, service_fields},
+    {Kind::ServiceDown, "service-down", Category::Service, Streams::None, service_fields},
 };
 
 constexpr bool has_each_kind_in_order() {
@@ -123,6 +130,19 @@ bool is_member_event(Kind kind) {
 
 bool is_leader_event(Kind kind) {
     return info_of(kind).category == Category::Leader;
+}
+
+bool is_service_event(Kind kind) {
+    return info_of(kind).category == Category::Service;
+}
+
+BytesView service_name_in(BytesView payload) {
+    return payload.substr(0, payload.find('.'));
+}
+
+BytesView instance_id_in(BytesView payload) {
+    const std::size_t dot = payload.find('.');
+    return dot == BytesView::npos ? BytesView() : payload.substr(dot + 1);
 }
 
 Kind kind_of(MemberEvent::Kind kind) {

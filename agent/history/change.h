@@ -45,8 +45,10 @@ enum class Kind : std::uint8_t {
     Gap,
     MembersMissing,  // fewer than half of the known members are reachable
     MembersBack,     // at least half are reachable again
+    ServiceUp,       // an instance became healthy
+    ServiceDown,
 };
-inline constexpr Kind last_kind = Kind::MembersBack;
+inline constexpr Kind last_kind = Kind::ServiceDown;
 
 // A set of kinds, with one bit for each.
 using KindBits = std::uint32_t;
@@ -59,6 +61,9 @@ enum class Category : std::uint8_t {
     Member,  // describes a member's new state; all such kinds have the same fields
     Leader,  // `subject` is the leader and `number` is its term
     Reachability,
+    // `subject` is the member, `payload` is NAME or NAME.ID, and `endpoint` is the instance's.
+    // `tags` are those of the member while the instance was healthy.
+    Service,
     Other,
 };
 
@@ -81,8 +86,10 @@ struct Field {
         FingerprintBefore,  // `number_before` in hex
         Payload,            // null in JSON if it is empty
         PayloadText,
-        Address,     // `endpoint`
-        CauseIfAny,  // omitted from JSON if it is empty
+        Address,      // `endpoint`
+        CauseIfAny,   // omitted from JSON if it is empty
+        ServiceName,  // `payload` up to its dot
+        InstanceId,   // `payload` after its dot
     };
     Source source;
     const char* json_key;
@@ -148,6 +155,10 @@ inline constexpr std::string_view cause_missed_events = "missed-events";
 
 bool is_member_event(Kind kind);
 bool is_leader_event(Kind kind);
+bool is_service_event(Kind kind);
+// These split the payload of a service event.
+BytesView service_name_in(BytesView payload);
+BytesView instance_id_in(BytesView payload);
 
 Kind kind_of(MemberEvent::Kind kind);
 Kind kind_of(election::Event::Kind kind);

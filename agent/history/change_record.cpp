@@ -66,6 +66,10 @@ void write_field(format::Encoder& json, const Field& field, const ChangeRecord& 
             return json.text_field(key, change.payload);
         case Field::Source::Address:
             return json.text_field(key, claimant_address(change));
+        case Field::Source::ServiceName:
+            return json.text_field(key, service_name_in(change.payload));
+        case Field::Source::InstanceId:
+            return json.text_field(key, instance_id_in(change.payload));
         case Field::Source::CauseIfAny:
             if (!change.cause.empty())
                 json.text_field(key, change.cause);

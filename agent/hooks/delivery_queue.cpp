@@ -15,6 +15,7 @@ constexpr std::size_t max_tracked_members = 16384;
 // rings with the same name apart.
 Bytes subject_of(history::Kind kind, BytesView name) {
     const char group = history::is_member_event(kind)     ? 'm'
+                       : history::is_service_event(kind)  ? 's'
                        : kind == history::Kind::UserEvent ? 'u'
                        : kind == history::Kind::Ring      ? 'r'
                        : kind == history::Kind::Conflict  ? 'c'

@@ -84,7 +84,7 @@ bool Filter::matches(const Change& change) const {
         return change.subject.empty() || change.subject == rules.hook;
     if (change.kind == Kind::Conflict)
         return rules.matches_name(change.subject);
-    if (!history::is_member_event(change.kind))
+    if (!history::is_member_event(change.kind) && !history::is_service_event(change.kind))
         return true;
     if (!rules.matches_name(change.subject))
         return false;

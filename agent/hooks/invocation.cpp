@@ -113,6 +113,10 @@ std::string field_text(history::Field::Source source, const Change& change) {
             return change.endpoint.to_string();
         case Source::CauseIfAny:
             return change.cause;
+        case Source::ServiceName:
+            return Bytes(history::service_name_in(change.payload));
+        case Source::InstanceId:
+            return Bytes(history::instance_id_in(change.payload));
         case Source::Payload:
         case Source::PayloadText:
             break;
@@ -177,7 +181,8 @@ void append_payload(BytesView payload, Bytes& out) {
 Bytes serf_lines(const Call& call) {
     Bytes out;
     for (const Change& change : call.changes) {
-        if (history::is_member_event(change.kind) || change.kind == Kind::Conflict)
+        if (history::is_member_event(change.kind) || history::is_service_event(change.kind) ||
+            change.kind == Kind::Conflict)
             append_member(change.subject, change.endpoint, change.tags, out);
         else if (change.kind == Kind::UserEvent)
             append_payload(change.payload, out);

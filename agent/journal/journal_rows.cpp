@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "agent/history/service_changes.h"
+
 namespace muster::journal {
 
 using history::Change;
@@ -116,7 +118,8 @@ public:
         history::fill_previous(known, change);
         return insert(change) &&
                (now ? put(change.subject, *now) : remove_.bind(1, change.subject).run()) &&
-               (!notify_hooks || deliveries_.add_for_matching(change));
+               (!notify_hooks || deliveries_.add_for_matching(change)) &&
+               add_service_changes(known, change, notify_hooks);
     }
 
     // Writes a gap with the number of events that `hook` lost, and delivers it to that hook only.
@@ -133,6 +136,14 @@ public:
     }
 
 private:
+    bool add_service_changes(const MemberEntry* before, const Change& change, bool notify_hooks) {
+        for (Change& derived : history::service_changes(before, change)) {
+            if (!insert(derived) || (notify_hooks && !deliveries_.add_for_matching(derived)))
+                return false;
+        }
+        return true;
+    }
+
     // Takes the previous fingerprint from the ring's last recorded change. The agent starts without
     // rings, so an unchanged ring would otherwise look new after every restart.
     bool set_previous_fingerprint(Change& change) {

@@ -17,4 +17,4 @@ add_library(muster_node STATIC
     ring_updater.cpp
     snapshot.cpp
     snapshot_tracker.cpp)
-target_link_libraries(muster_node PUBLIC muster_cluster muster_election muster_ring muster_swim)
+target_link_libraries(muster_node PUBLIC muster_cluster muster_election muster_ring muster_services muster_swim)

@@ -1,5 +1,6 @@
 #include "agent/node/join_coordinator.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace muster {
@@ -107,6 +108,14 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
             {Notice::Level::Info,
              "push/pull with " + result.peer.to_string() + " failed: " + result.error});
     }
+}
+
+bool JoinCoordinator::has_joined() const {
+    const auto is_peer = [](const cluster::SavedMember& member) {
+        return was_present(member.status);
+    };
+    return has_peer_clocks() ||
+           (!has_join_targets() && std::none_of(left_behind_.begin(), left_behind_.end(), is_peer));
 }
 
 void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,

@@ -79,6 +79,9 @@ public:
     bool has_peer_clocks() const {
         return has_merged_state_ || (first_join_done_ && !state_follows_);
     }
+    // Returns true once the node has a peer's member list, or if it knows of no cluster. A node
+    // that left and has no seeds still knows of one, because its peers may have it as their seed.
+    bool has_joined() const;
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
     // Returns the members of the cluster that a previous run left. They stay in the snapshot, and

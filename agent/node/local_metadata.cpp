@@ -7,15 +7,34 @@
 
 namespace muster {
 
-LocalMetadata::LocalMetadata(const cluster::Tags& configured, const Snapshot& snapshot,
-                             Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
+namespace {
+
+cluster::Tags without_keys(cluster::Tags tags, const cluster::Tags& removed) {
+    std::erase_if(tags, [&removed](const auto& tag) { return removed.contains(tag.first); });
+    return tags;
+}
+
+// Like tags_at_start(), but the `reserved` tags take precedence over live tags too.
+cluster::Tags tags_beside(const cluster::Tags& reserved, cluster::Tags configured,
+                          const cluster::Tags& live, BytesView muster_tag) {
+    configured.insert(reserved.begin(), reserved.end());
+    return without_keys(tags_at_start(configured, live, muster_tag), reserved);
+}
+
+}  // namespace
+
+LocalMetadata::LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
+                             const Snapshot& snapshot, Bytes longest_muster_tag,
+                             Duration broadcast_timeout, swim::Swim& swim,
                              SnapshotTracker& snapshot_tracker)
     : swim_(swim),
       snapshot_tracker_(snapshot_tracker),
       longest_muster_tag_(std::move(longest_muster_tag)),
       broadcast_timeout_(broadcast_timeout),
+      announcer_(std::move(announcer)),
       configured_tags_(configured),
-      tags_(tags_at_start(configured, snapshot.live_tags, longest_muster_tag_)),
+      tags_(tags_beside(services::reserved_tags(announcer_.wanted()), configured,
+                        snapshot.live_tags, longest_muster_tag_)),
       drain_(snapshot.drained_until) {}
 
 Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {
@@ -27,7 +46,7 @@ Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {
 void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const {
     cluster::Tags all = configured_tags_;
     all.insert(snapshot.live_tags.begin(), snapshot.live_tags.end());
-    if (tags_.size() < all.size()) {
+    if (tags_.size() < without_keys(all, services::reserved_tags(announcer_.wanted())).size()) {
         effects.notices.push_back(
             {Notice::Level::Warning,
              "tags set at runtime were dropped: together with the configured tags they exceed the "
@@ -35,21 +54,35 @@ void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effe
     }
 }
 
-std::optional<Error> LocalMetadata::validate(const cluster::Tags& tags) const {
+std::optional<Error> LocalMetadata::validate(
+    const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const {
     if (tags.find(cluster::muster_tag_name) != tags.end()) {
         return Error{"the tag 'muster' is reserved for musterd: use a different name"};
     }
-    const auto longest = cluster::encode_local_meta(tags, longest_muster_tag_, /*drained=*/false);
-    if (!longest) {
-        return longest.error();
-    }
-    return std::nullopt;
+    return services::check_room(tags, instances, longest_muster_tag_);
+}
+
+cluster::Tags LocalMetadata::tags_after_configuring(
+    const cluster::Tags& configured, const std::vector<cluster::ServiceTag>& instances) const {
+    return without_keys(tags_after_reload(tags_, configured_tags_, configured),
+                        without_keys(services::reserved_tags(instances), configured));
 }
 
 void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
                              Effects& effects) {
     tags_ = tags;
+    // The new tags may use the room of an instance whose removal has not been announced yet.
+    announcer_.announce(now);
     announce(now, request, effects);
+}
+
+bool LocalMetadata::announce_services(TimePoint now, Effects& effects) {
+    if (now < announcer_.next_deadline(quiet_period_.end())) {
+        return false;
+    }
+    announcer_.announce(now);
+    announce(now, std::nullopt, effects);
+    return true;
 }
 
 bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects) {
@@ -106,15 +139,22 @@ void LocalMetadata::expire_updates(TimePoint now, Effects& effects) {
 TimePoint LocalMetadata::next_deadline() const {
     TimePoint next =
         std::min(drain_.next_deadline(), muster_tag_deferred_ ? quiet_period_.end() : never);
+    next = std::min(next, announcer_.next_deadline(quiet_period_.end()));
     for (const PendingUpdate& update : updates_) {
         next = std::min(next, update.deadline);
     }
     return next;
 }
 
-// This cannot fail, because the tags leave room for the longest muster tag and the drain flag.
+// This cannot fail, because the tags leave room for the services, the longest muster tag and the
+// drain flag. No room is reserved for a counter that has outlived the last instance.
 Bytes LocalMetadata::encode() const {
-    Result<Bytes> meta = cluster::encode_local_meta(tags_, muster_tag_, drain_.active());
+    cluster::Tags all = tags_;
+    all.merge(announcer_.tags());
+    Result<Bytes> meta = cluster::encode_local_meta(all, muster_tag_, drain_.active());
+    if (!meta && all.size() == tags_.size() + 1) {
+        meta = cluster::encode_local_meta(tags_, muster_tag_, drain_.active());
+    }
     MUSTER_ASSERT(meta.has_value());
     return *std::move(meta);
 }

@@ -1,10 +1,11 @@
-// LocalMetadata owns the metadata that this node gossips about itself: its tags, the reserved
-// muster tag and the drain flag inside that tag. It broadcasts each change and completes the
-// request that caused it. Pure.
+// LocalMetadata owns the metadata that this node gossips about itself: its tags, the tags of its
+// services, the reserved muster tag and the drain flag inside that tag. It broadcasts each change
+// and completes the request that caused it. Pure.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "agent/cluster/muster_tag.h"
@@ -14,6 +15,7 @@
 #include "agent/node/join_quiet_period.h"
 #include "agent/node/snapshot.h"
 #include "agent/node/snapshot_tracker.h"
+#include "agent/services/announcer.h"
 #include "swim/base/result.h"
 #include "swim/swim.h"
 
@@ -22,23 +24,35 @@ namespace muster {
 class LocalMetadata {
 public:
     // Starts with the configured tags and with the live tags and drain saved in `snapshot`. The
-    // tags always leave room for `longest_muster_tag`. A request completes when its broadcast has
-    // been sent, or after `broadcast_timeout`.
-    LocalMetadata(const cluster::Tags& configured, const Snapshot& snapshot,
-                  Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
-                  SnapshotTracker& snapshot_tracker);
+    // tags always leave room for `longest_muster_tag` and for the services. A request completes
+    // when its broadcast has been sent, or after `broadcast_timeout`.
+    LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
+                  const Snapshot& snapshot, Bytes longest_muster_tag, Duration broadcast_timeout,
+                  swim::Swim& swim, SnapshotTracker& snapshot_tracker);
 
     // Returns the encoded metadata for the node's first alive message. Broadcasts nothing.
     Bytes start(TimePoint now, Bytes muster_tag);
     // Logs a warning if the live tags in `snapshot` were dropped because they did not fit.
     void warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const;
 
-    // Returns an error if `tags` are too large or contain the reserved muster tag.
-    std::optional<Error> validate(const cluster::Tags& tags) const;
-    // Replaces the tags. REQUIRES: validate(tags) returns no error.
+    // Returns an error if `tags` leave no room for `instances`, or contain a reserved tag.
+    std::optional<Error> validate(const cluster::Tags& tags,
+                                  const std::vector<cluster::ServiceTag>& instances) const;
+    // Replaces the tags. REQUIRES: validate() returns no error.
     void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
     // Records the tags of a reloaded configuration. The current tags do not change.
     void set_configured_tags(const cluster::Tags& tags) { configured_tags_ = tags; }
+    // Returns the tags after a reload. An instance replaces a live tag with the same name.
+    cluster::Tags tags_after_configuring(const cluster::Tags& configured,
+                                         const std::vector<cluster::ServiceTag>& instances) const;
+    // Replaces the instances. Broadcasts nothing. REQUIRES: validate() returns no error for them
+    // with the current tags, or with those of a set_tags() that follows at once.
+    void set_services(std::vector<cluster::ServiceTag> instances) {
+        announcer_.set(std::move(instances));
+    }
+    // Broadcasts the changes of the instances if they are due, and returns true if so.
+    bool announce_services(TimePoint now, Effects& effects);
+    const services::Announcer& announcer() const { return announcer_; }
     // Replaces the value of the muster tag. Returns true if it changed. During the quiet period
     // after a join it changes nothing, and the caller must call it again at next_deadline().
     bool set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects);
@@ -61,7 +75,7 @@ public:
     // Sets the offset from TimePoint to wall time.
     void set_wall(Duration offset) { drain_.set_wall(offset); }
 
-    // Returns the current tags, without the muster tag.
+    // Returns the current tags, without the muster tag and those of the services.
     const cluster::Tags& tags() const { return tags_; }
     const cluster::Tags& configured_tags() const { return configured_tags_; }
     bool draining() const { return drain_.active(); }
@@ -85,6 +99,7 @@ private:
     SnapshotTracker& snapshot_tracker_;
     const Bytes longest_muster_tag_;
     const Duration broadcast_timeout_;
+    services::Announcer announcer_;
     cluster::Tags configured_tags_;
     cluster::Tags tags_;
     Bytes muster_tag_{cluster::plain_muster_tag};  // without the drain flag

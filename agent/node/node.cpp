@@ -159,8 +159,10 @@ Node::Impl::Impl(NodeConfig initial)
       election(config.election, config.swim.name, swim, cluster,
                config.election ? random.split() : Random(config.seed)),
       snapshot_tracker(config.saves_snapshots),
-      metadata(config.tags, config.snapshot, election.longest_muster_tag(),
-               config.cluster.broadcast_timeout, swim, snapshot_tracker),
+      metadata(config.tags,
+               services::Announcer(config.services, static_cast<std::uint8_t>(config.seed)),
+               config.snapshot, election.longest_muster_tag(), config.cluster.broadcast_timeout,
+               swim, snapshot_tracker),
       joins(config.has_seeds, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
       responder(config.cluster.query_response_size_limit, swim, cluster,
@@ -202,7 +204,8 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
             !cluster_out.broadcasts.empty() || cluster_out.attempt || cluster_out.leave_wire;
         drain_cluster_output(now, effects);
         const bool tag_changed = metadata.set_muster_tag(now, election.muster_tag(), effects);
-        again = feeds_swim || tag_changed || election.has_announcement();
+        const bool services_changed = metadata.announce_services(now, effects);
+        again = feeds_swim || tag_changed || services_changed || election.has_announcement();
     }
     if (!effects.wire.opens.empty()) {
         metadata.quiet_period().on_join_started(now);
@@ -750,7 +753,7 @@ Result<Effects> Node::release_hold(TimePoint now, RequestId request, BytesView n
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    if (std::optional<Error> error = impl_->metadata.validate(tags)) {
+    if (std::optional<Error> error = impl_->metadata.validate(tags, announcer().wanted())) {
         return *std::move(error);
     }
     Effects effects = impl_->acquire_effects();
@@ -759,14 +762,37 @@ Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::
     return effects;
 }
 
-Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
+Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
+                                     std::optional<std::vector<cluster::ServiceTag>> instances) {
     LocalMetadata& metadata = impl_->metadata;
-    Result<Effects> effects = set_tags(
-        now, request, tags_after_reload(metadata.tags(), metadata.configured_tags(), tags));
-    if (effects) {
-        metadata.set_configured_tags(tags);
+    if (!instances) {
+        instances = metadata.announcer().wanted();
     }
+    if (std::optional<Error> error = check_configuration(tags, *instances)) {
+        return *std::move(error);
+    }
+    const cluster::Tags next = metadata.tags_after_configuring(tags, *instances);
+    metadata.set_configured_tags(tags);
+    metadata.set_services(*std::move(instances));
+    return set_tags(now, request, next);
+}
+
+std::optional<Error> Node::check_configuration(
+    const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const {
+    const LocalMetadata& metadata = impl_->metadata;
+    return metadata.validate(metadata.tags_after_configuring(tags, instances), instances);
+}
+
+Effects Node::set_services(TimePoint now, std::vector<cluster::ServiceTag> instances) {
+    MUSTER_ASSERT(!check_services(instances));
+    Effects effects = impl_->acquire_effects();
+    impl_->metadata.set_services(std::move(instances));
+    impl_->run_to_quiescence(now, effects);
     return effects;
+}
+
+std::optional<Error> Node::check_services(const std::vector<cluster::ServiceTag>& instances) const {
+    return impl_->metadata.validate(tags(), instances);
 }
 
 Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView name,
@@ -909,6 +935,14 @@ const Bytes& Node::name() const {
 
 const cluster::Tags& Node::tags() const {
     return impl_->metadata.tags();
+}
+
+const services::Announcer& Node::announcer() const {
+    return impl_->metadata.announcer();
+}
+
+bool Node::has_joined() const {
+    return impl_->joins.has_joined();
 }
 
 const ring::Rings& Node::rings() const {

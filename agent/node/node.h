@@ -23,6 +23,7 @@
 #include "agent/cluster/coordinates/coordinate.h"
 #include "agent/cluster/hold.h"
 #include "agent/cluster/messaging.h"
+#include "agent/cluster/service_tag.h"
 #include "agent/cluster/tags.h"
 #include "agent/election/leader_status.h"
 #include "agent/election/request.h"
@@ -47,6 +48,9 @@ namespace muster {
 namespace ring {
 class Rings;
 }
+namespace services {
+class Announcer;
+}
 
 struct NodeConfig {
     swim::Config swim;
@@ -58,6 +62,8 @@ struct NodeConfig {
     std::optional<election::Setup> election;  // nullopt turns the election off
     bool has_seeds = false;  // the owner has seeds to resolve for Effects::resolve_seeds
     std::uint64_t seed = 1;  // for the node's RNG
+    // The instances in the first alive message. They must fit together with `tags`.
+    std::vector<cluster::ServiceTag> services = {};
 };
 
 // A member as this node reports it. The views point into the node and are valid until its next
@@ -171,11 +177,21 @@ public:
     // once. Returns an error, and changes nothing, if the member is unknown, failed or left.
     Result<Effects> release_hold(TimePoint now, RequestId request, BytesView name);
     // Replaces this node's tags. Returns an error, and changes nothing, if they are too large or
-    // contain the reserved muster tag.
+    // contain the muster tag or a tag of this node's services.
     Result<Effects> set_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
     // Like set_tags(), for a reloaded configuration. Applies only the tags that differ from the
-    // previous configuration.
-    Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
+    // previous configuration. If `instances` is set, it also replaces this node's instances.
+    Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
+                                   std::optional<std::vector<cluster::ServiceTag>> instances = {});
+    // Returns the error that configure_tags() would return.
+    std::optional<Error> check_configuration(
+        const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const;
+    // Replaces this node's service instances. They are announced as agent/services/announcer.h
+    // decides, and never saved. REQUIRES: check_services() returns no error.
+    Effects set_services(TimePoint now, std::vector<cluster::ServiceTag> instances);
+    // Returns an error if the instances do not fit together with this node's tags. A change of
+    // health or a removal always fits.
+    std::optional<Error> check_services(const std::vector<cluster::ServiceTag>& instances) const;
     // Broadcasts a user event to all members, including this one. The request completes with the
     // event's Lamport time, at once unless the node is starting (see deferred_events.h). Returns an
     // error, and changes nothing, if the event is too large (with Serf's error text) or too many
@@ -233,7 +249,11 @@ public:
     // Returns the endpoint of the only member on `host`, or nullopt if there are none or several.
     std::optional<Endpoint> only_member_at(const Endpoint& host) const;
     const Bytes& name() const;
-    const cluster::Tags& tags() const;  // this node's tags, without the muster tag
+    // Returns this node's tags, without the muster tag and those of its services.
+    const cluster::Tags& tags() const;
+    const services::Announcer& announcer() const;
+    // Returns false while this node has a cluster to join but has not received its members.
+    bool has_joined() const;
     // Returns the rings that this node uses. REQUIRES: started.
     const ring::Rings& rings() const;
     // A drained node has weight 0 in every ring and does not campaign for leadership.

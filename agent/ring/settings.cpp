@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "agent/cluster/service_tag.h"
+
 namespace muster::ring {
 namespace {
 
@@ -54,6 +56,14 @@ ParseError parse_filter(const std::vector<std::pair<std::string, std::string>>& 
     return std::nullopt;
 }
 
+ParseError parse_service(const std::string& text, Bytes& out) {
+    if (const std::optional<Error> error = cluster::validate_service_name(text)) {
+        return error->text;
+    }
+    out = text;
+    return std::nullopt;
+}
+
 ParseError parse_algorithm(const std::string& text, Placement& out) {
     for (const Algorithm algorithm : {Algorithm::Vnodes, Algorithm::Rendezvous}) {
         if (text == to_string(algorithm)) {
@@ -100,6 +110,9 @@ public:
 }  // namespace
 
 bool RingSettings::matches_filter(const cluster::Tags& member) const {
+    if (!service.empty() && !cluster::offers_service(member, service)) {
+        return false;
+    }
     return std::all_of(filter.begin(), filter.end(), [&member](const auto& required) {
         const auto found = member.find(required.first);
         return found == member.end() ? required.second.empty() : found->second == required.second;
@@ -115,6 +128,8 @@ Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* 
     parse("name", text.name, [&](const auto& value) { return parse_name(value, settings.name); });
     parse("filter", text.filter,
           [&](const auto& value) { return parse_filter(value, settings.filter); });
+    parse("service", text.service,
+          [&](const auto& value) { return parse_service(value, settings.service); });
     parse("algorithm", text.algorithm,
           [&](const auto& value) { return parse_algorithm(value, settings.placement); });
     parse("vnodes", text.vnodes,

@@ -28,6 +28,7 @@ struct RingSettings {
     std::uint32_t replicas = 1;  // owners per key, unless the request specifies a number
     MemberTags tags;
     Duration settle = std::chrono::seconds(3);
+    Bytes service = {};  // if set, a member needs an instance of this service that is up
 
     bool matches_filter(const cluster::Tags& member) const;
 };
@@ -38,6 +39,7 @@ struct RawRingSettings {
     std::optional<std::vector<std::pair<std::string, std::string>>> filter;  // tags and values
     std::optional<std::string> algorithm, vnodes, replicas, zone_tag, weight_tag;
     std::optional<Duration> settle;
+    std::optional<std::string> service = {};
 };
 
 // Validates one ring. An error names the ring, the key and the allowed values. If a value is

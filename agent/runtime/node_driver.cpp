@@ -141,12 +141,18 @@ void NodeDriver::apply_request(RequestId request, Result<Effects> effects) {
     loop_.rearm();
 }
 
-std::optional<Error> NodeDriver::configure_tags(const cluster::Tags& tags) {
-    Result<Effects> effects = node_->configure_tags(loop_.now(), ++last_request_, tags);
+std::optional<Error> NodeDriver::configure_tags(const cluster::Tags& tags,
+                                                std::vector<cluster::ServiceTag> instances) {
+    Result<Effects> effects =
+        node_->configure_tags(loop_.now(), ++last_request_, tags, std::move(instances));
     if (!effects)
         return effects.error();
     apply(*std::move(effects));
     return std::nullopt;
+}
+
+void NodeDriver::set_services(std::vector<cluster::ServiceTag> instances) {
+    apply(node_->set_services(loop_.now(), std::move(instances)));
 }
 
 void NodeDriver::drain(std::optional<TimePoint> until, Done done) {

@@ -73,8 +73,10 @@ public:
     void force_leave(const Bytes& name, bool prune, Done done);
     void release_hold(const Bytes& name, Done done);
     void set_tags(const cluster::Tags& tags, Done done);
-    // Replaces the tags that come from the configuration.
-    std::optional<Error> configure_tags(const cluster::Tags& tags);
+    // Replaces the tags that come from the configuration, and the service instances.
+    std::optional<Error> configure_tags(const cluster::Tags& tags,
+                                        std::vector<cluster::ServiceTag> instances);
+    void set_services(std::vector<cluster::ServiceTag> instances);
     // Drains until the given time, or ends the drain if there is none.
     void drain(std::optional<TimePoint> until, Done done);
     void user_event(const Bytes& name, const Bytes& payload, bool coalesce, Done done);

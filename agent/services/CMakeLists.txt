@@ -1,5 +1,13 @@
 # Services, their health checks and load balancing (docs/services.md). Pure.
 add_library(muster_services STATIC
+    announcer.cpp
     catalog.cpp
-    instance.cpp)
+    check.cpp
+    http_check.cpp
+    instance.cpp
+    local_instances.cpp
+    picker.cpp
+    spec.cpp)
 target_link_libraries(muster_services PUBLIC muster_cluster muster_ring)
+
+add_subdirectory(runner)

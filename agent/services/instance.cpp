@@ -1,6 +1,7 @@
 #include "agent/services/instance.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "agent/cluster/muster_tag.h"
 
@@ -43,11 +44,20 @@ const char* reason_name(Health health) {
     return "";
 }
 
-bool Instance::has_tags(const cluster::Tags& required) const {
-    return std::all_of(required.begin(), required.end(), [this](const auto& wanted) {
-        const auto found = tags->find(wanted.first);
-        return found == tags->end() ? wanted.second.empty() : found->second == wanted.second;
+bool has_tags(const cluster::Tags& tags, const cluster::Tags& required) {
+    return std::all_of(required.begin(), required.end(), [&tags](const auto& wanted) {
+        const auto found = tags.find(wanted.first);
+        return found == tags.end() ? wanted.second.empty() : found->second == wanted.second;
     });
+}
+
+Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {
+    return {.name = tag.name,
+            .member = Bytes(host.name),
+            .endpoint = tag.endpoint(host.endpoint),
+            .weight = tag.weight,
+            .health = health_of(host, drained, tag),
+            .suspect = host.suspect};
 }
 
 std::vector<Instance> instances_of(const Host& host) {
@@ -59,16 +69,11 @@ std::vector<Instance> instances_of(const Host& host) {
     std::vector<Instance> instances;
     for (const ServiceTag& tag : cluster::service_tags(*tags)) {
         tags->erase(tag.name.tag_name());
-        const Endpoint endpoint = tag.endpoint(host.endpoint);
-        if (endpoint.is_unspecified() || endpoint.is_wildcard())
-            continue;  // no client could connect to it
-        instances.push_back({.name = tag.name,
-                             .member = Bytes(host.name),
-                             .endpoint = endpoint,
-                             .weight = tag.weight,
-                             .health = health_of(host, drained, tag),
-                             .suspect = host.suspect,
-                             .tags = tags});
+        Instance instance = instance_of(host, drained, tag);
+        instance.tags = tags;
+        // No client could connect to a member without a usable address.
+        if (!instance.endpoint.is_unspecified() && !instance.endpoint.is_wildcard())
+            instances.push_back(std::move(instance));
     }
     return instances;
 }

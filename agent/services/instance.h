@@ -30,6 +30,9 @@ struct Host {
     bool held_out = false;
 };
 
+// Returns true if `tags` have all the `required` values. A missing tag counts as empty.
+bool has_tags(const cluster::Tags& tags, const cluster::Tags& required);
+
 struct Instance {
     InstanceName name;
     Bytes member;
@@ -37,14 +40,17 @@ struct Instance {
     std::uint32_t weight = 1;
     Health health = Health::Healthy;
     bool suspect = false;  // its member is suspected, which does not make it unhealthy
-    // The member's tags, without those of its services. Never null.
-    std::shared_ptr<const cluster::Tags> tags;
+    // The member's tags, without those of its services. Set by instances_of().
+    std::shared_ptr<const cluster::Tags> tags = {};
 
     bool healthy() const { return health == Health::Healthy; }
-    // Returns true if the member has all these tag values. A missing tag counts as empty.
-    bool has_tags(const cluster::Tags& required) const;
+    bool has_tags(const cluster::Tags& required) const {
+        return required.empty() || services::has_tags(*tags, required);
+    }
 };
 
+// Returns the instance that one tag describes. Does not read `host.tags`.
+Instance instance_of(const Host& host, bool drained, const ServiceTag& tag);
 // Returns the instances of one member, sorted by name. A member that has left has none.
 std::vector<Instance> instances_of(const Host& host);
 

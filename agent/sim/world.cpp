@@ -632,6 +632,10 @@ std::optional<RequestId> World::set_tags(HostId host, const cluster::Tags& tags)
     });
 }
 
+void World::set_services(HostId host, const std::vector<cluster::ServiceTag>& instances) {
+    input(at(host), [&](Node& node, TimePoint now) { return node.set_services(now, instances); });
+}
+
 void World::drain(HostId host, std::optional<Duration> time) {
     submit(host, time ? "is drained" : "is drained no longer",
            [time](Node& node, TimePoint now, RequestId number) -> Result<Effects> {

@@ -123,6 +123,10 @@ std::string raw_description(const ChangeRecord& change) {
     if (event == "user")
         return "event " + subject + " (" +
                format::pluralize(change.payload.size(), "byte", "bytes") + ")";
+    if (event == "service-up" || event == "service-down")
+        return "service " + change.payload + " on " + subject + " at " +
+               history::claimant_address(change) +
+               (event == "service-up" ? " is healthy" : " is unhealthy (" + change.cause + ")");
     if (event == "conflict")
         return "the name " + subject + " is also claimed by " + history::claimant_address(change);
     if (history::is_reachability_event(change))

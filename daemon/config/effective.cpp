@@ -30,8 +30,8 @@ public:
         }
     }
 
-    // Adds a [[ring]] or [[hook]] table as written, without its name. A hook's environment is
-    // hidden because it may contain secrets.
+    // Adds a [[ring]], [[hook]] or [[provide]] table as written, without its name. A hook's
+    // environment is hidden because it may contain secrets.
     void add(const std::string& kind, const std::string& name, const ConfigTable& table) {
         std::string text;
         for (const ConfigValue& setting : table.values) {
@@ -91,7 +91,8 @@ private:
 
 std::vector<api::ConfigEntry> effective_config(const Settings& settings, const Origins& origins,
                                                const std::vector<ConfigTable>& rings,
-                                               const std::vector<ConfigTable>& hooks) {
+                                               const std::vector<ConfigTable>& hooks,
+                                               const std::vector<ConfigTable>& provides) {
     const std::vector<Option> options = all_options();
     EffectiveConfigBuilder builder(settings, origins,
                                    find_option(options, "", "profile")->value.show(settings));
@@ -106,6 +107,8 @@ std::vector<api::ConfigEntry> effective_config(const Settings& settings, const O
     }
     for (std::size_t i = 0; i < hooks.size() && i < names.size(); ++i)
         builder.add("hook", names[i], hooks[i]);
+    for (std::size_t i = 0; i < provides.size() && i < settings.agent.services.size(); ++i)
+        builder.add("provide", settings.agent.services[i].name.to_string(), provides[i]);
     return builder.take();
 }
 

@@ -17,6 +17,7 @@ namespace muster {
 // REQUIRES: `settings` was loaded without errors from these origins and tables.
 std::vector<api::ConfigEntry> effective_config(const Settings& settings, const Origins& origins,
                                                const std::vector<ConfigTable>& rings,
-                                               const std::vector<ConfigTable>& hooks);
+                                               const std::vector<ConfigTable>& hooks,
+                                               const std::vector<ConfigTable>& provides);
 
 }  // namespace muster

@@ -1,5 +1,6 @@
 #include "daemon/config/environment.h"
 
+#include <pwd.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -29,6 +30,16 @@ std::string get_host_name() {
     return gethostname(name, sizeof name - 1) == 0 ? name : "";
 }
 
+std::optional<std::uint32_t> uid_of(const std::string& name) {
+    std::vector<char> buffer(16 * 1024);
+    passwd entry{};
+    passwd* found = nullptr;
+    if (getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0 ||
+        found == nullptr)
+        return std::nullopt;
+    return entry.pw_uid;
+}
+
 }  // namespace
 
 Environment process_environment() {
@@ -40,7 +51,8 @@ Environment process_environment() {
             .list_directory = toml_files_in,
             .read_credential = store::load_credential,
             .exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
-            .variables = variable_names};
+            .variables = variable_names,
+            .find_user = uid_of};
 }
 
 }  // namespace muster

@@ -1,7 +1,9 @@
 // Everything that loading a configuration reads from the host. Tests substitute their own.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,8 @@ struct Environment {
     std::function<bool(const std::string&)> exists = {};
     // Returns the names of all environment variables. May be null.
     std::function<std::vector<std::string>()> variables = {};
+    // Returns the uid of a user, or nullopt if there is no such user. May be null.
+    std::function<std::optional<std::uint32_t>(const std::string&)> find_user = {};
 };
 
 // Returns the environment of this process.

@@ -1,8 +1,6 @@
 #include "daemon/config/hook_tables.h"
 
 #include <algorithm>
-#include <charconv>
-#include <initializer_list>
 #include <optional>
 #include <utility>
 
@@ -11,6 +9,7 @@
 #include "agent/hooks/filter.h"
 #include "agent/hooks/invocation.h"
 #include "daemon/config/event_handler.h"
+#include "daemon/config/table_reader.h"
 
 namespace muster {
 
@@ -19,7 +18,6 @@ namespace {
 using history::Kind;
 using hooks::Json;
 using hooks::Spec;
-using Values = std::vector<std::string>;
 
 bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
@@ -42,10 +40,6 @@ bool is_valid_variable_name(std::string_view text) {
                        [](char c) { return is_letter(c) || is_digit(c) || c == '_'; });
 }
 
-bool has_nul(std::string_view text) {
-    return text.find('\0') != std::string_view::npos;
-}
-
 bool matches_any(const hooks::EventSet& on, bool (*predicate)(Kind)) {
     for (auto kind = static_cast<unsigned>(Kind::Start);
          kind <= static_cast<unsigned>(history::last_kind); ++kind) {
@@ -55,14 +49,18 @@ bool matches_any(const hooks::EventSet& on, bool (*predicate)(Kind)) {
     return false;
 }
 
+bool has_member_tags(Kind kind) {
+    return history::is_member_event(kind) || history::is_service_event(kind);
+}
+
 bool has_member(Kind kind) {
-    return history::is_member_event(kind) || kind == Kind::Conflict;
+    return has_member_tags(kind) || kind == Kind::Conflict;
 }
 
 // Parses one [[hook]] table.
-class HookTableReader {
+class HookTableReader : public TableReader {
 public:
-    explicit HookTableReader(const ConfigTable& table) : table_(table) {
+    explicit HookTableReader(const ConfigTable& table) : TableReader(table, "hook") {
         if (const Values* const name = find("name"))
             spec_.name = name->front();
     }
@@ -76,9 +74,9 @@ public:
         read_numbers();
         read_durations();
         read_process_options();
-        if (errors_.empty())
+        if (!has_errors())
             check();
-        if (errors_.empty())
+        if (!has_errors())
             return spec_;
         return std::nullopt;
     }
@@ -94,33 +92,7 @@ public:
         }
     }
 
-    void fail(std::string_view key, const std::string& text) {
-        const auto setting =
-            std::find_if(table_.values.begin(), table_.values.end(),
-                         [&](const ConfigValue& each) { return each.option->key == key; });
-        const Origin& origin = setting == table_.values.end() ? table_.origin : setting->origin;
-        errors_.emplace_back(origin.line, origin.file + ":" + std::to_string(origin.line) +
-                                              ": hook '" + format::printable(spec_.name) +
-                                              "': " + std::string(key) + ": " + text);
-    }
-
-    void append_errors(std::vector<std::string>& out) {
-        std::stable_sort(errors_.begin(), errors_.end(),
-                         [](const auto& a, const auto& b) { return a.first < b.first; });
-        for (auto& [line, text] : errors_)
-            out.push_back(std::move(text));
-    }
-
 private:
-    // Returns the values of `key`, or null if it is not set. A scalar has exactly one value.
-    const Values* find(std::string_view key) const {
-        for (const ConfigValue& setting : table_.values) {
-            if (setting.option->key == key)
-                return &setting.values;
-        }
-        return nullptr;
-    }
-
     void read_name() {
         const std::string& name = spec_.name;
         if (find("name") == nullptr) {
@@ -185,23 +157,6 @@ private:
         return out;
     }
 
-    template <class T>
-    void read_choice(std::string_view key, T& target,
-                     std::initializer_list<std::pair<std::string_view, T>> choices) {
-        const Values* const values = find(key);
-        if (values == nullptr)
-            return;
-        std::string all;
-        for (const auto& [choice, value] : choices) {
-            if (choice == values->front()) {
-                target = value;
-                return;
-            }
-            all += (all.empty() ? "" : ", ") + std::string(choice);
-        }
-        fail(key, "must be one of " + all + ", got '" + format::printable(values->front()) + "'");
-    }
-
     void read_filters() {
         if (const Values* const member = find("member"))
             spec_.member = member->front();
@@ -222,39 +177,10 @@ private:
         }
     }
 
-    template <class T>
-    void read_number(std::string_view key, T& target, std::uint64_t min, std::uint64_t max) {
-        const Values* const values = find(key);
-        if (values == nullptr)
-            return;
-        const std::string& text = values->front();
-        std::uint64_t number = 0;
-        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-        if (error != std::errc{} || end != text.data() + text.size() || number < min ||
-            number > max)
-            return fail(key, "must be an integer from " + std::to_string(min) + " to " +
-                                 std::to_string(max) + ", got '" + text + "'");
-        target = static_cast<T>(number);
-    }
-
     void read_numbers() {
         read_number("retries", spec_.retries, 0, hooks::max_retries);
         read_number("concurrency", spec_.concurrency, 1, hooks::max_concurrency);
         read_number("queue", spec_.queue, 1, hooks::max_queue);
-    }
-
-    void read_duration(std::string_view key, Duration& target, Duration min, Duration max) {
-        const Values* const values = find(key);
-        if (values == nullptr)
-            return;
-        const Result<Duration> duration = format::parse_duration(values->front());
-        if (!duration)
-            return fail(key, duration.error().text);
-        if (*duration < min || *duration > max)
-            return fail(key, "must be from " + format::duration_to_string(min) + " to " +
-                                 format::duration_to_string(max) + ", got '" + values->front() +
-                                 "'");
-        target = *duration;
     }
 
     void read_durations() {
@@ -309,9 +235,9 @@ private:
                     fail(key, no_member_events_error);
             }
         }
+        if (!spec_.tags.empty() && !matches_any(on, has_member_tags))
+            fail("tags", no_member_events_error);
         if (!matches_any(on, history::is_member_event)) {
-            if (!spec_.tags.empty())
-                fail("tags", no_member_events_error);
             if (spec_.debounce > Duration::zero())
                 fail("debounce", no_member_events_error);
         } else if (!on.has_queries() && spec_.batch > Duration::zero() &&
@@ -336,9 +262,7 @@ private:
     static constexpr char no_member_events_error[] =
         "applies only to member events, and 'on' lists none";
 
-    const ConfigTable& table_;
     Spec spec_;
-    std::vector<std::pair<unsigned, std::string>> errors_;
 };
 
 }  // namespace

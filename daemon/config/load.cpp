@@ -11,6 +11,7 @@
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/keyring_source.h"
 #include "daemon/config/origin.h"
+#include "daemon/config/provide_tables.h"
 #include "daemon/config/ring_tables.h"
 #include "daemon/config/toml_file.h"
 #include "daemon/config/validate.h"
@@ -74,6 +75,8 @@ public:
         values_.insert(values_.end(), flags_.values.begin(), flags_.values.end());
         apply();
         add_hooks();
+        out_.settings.agent.services =
+            parse_provide_tables(provide_tables_, out_.settings, environment_, out_.errors);
         resolve_storage();
         if (std::optional<Error> error = find_keys(out_.settings, environment_)) {
             out_.only_keyring_failed =
@@ -83,7 +86,8 @@ public:
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);
         if (out_.errors.empty())
-            out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_);
+            out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_,
+                                            provide_tables_);
         warn_about_rpc_token();
         return std::move(out_);
     }
@@ -137,6 +141,7 @@ private:
         std::move(file.values.begin(), file.values.end(), std::back_inserter(values_));
         std::move(file.rings.begin(), file.rings.end(), std::back_inserter(ring_tables_));
         std::move(file.hooks.begin(), file.hooks.end(), std::back_inserter(hook_tables_));
+        std::move(file.provides.begin(), file.provides.end(), std::back_inserter(provide_tables_));
     }
 
     void gather_environment() {
@@ -258,6 +263,7 @@ private:
     std::vector<ConfigValue> values_;
     std::vector<ConfigTable> ring_tables_;
     std::vector<ConfigTable> hook_tables_;
+    std::vector<ConfigTable> provide_tables_;
     Origins origins_;
     LoadedConfig out_;
 };

@@ -41,7 +41,7 @@ struct ConfigValue {
     Origin origin;
 };
 
-// One [[ring]] or [[hook]] table. Its values refer to ring_options() or hook_options().
+// One [[ring]], [[hook]] or [[provide]] table. Its values refer to the options of that kind.
 struct ConfigTable {
     Origin origin;
     std::vector<ConfigValue> values;

@@ -40,6 +40,7 @@ std::optional<std::string> store_ring_value(const ConfigValue& setting,
                 {"replicas", &ring::RawRingSettings::replicas},
                 {"zone_tag", &ring::RawRingSettings::zone_tag},
                 {"weight_tag", &ring::RawRingSettings::weight_tag},
+                {"service", &ring::RawRingSettings::service},
             };
         for (const auto& [field_key, member] : texts) {
             if (field_key == key)
@@ -66,6 +67,7 @@ const std::vector<Option>& ring_options() {
         {"ring", "algorithm", {Text}},  {"ring", "vnodes", {Number}},
         {"ring", "replicas", {Number}}, {"ring", "zone_tag", {Text}},
         {"ring", "weight_tag", {Text}}, {"ring", "settle", {Time}},
+        {"ring", "service", {Text}},
     };
     return options;
 }

@@ -25,6 +25,7 @@
 #include "agent/format/suggest.h"
 #include "agent/hooks/event_set.h"
 #include "daemon/config/hook_tables.h"
+#include "daemon/config/provide_tables.h"
 #include "daemon/config/ring_tables.h"
 
 namespace muster {
@@ -137,6 +138,8 @@ public:
                 read_tables(node, line, "ring", ring_options(), rings_);
             } else if (section.empty() && key.str() == "hook") {
                 read_tables(node, line, "hook", hook_options(), hooks_);
+            } else if (section.empty() && key.str() == "provide") {
+                read_tables(node, line, "provide", provide_options(), provides_);
             } else if (section.empty() && is_section(key.str())) {
                 if (node.as_table() != nullptr)
                     read(*node.as_table(), key.str());
@@ -154,6 +157,7 @@ public:
         const auto by_line = [](const auto& a, const auto& b) { return a.first < b.first; };
         std::stable_sort(errors_.begin(), errors_.end(), by_line);
         FileValues out{std::move(values_), std::move(rings_), std::move(hooks_), {}};
+        out.provides = std::move(provides_);
         for (auto& [line, text] : errors_)
             out.errors.push_back(location_prefix(name_, line) + text);
         return out;
@@ -278,6 +282,7 @@ private:
                 candidates.emplace_back(option.section);
             candidates.emplace_back("ring");
             candidates.emplace_back("hook");
+            candidates.emplace_back("provide");
         }
         const std::string suggestion = format::closest_match(key, candidates);
         return suggestion.empty() ? text : text + " (did you mean '" + suggestion + "'?)";
@@ -288,6 +293,7 @@ private:
     std::vector<ConfigValue> values_;
     std::vector<ConfigTable> rings_;
     std::vector<ConfigTable> hooks_;
+    std::vector<ConfigTable> provides_;
     std::vector<std::pair<unsigned, std::string>> errors_;
 };
 

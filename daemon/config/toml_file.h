@@ -13,9 +13,10 @@ namespace muster {
 
 struct FileValues {
     std::vector<ConfigValue> values;
-    std::vector<ConfigTable> rings;   // the [[ring]] tables
-    std::vector<ConfigTable> hooks;   // the [[hook]] tables
-    std::vector<std::string> errors;  // each starts with the file name and line
+    std::vector<ConfigTable> rings;          // the [[ring]] tables
+    std::vector<ConfigTable> hooks;          // the [[hook]] tables
+    std::vector<std::string> errors;         // each starts with the file name and line
+    std::vector<ConfigTable> provides = {};  // the [[provide]] tables
 };
 
 // Parses `text`. `name` is the file name for errors. REQUIRES: `options` outlives the result.

@@ -14,6 +14,7 @@
 #include "agent/api/backend/members.h"
 #include "agent/api/backend/messaging.h"
 #include "agent/api/backend/ring.h"
+#include "agent/api/backend/services.h"
 #include "agent/api/backend/status.h"
 #include "agent/events/subscriber.h"
 
@@ -29,6 +30,7 @@ struct Backend {
     ConfigBackend& config;
     StatusBackend& status;
     events::EventSource& events;
+    ServiceBackend& services;
 };
 
 }  // namespace muster::api

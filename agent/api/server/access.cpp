@@ -6,6 +6,7 @@ namespace muster::api {
 
 Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
     Access access;
+    access.uid = peer;
     access.json = true;
     access.may_change = peer == 0 || peer == owner ||
                         std::find(writers.begin(), writers.end(), peer) != writers.end();

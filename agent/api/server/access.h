@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,9 +14,10 @@ namespace muster::api {
 // The permissions of one client.
 struct Access {
     bool may_change = false;
-    std::string denial;       // the reason that follows "permission denied: "
-    bool needs_auth = false;  // the client has yet to authenticate
-    bool json = false;        // the client may use JSON lines
+    std::string denial;             // the reason that follows "permission denied: "
+    bool needs_auth = false;        // the client has yet to authenticate
+    bool json = false;              // the client may use JSON lines
+    std::optional<uid_t> uid = {};  // known only on the Unix socket
 };
 
 // Returns the access of a client on the Unix socket. Root, the daemon's own user and `writers` may

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agent/api/protocol/command.h"
+#include "agent/api/server/access.h"
 #include "agent/api/server/config.h"
 #include "agent/api/server/pending_queries.h"
 #include "agent/api/server/reply_sink.h"
@@ -42,7 +43,8 @@ public:
 
     virtual format::Encoding encoding() const = 0;
     bool extended() const { return encoding() != format::Encoding::Serf; }
-    virtual bool may_write() const = 0;
+    virtual const Access& access() const = 0;
+    bool may_write() const { return access().may_change; }
     virtual bool has_ended() const = 0;
     virtual ReplySink& sink() = 0;
     virtual ServerStats& stats() = 0;

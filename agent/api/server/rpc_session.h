@@ -69,7 +69,7 @@ public:
 
     // Caller
     format::Encoding encoding() const override { return encoding_; }
-    bool may_write() const override { return access_.may_change; }
+    const Access& access() const override { return access_; }
     bool has_ended() const override { return ended_; }
     ReplySink& sink() override { return *sink_; }
     ServerStats& stats() override { return context_.stats; }

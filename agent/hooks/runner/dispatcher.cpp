@@ -469,6 +469,8 @@ Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& call
         change.incarnation = self->second.incarnation;
     }
     change.from = change.to = history::MemberState::Alive;
+    if (history::is_service_event(change.kind))
+        change.payload = test_name;
     if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap)
         call.members = members;
     return make_invocation(call, spec, caller);

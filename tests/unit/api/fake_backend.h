@@ -14,6 +14,7 @@
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
 #include "tests/unit/api/fake_hooks.h"
+#include "tests/unit/api/fake_services.h"
 
 namespace muster::api {
 
@@ -81,9 +82,11 @@ public:
     std::function<Result<history::PastSnapshot>(const history::PointInTime&)> when_past_view;
 
     FakeHooks fake_hooks;
+    FakeServices fake_services;
 
     // What the server is given.
-    Backend interfaces{*this, *this, *this, *this, *this, fake_hooks, fake_hooks, *this, *this};
+    Backend interfaces{*this,      *this,      *this, *this, *this,
+                       fake_hooks, fake_hooks, *this, *this, fake_services};
 
     // ---- what a test looks at ----
 

@@ -1,0 +1,36 @@
+// What the local API needs to serve this agent's instances. The instances of other members come
+// from the member list.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "agent/api/protocol/services.h"
+
+namespace muster::api {
+
+class ServiceBackend {
+public:
+    using Detach = std::function<void()>;
+
+    virtual ~ServiceBackend() = default;
+
+    // Returns false while the member list may lack the cluster's other members.
+    virtual bool has_joined() const = 0;
+    // Returns the instances that this agent checks, with their checks, sorted by name.
+    virtual std::vector<InstanceInfo> local_instances() const = 0;
+    // Returns the instance's declared `user`, or nullopt if it has none.
+    virtual std::optional<std::uint32_t> instance_user(
+        const services::InstanceName& name) const = 0;
+    // Returns a seed for random picks.
+    virtual std::uint64_t pick_seed() const = 0;
+
+    // Returns the function that ends the attachment. It may be called at any time, even after the
+    // backend is destroyed.
+    virtual Result<Detach> attach(const ServiceAttachRequest& request) = 0;
+    virtual std::optional<Error> report(const ServiceReportRequest& request) = 0;
+};
+
+}  // namespace muster::api

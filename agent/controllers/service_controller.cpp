@@ -1,0 +1,80 @@
+#include "agent/controllers/service_controller.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/services/announcer.h"
+
+namespace muster {
+
+// An instance that has just been added may not be announced yet, so this does not read the
+// instances from the agent's tags.
+std::vector<api::InstanceInfo> ServiceController::local_instances() const {
+    const Node& node = driver_.node();
+    const services::Host host{
+        .name = node.name(),
+        .endpoint = node.advertise(),
+        .tags = {},
+        .status = node.leaving() ? cluster::Status::Leaving : cluster::Status::Alive,
+        .held_out = node.own_hold().has_value()};
+    std::vector<api::InstanceInfo> all;
+    for (const auto& [name, entry] : monitor_.instances().all()) {
+        const services::ServiceTag tag = entry.check.spec().tag(node.announcer().is_up(name));
+        api::InstanceInfo& info = all.emplace_back(
+            api::InstanceInfo::of(services::instance_of(host, node.draining(), tag)));
+        info.tags = node.tags();
+        info.check = check_info(entry);
+    }
+    return all;
+}
+
+api::CheckInfo ServiceController::check_info(const services::LocalInstances::Entry& entry) const {
+    const services::Check& check = entry.check;
+    api::CheckInfo info{.kind = services::to_string(check.spec().check),
+                        .declared = entry.declared,
+                        .passing = check.passing(),
+                        .output = check.output()};
+    if (check.checked_at())
+        info.checked_ns = loop_.clock().stable_wall(*check.checked_at());
+    const TimePoint now = loop_.now();
+    if (const TimePoint up_at = driver_.node().announcer().up_at(check.spec().name);
+        check.passing() && up_at > now)
+        info.up_in = up_at - now;
+    return info;
+}
+
+std::optional<std::uint32_t> ServiceController::instance_user(
+    const services::InstanceName& name) const {
+    const auto& all = monitor_.instances().all();
+    const auto found = all.find(name);
+    return found != all.end() ? found->second.check.spec().uid : std::nullopt;
+}
+
+Result<api::ServiceBackend::Detach> ServiceController::attach(
+    const api::ServiceAttachRequest& request) {
+    std::optional<std::uint32_t> weight;
+    if (request.weight)
+        weight = static_cast<std::uint32_t>(*request.weight);
+    return monitor_.attach({request.name, request.id}, static_cast<std::uint16_t>(request.port),
+                           weight);
+}
+
+std::optional<Error> ServiceController::report(const api::ServiceReportRequest& request) {
+    return monitor_.report({request.name, request.id}, {request.up.value_or(false), request.note});
+}
+
+void ServiceController::add_stats(api::Stats& stats) const {
+    const auto& all = monitor_.instances().all();
+    const services::Announcer& announcer = driver_.node().announcer();
+    if (all.empty() && announcer.announcements() == 0)
+        return;
+    const auto up = std::count_if(all.begin(), all.end(),
+                                  [&](const auto& each) { return announcer.is_up(each.first); });
+    stats["services"] = {{"instances", std::to_string(all.size())},
+                         {"up", std::to_string(up)},
+                         {"checks_run", std::to_string(monitor_.counters().runs)},
+                         {"checks_passed", std::to_string(monitor_.counters().passes)},
+                         {"announcements", std::to_string(announcer.announcements())}};
+}
+
+}  // namespace muster

@@ -1,0 +1,35 @@
+// ServiceController serves the API's requests about this agent's own instances.
+#pragma once
+
+#include "agent/api/backend/services.h"
+#include "agent/api/backend/status.h"
+#include "agent/runtime/service_monitor.h"
+
+namespace muster {
+
+class ServiceController final : public api::ServiceBackend {
+public:
+    ServiceController(const EventLoop& loop, const NodeDriver& driver, ServiceMonitor& monitor,
+                      std::uint64_t seed)
+        : loop_(loop), driver_(driver), monitor_(monitor), seed_(seed) {}
+
+    bool has_joined() const override { return driver_.node().has_joined(); }
+    std::vector<api::InstanceInfo> local_instances() const override;
+    std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override;
+    std::uint64_t pick_seed() const override { return seed_; }
+    Result<Detach> attach(const api::ServiceAttachRequest& request) override;
+    std::optional<Error> report(const api::ServiceReportRequest& request) override;
+
+    // Adds the section `services`, unless this agent has never had an instance.
+    void add_stats(api::Stats& stats) const;
+
+private:
+    api::CheckInfo check_info(const services::LocalInstances::Entry& entry) const;
+
+    const EventLoop& loop_;
+    const NodeDriver& driver_;
+    ServiceMonitor& monitor_;
+    const std::uint64_t seed_;
+};
+
+}  // namespace muster

@@ -1,0 +1,137 @@
+#include "agent/services/announcer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/cluster/muster_tag.h"
+
+namespace muster::services {
+namespace {
+
+Bytes counter_text(std::uint8_t counter) {
+    constexpr char digits[] = "0123456789abcdef";
+    return {digits[counter / 16], digits[counter % 16]};
+}
+
+bool has_up(const std::vector<ServiceTag>& instances, const InstanceName& name) {
+    return std::any_of(instances.begin(), instances.end(),
+                       [&name](const ServiceTag& each) { return each.up && each.name == name; });
+}
+
+}  // namespace
+
+cluster::Tags reserved_tags(const std::vector<ServiceTag>& instances) {
+    cluster::Tags tags;
+    for (ServiceTag instance : instances) {
+        instance.up = false;
+        tags.emplace(instance.name.tag_name(), instance.value());
+    }
+    if (!tags.empty())
+        tags.emplace(cluster::service_counter_tag_name, counter_text(0));
+    return tags;
+}
+
+std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
+                                BytesView muster_tag) {
+    cluster::Tags all = reserved_tags(instances);
+    for (const auto& [key, value] : tags) {
+        if (!all.emplace(key, value).second)
+            return Error{"the tag '" + key +
+                         "' cannot be set by hand, because musterd uses it for a service of this "
+                         "agent"};
+    }
+    const Result<Bytes> longest = cluster::encode_local_meta(all, muster_tag, /*drained=*/false);
+    if (longest)
+        return std::nullopt;
+    return Error{longest.error().text +
+                 (instances.empty() ? "" : " (this includes the tags of this agent's services)")};
+}
+
+Announcer::Announcer(std::vector<ServiceTag> instances, std::uint8_t counter) : counter_(counter) {
+    set(std::move(instances));
+    announced_ = wanted_;
+    plan();
+}
+
+void Announcer::set(std::vector<ServiceTag> instances) {
+    wanted_ = std::move(instances);
+    std::sort(wanted_.begin(), wanted_.end(),
+              [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; });
+    plan();
+}
+
+TimePoint Announcer::next_deadline(TimePoint quiet_until) const {
+    return is_urgent_ ? due_ : std::max(due_, quiet_until);
+}
+
+void Announcer::announce(TimePoint now) {
+    std::vector<ServiceTag> next = allowed_at(now);
+    if (next == announced_)
+        return;
+    std::erase_if(histories_, [now](const auto& each) {
+        return now - each.second.downs.back() >= damping_window;
+    });
+    for (const ServiceTag& instance : announced_) {
+        if (instance.up && !stays_up(instance.name))
+            note_down(now, instance.name);
+    }
+    announced_ = std::move(next);
+    ++counter_;
+    ++announcements_;
+    earliest_ = now + announcement_gap;
+    plan();
+}
+
+cluster::Tags Announcer::tags() const {
+    cluster::Tags all;
+    for (const ServiceTag& instance : announced_)
+        all.emplace(instance.name.tag_name(), instance.value());
+    if (!all.empty() || announcements_ > 0)
+        all.emplace(cluster::service_counter_tag_name, counter_text(counter_));
+    return all;
+}
+
+bool Announcer::is_up(const InstanceName& name) const {
+    return has_up(announced_, name);
+}
+
+TimePoint Announcer::up_at(const InstanceName& name) const {
+    const auto found = histories_.find(name);
+    return found != histories_.end() ? found->second.up_at : TimePoint::min();
+}
+
+// Returns what an announcement at `time` would contain.
+std::vector<ServiceTag> Announcer::allowed_at(TimePoint time) const {
+    std::vector<ServiceTag> allowed = wanted_;
+    for (ServiceTag& instance : allowed)
+        instance.up = instance.up && (is_up(instance.name) || time >= up_at(instance.name));
+    return allowed;
+}
+
+bool Announcer::stays_up(const InstanceName& name) const {
+    return has_up(wanted_, name);
+}
+
+void Announcer::note_down(TimePoint now, const InstanceName& name) {
+    History& history = histories_[name];
+    std::erase_if(history.downs, [now](TimePoint down) { return now - down >= damping_window; });
+    Duration delay = min_up_delay;
+    for (std::size_t i = 0; i < history.downs.size(); ++i)
+        delay = std::min(2 * delay, max_up_delay);
+    history.downs.push_back(now);
+    history.up_at = now + delay;
+}
+
+// Computes due_ and is_urgent_, so that next_deadline() is cheap.
+void Announcer::plan() {
+    is_urgent_ = std::any_of(announced_.begin(), announced_.end(), [this](const ServiceTag& each) {
+        return each.up && !stays_up(each.name);
+    });
+    due_ = allowed_at(earliest_) != announced_ ? earliest_ : never;
+    for (const ServiceTag& instance : wanted_) {
+        if (instance.up && !is_up(instance.name))
+            due_ = std::min(due_, std::max(earliest_, up_at(instance.name)));
+    }
+}
+
+}  // namespace muster::services

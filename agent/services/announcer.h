@@ -1,0 +1,79 @@
+// Announcer decides when changes of this agent's instances are gossiped, and which tags carry them
+// (docs/services.md, "Announcements"). Pure.
+//
+// A change is announced at once, unless the last announcement was less than announcement_gap ago.
+// The exception is an instance that comes back up, which waits longer the more often it went down.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "agent/services/instance.h"
+#include "swim/base/time.h"
+
+namespace muster::services {
+
+inline constexpr Duration announcement_gap = std::chrono::milliseconds(100);
+// The delay between a `down` and the next `up`. It doubles with each further `down` within
+// damping_window.
+inline constexpr Duration min_up_delay = std::chrono::seconds(2);
+inline constexpr Duration max_up_delay = std::chrono::seconds(64);
+inline constexpr Duration damping_window = std::chrono::minutes(5);
+
+// Returns the tags that `instances` need, in their longest form. While there is room for these, a
+// change of health always fits.
+cluster::Tags reserved_tags(const std::vector<ServiceTag>& instances);
+
+// Returns an error if `tags` have the name of a reserved tag, or leave no room for the reserved
+// tags and `muster_tag`.
+std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
+                                BytesView muster_tag);
+
+class Announcer {
+public:
+    // `instances` are part of the node's first alive message. The counter starts at `counter`.
+    Announcer(std::vector<ServiceTag> instances, std::uint8_t counter);
+
+    // Sets what should be announced. The names must be distinct.
+    void set(std::vector<ServiceTag> instances);
+    const std::vector<ServiceTag>& wanted() const { return wanted_; }
+
+    // Returns when to call announce(), or `never`. Only the loss of an instance that is up may be
+    // announced before `quiet_until`.
+    TimePoint next_deadline(TimePoint quiet_until) const;
+    // Applies all changes except the `up`s that must still wait. The caller then broadcasts tags().
+    void announce(TimePoint now);
+
+    // Returns the tags of the last announcement. The counter stays after the last instance is gone.
+    cluster::Tags tags() const;
+    // Returns whether the last announcement had this instance as up.
+    bool is_up(const InstanceName& name) const;
+    // Returns the earliest time at which the instance may be announced as up.
+    TimePoint up_at(const InstanceName& name) const;
+    std::uint64_t announcements() const { return announcements_; }
+
+private:
+    struct History {
+        std::vector<TimePoint> downs;  // within damping_window of the last one, oldest first
+        TimePoint up_at;
+    };
+
+    std::vector<ServiceTag> allowed_at(TimePoint time) const;
+    bool stays_up(const InstanceName& name) const;
+    void note_down(TimePoint now, const InstanceName& name);
+    void plan();
+
+    std::vector<ServiceTag> wanted_;     // sorted by name
+    std::vector<ServiceTag> announced_;  // sorted by name
+    std::map<InstanceName, History> histories_;
+    std::uint8_t counter_;
+    std::uint64_t announcements_ = 0;
+    TimePoint earliest_ = TimePoint::min();  // of the next announcement
+    TimePoint due_ = never;
+    bool is_urgent_ = false;  // an instance that is announced as up is not up any more
+};
+
+}  // namespace muster::services

@@ -1,0 +1,66 @@
+// Check is the state machine of one health check. It decides when to run the check, and turns the
+// results into "passing" or "failing" (docs/services.md, "Checks"). Pure.
+//
+// A check starts as failing, and its first result counts at once. After that a polled check needs
+// `rise` or `fall` results in a row to change, and any other check needs one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "agent/services/spec.h"
+#include "swim/base/random.h"
+
+namespace muster::services {
+
+inline constexpr std::size_t max_output_size = 1024;
+// A timeout that is noticed later than this may be due to a stall of this agent.
+inline constexpr Duration stall_tolerance = std::chrono::milliseconds(100);
+
+struct CheckResult {
+    bool passed = false;
+    Bytes output = {};
+};
+
+class Check {
+public:
+    // A polled check is due at once. Later runs have a random phase, so that hosts that start
+    // together do not check together.
+    Check(Spec spec, TimePoint now, Random& random);
+
+    // Applies new settings and keeps the state. REQUIRES: the kind of check is the same.
+    void reconfigure(Spec spec, TimePoint now);
+
+    // Returns true if the caller must run the check now and later call finish().
+    bool start_if_due(TimePoint now);
+    // Reports that the run has ended. `result` is nullopt if it was stopped at its timeout.
+    void finish(TimePoint now, std::optional<CheckResult> result);
+    // Records a result from a client.
+    void report(TimePoint now, CheckResult result);
+    // Records a failure if the run has timed out or the TTL has expired.
+    void expire(TimePoint now);
+    TimePoint next_deadline() const { return deadline_ != never ? deadline_ : next_run_; }
+
+    const Spec& spec() const { return spec_; }
+    bool passing() const { return passing_; }
+    // Returns the time of the last result, or nullopt if there is none yet.
+    const std::optional<TimePoint>& checked_at() const { return checked_at_; }
+    const Bytes& output() const { return output_; }
+
+private:
+    void record(TimePoint now, CheckResult result);
+
+    Spec spec_;
+    bool passing_ = false;
+    unsigned streak_ = 0;  // results in a row that contradict passing_
+    std::optional<TimePoint> checked_at_;
+    Bytes output_;
+
+    TimePoint next_run_ = never;
+    Duration phase_{};            // shortens the first interval
+    bool running_ = false;        // stays set after a timeout, until the run has ended
+    TimePoint deadline_ = never;  // of the run, or of the TTL
+    bool excused_ = false;        // the last timeout was ignored because of a stall
+};
+
+}  // namespace muster::services

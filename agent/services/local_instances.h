@@ -1,0 +1,64 @@
+// LocalInstances holds the instances that this agent checks: those declared in its configuration,
+// and those that clients have attached. Pure.
+//
+// After any change, pass tags() to the node, which announces them. The class is copyable, so that
+// the caller can try a change and discard it if the node has no room for the tags.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/services/check.h"
+
+namespace muster::services {
+
+class LocalInstances {
+public:
+    // Identifies one run of a check, or one attachment. It is never 0.
+    using Ticket = std::uint64_t;
+
+    struct Entry {
+        Check check;
+        bool declared = true;
+        Ticket ticket = 0;  // of the latest run, or of the current attachment
+    };
+    struct Run {
+        Ticket ticket = 0;
+        Spec spec;
+    };
+
+    explicit LocalInstances(std::uint64_t seed) : random_(seed) {}
+
+    // Replaces the declared instances, and returns a phrase for each change. An instance keeps its
+    // state unless its address, port or kind of check changes.
+    std::vector<std::string> configure(TimePoint now, const std::vector<Spec>& specs);
+
+    // Makes an instance pass until detach(). If it is not declared, `port` must not be 0, and the
+    // instance exists until then.
+    Result<Ticket> attach(TimePoint now, const InstanceName& name, std::uint16_t port,
+                          std::optional<std::uint32_t> weight);
+    void detach(TimePoint now, Ticket ticket);
+    // Records a result for an instance with a TTL check.
+    std::optional<Error> report(TimePoint now, const InstanceName& name, CheckResult result);
+
+    // Returns one check that must run now, if any. Call finish() when it has ended.
+    std::optional<Run> start_next(TimePoint now);
+    // See Check::finish(). Ignores the run of an instance that has been removed or replaced.
+    void finish(TimePoint now, Ticket ticket, std::optional<CheckResult> result);
+    void expire(TimePoint now);
+    TimePoint next_deadline() const;
+
+    // Returns the instances sorted by name. An instance is up if its check passes.
+    std::vector<ServiceTag> tags() const;
+    const std::map<InstanceName, Entry>& all() const { return entries_; }
+
+private:
+    std::map<InstanceName, Entry> entries_;
+    Random random_;
+    Ticket last_ticket_ = 0;
+};
+
+}  // namespace muster::services

@@ -1,0 +1,5 @@
+# Runs health checks on sockets and as child processes.
+add_library(muster_check_runner STATIC
+    check_runner.cpp
+    socket_checks.cpp)
+target_link_libraries(muster_check_runner PUBLIC muster_hook_runner muster_services)

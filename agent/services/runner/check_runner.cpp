@@ -1,0 +1,74 @@
+#include "agent/services/runner/check_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/hooks/runner/command.h"
+#include "agent/services/http_check.h"
+
+namespace muster::services {
+namespace {
+
+// Leaves room for the exit code in front of the command's output.
+constexpr std::size_t command_output_size = max_output_size - 32;
+
+CheckResult result_of(const process::ExitResult& end) {
+    Bytes output = end.output;
+    output.erase(output.find_last_not_of(" \t\r\n") + 1);
+    if (end.status == 0)
+        return {true, std::move(output)};
+    return {false, process::describe_failure(end) + (output.empty() ? "" : ": " + output)};
+}
+
+}  // namespace
+
+std::optional<Error> CheckRunner::open() {
+    if (std::optional<Error> error = sockets_.open())
+        return error;
+    return pool_.open();
+}
+
+void CheckRunner::start(TimePoint now, const Spec& spec, const Endpoint& target,
+                        const CheckDone& done) {
+    std::optional<Error> error;
+    if (spec.check == CheckKind::Command) {
+        error = start_command(now, spec, target, done);
+    } else {
+        std::string request = spec.check == CheckKind::Http ? http_request(target, spec.path) : "";
+        error = sockets_.start(target, std::move(request), now + spec.timeout, done);
+    }
+    if (error)
+        done(CheckResult{false, error->text});
+}
+
+std::optional<Error> CheckRunner::start_command(TimePoint now, const Spec& spec,
+                                                const Endpoint& target, const CheckDone& done) {
+    hooks::Spec program;
+    program.arguments = spec.arguments;
+    hooks::Invocation invocation;
+    invocation.environment = {"MUSTER_SERVICE=" + spec.name.service,
+                              "MUSTER_SERVICE_ID=" + spec.name.id,
+                              "MUSTER_ADDR=" + target.to_string()};
+    process::Command command = hooks::make_command(program, std::move(invocation));
+    command.output_limit = command_output_size;
+    return pool_.start(command, now, spec.timeout,
+                       [done](const hooks::ProcessPool::Completion& run) {
+                           done(run.timed_out ? std::nullopt : std::optional(result_of(run.end)));
+                       });
+}
+
+void CheckRunner::poll(TimePoint now) {
+    sockets_.on_readable();
+    pool_.on_readable(now);
+}
+
+void CheckRunner::tick(TimePoint now) {
+    sockets_.tick(now);
+    pool_.tick(now);
+}
+
+TimePoint CheckRunner::next_deadline() const {
+    return std::min(sockets_.next_deadline(), pool_.next_deadline());
+}
+
+}  // namespace muster::services

@@ -1,0 +1,39 @@
+// CheckRunner runs TCP, HTTP and command checks. No call waits for a check. Commands are started
+// and stopped as hooks are.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <array>
+#include <optional>
+
+#include "agent/hooks/runner/process_pool.h"
+#include "agent/services/runner/socket_checks.h"
+
+namespace muster::services {
+
+class CheckRunner {
+public:
+    // Call once, before any other method.
+    std::optional<Error> open();
+    // Call poll() when one of these is readable.
+    std::array<int, 2> descriptors() const { return {sockets_.descriptor(), pool_.descriptor()}; }
+
+    // Starts the check of the instance at `target`. `done` is called once, possibly during this
+    // call, and must not call this object. REQUIRES: is_polled(spec.check)
+    void start(TimePoint now, const Spec& spec, const Endpoint& target, const CheckDone& done);
+    // Delivers the results that are available.
+    void poll(TimePoint now);
+    // Stops the checks that have timed out.
+    void tick(TimePoint now);
+    TimePoint next_deadline() const;
+
+private:
+    std::optional<Error> start_command(TimePoint now, const Spec& spec, const Endpoint& target,
+                                       const CheckDone& done);
+
+    SocketChecks sockets_;
+    hooks::ProcessPool pool_;
+};
+
+}  // namespace muster::services

@@ -1,0 +1,38 @@
+// A ServiceBackend whose answers a test sets, and that records the calls.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "agent/api/backend/services.h"
+
+namespace muster::api {
+
+class FakeServices final : public ServiceBackend {
+public:
+    bool joined = true;
+    std::vector<InstanceInfo> local;
+    std::map<std::string, std::uint32_t> users;  // by NAME or NAME.ID
+    // "attach web", "detach web", "pass web" or "fail web". A detach may outlive this object.
+    std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
+
+    bool has_joined() const override { return joined; }
+    std::vector<InstanceInfo> local_instances() const override { return local; }
+    std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override {
+        const auto found = users.find(name.to_string());
+        return found != users.end() ? std::optional(found->second) : std::nullopt;
+    }
+    std::uint64_t pick_seed() const override { return 1; }
+    Result<Detach> attach(const ServiceAttachRequest& request) override {
+        calls->push_back("attach " + request.name);
+        return Detach([log = calls, name = request.name] { log->push_back("detach " + name); });
+    }
+    std::optional<Error> report(const ServiceReportRequest& request) override {
+        calls->push_back((request.up == true ? "pass " : "fail ") + request.name);
+        return std::nullopt;
+    }
+};
+
+}  // namespace muster::api
