@@ -63,18 +63,18 @@ std::optional<Error> ServiceController::report(const api::ServiceReportRequest& 
     return monitor_.report({request.name, request.id}, {request.up.value_or(false), request.note});
 }
 
-void ServiceController::add_stats(api::Stats& stats) const {
+api::Stats::mapped_type ServiceController::stats() const {
     const auto& all = monitor_.instances().all();
     const services::Announcer& announcer = driver_.node().announcer();
     if (all.empty() && announcer.announcements() == 0)
-        return;
+        return {};
     const auto up = std::count_if(all.begin(), all.end(),
                                   [&](const auto& each) { return announcer.is_up(each.first); });
-    stats["services"] = {{"instances", std::to_string(all.size())},
-                         {"up", std::to_string(up)},
-                         {"checks_run", std::to_string(monitor_.counters().runs)},
-                         {"checks_passed", std::to_string(monitor_.counters().passes)},
-                         {"announcements", std::to_string(announcer.announcements())}};
+    return {{"instances", std::to_string(all.size())},
+            {"up", std::to_string(up)},
+            {"checks_run", std::to_string(monitor_.counters().runs)},
+            {"checks_passed", std::to_string(monitor_.counters().passes)},
+            {"announcements", std::to_string(announcer.announcements())}};
 }
 
 }  // namespace muster

@@ -20,8 +20,8 @@ public:
     Result<Detach> attach(const api::ServiceAttachRequest& request) override;
     std::optional<Error> report(const api::ServiceReportRequest& request) override;
 
-    // Adds the section `services`, unless this agent has never had an instance.
-    void add_stats(api::Stats& stats) const;
+    // Returns the stats section `services`. It is empty if this agent has never had an instance.
+    api::Stats::mapped_type stats() const;
 
 private:
     api::CheckInfo check_info(const services::LocalInstances::Entry& entry) const;

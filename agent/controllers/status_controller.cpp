@@ -8,6 +8,7 @@
 #include "agent/controllers/stats.h"
 #include "agent/events/log_lines.h"
 #include "agent/history/explain.h"
+#include "agent/net/error_text.h"
 #include "agent/os/replace_file.h"
 
 namespace muster {
@@ -44,6 +45,20 @@ std::vector<std::string> members_of_other_family(const std::vector<MemberView>& 
             found.push_back(events::quote_name(member.name) + " at " + member.endpoint.to_string());
     }
     return found;
+}
+
+diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::size_t members) {
+    const net::ReceiveQueue queue = transport.receive_queue();
+    const net::UdpCounters& udp = transport.udp_counters();
+    diagnostics::Facts::Socket socket;
+    socket.requested_buffer = queue.requested_bytes;
+    socket.granted_buffer = queue.granted_bytes;
+    socket.members = members;
+    if (udp.last_send_error) {
+        socket.send_error = net::send_error_text(udp.last_send_error_to, udp.last_send_error);
+        socket.send_advice = net::send_error_advice(udp.last_send_error);
+    }
+    return socket;
 }
 
 // A name conflict is resolved once the member is at the claimant's address, which means that its
@@ -85,42 +100,42 @@ AgentStatus StatusController::summary() const {
 api::Stats StatusController::stats() const {
     const Node& node = agent_.driver.node();
     const AgentStatus status = summary();
-    api::Stats all = describe(StatsSource{.node = node.stats(),
-                                          .udp = agent_.transport.udp_counters(),
-                                          .streams = agent_.transport.stream_counters(),
-                                          .api = agent_.server->stats(),
-                                          .advertise = agent_.discovery.address().choice(),
-                                          .bind = agent_.transport.bound(),
-                                          .rpc = agent_.server->rpc_endpoint(),
-                                          .api_path = agent_.api_path,
-                                          .data_dir = agent_.snapshotter.directory(),
-                                          .store_error = agent_.snapshotter.last_error(),
-                                          .store_writes = agent_.snapshotter.writes(),
-                                          .store_failures = agent_.snapshotter.failures(),
-                                          .journal_error = agent_.journal.last_error(),
-                                          .journal_recorded = agent_.journal.recorded(),
-                                          .journal_lost = agent_.journal.lost(),
-                                          .journal_failures = agent_.journal.failures(),
-                                          .journal_bytes = agent_.journal.bytes(),
-                                          .log_dropped = agent_.log.dropped(),
-                                          .loop_lag = agent_.loop.lag(),
-                                          .worst_lag = agent_.loop.lag().worst(now()),
-                                          .now = now(),
-                                          .uptime = now() - started_,
-                                          .name = node.name(),
-                                          .version = agent_.version,
-                                          .joined = status.joined,
-                                          .ending = status.shutting_down,
-                                          .drained = node.draining(),
-                                          .held_out = node.own_hold().has_value(),
-                                          .hooks = agent_.hooks.specs(),
-                                          .tags = node.tags(),
-                                          .cpus = usable_cpus(),
-                                          .encrypted = agent_.seal.has_keys(),
-                                          .view_fingerprint = node.view_fingerprint(),
-                                          .rings = &node.rings()});
-    agent_.instances.add_stats(all);
-    return all;
+    return describe(StatsSource{.node = node.stats(),
+                                .udp = agent_.transport.udp_counters(),
+                                .receive_queue = agent_.transport.receive_queue(),
+                                .streams = agent_.transport.stream_counters(),
+                                .api = agent_.server->stats(),
+                                .advertise = agent_.discovery.address().choice(),
+                                .bind = agent_.transport.bound(),
+                                .rpc = agent_.server->rpc_endpoint(),
+                                .api_path = agent_.api_path,
+                                .data_dir = agent_.snapshotter.directory(),
+                                .store_error = agent_.snapshotter.last_error(),
+                                .store_writes = agent_.snapshotter.writes(),
+                                .store_failures = agent_.snapshotter.failures(),
+                                .journal_error = agent_.journal.last_error(),
+                                .journal_recorded = agent_.journal.recorded(),
+                                .journal_lost = agent_.journal.lost(),
+                                .journal_failures = agent_.journal.failures(),
+                                .journal_bytes = agent_.journal.bytes(),
+                                .log_dropped = agent_.log.dropped(),
+                                .loop_lag = agent_.loop.lag(),
+                                .worst_lag = agent_.loop.lag().worst(now()),
+                                .now = now(),
+                                .uptime = now() - started_,
+                                .name = node.name(),
+                                .version = agent_.version,
+                                .joined = status.joined,
+                                .ending = status.shutting_down,
+                                .drained = node.draining(),
+                                .held_out = node.own_hold().has_value(),
+                                .hooks = agent_.hooks.specs(),
+                                .tags = node.tags(),
+                                .cpus = usable_cpus(),
+                                .encrypted = agent_.seal.has_keys(),
+                                .view_fingerprint = node.view_fingerprint(),
+                                .rings = &node.rings(),
+                                .services = agent_.instances.stats()});
 }
 
 void StatusController::replay_log(events::Subscriber& subscriber) const {
@@ -182,6 +197,8 @@ diagnostics::Facts StatusController::shared_facts() const {
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
     if (agent_.seal.has_keys() && agent_.api_config.auth_key.empty())
         facts.rpc_without_token = agent_.api_config.rpc;
+    facts.recent = agent_.health.recent_counters();
+    facts.socket = socket_facts(agent_.transport, agent_.driver.reachability().alive);
     facts.health = agent_.driver.node().health();
     facts.missing_since = partition_warning();
     if (const auto& hold = agent_.driver.node().own_hold())
@@ -209,7 +226,6 @@ std::vector<api::Finding> StatusController::findings() const {
     add_network_facts(facts);
     add_election_facts(facts);
     facts.instances = agent_.instances.local_instances();
-    facts.recent = agent_.health.recent_counters();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now()))

@@ -121,8 +121,8 @@ void ServiceMonitor::log_changes() {
     std::erase_if(logged_, [&](const auto& each) {
         const bool is_gone = !instances_.all().contains(each.first);
         if (is_gone)
-            log_({Notice::Level::Info, label(each.first) + " is no longer offered",
-                  each.first.to_string()});
+            log_(Notice::Level::Info, label(each.first) + " is no longer offered",
+                 each.first.to_string());
         return is_gone;
     });
     for (const auto& [name, entry] : instances_.all()) {
@@ -133,12 +133,12 @@ void ServiceMonitor::log_changes() {
         if (!is_first && std::exchange(last->second, check.passing()) == check.passing())
             continue;
         if (check.passing())
-            log_({Notice::Level::Info, label(name) + " passes its check", name.to_string()});
+            log_(Notice::Level::Info, label(name) + " passes its check", name.to_string());
         else
-            log_({Notice::Level::Warning,
-                  label(name) + " fails its check" + (check.output().empty() ? "" : ": ") +
-                      check.output(),
-                  name.to_string()});
+            log_(Notice::Level::Warning,
+                 label(name) + " fails its check" + (check.output().empty() ? "" : ": ") +
+                     check.output(),
+                 name.to_string());
     }
 }
 
