@@ -22,6 +22,7 @@ namespace muster {
 struct StatsSource {
     NodeStats node;
     net::UdpCounters udp;
+    net::ReceiveQueue receive_queue;
     net::StreamCounters streams;
     api::ServerStats api;
     net::AdvertiseChoice advertise;
@@ -52,8 +53,9 @@ struct StatsSource {
     cluster::Tags tags;
     unsigned cpus = 1;
     bool encrypted = false;
-    std::uint64_t view_fingerprint = 0;  // Node::view_fingerprint()
-    const ring::Rings* rings = nullptr;  // null until the rings exist
+    std::uint64_t view_fingerprint = 0;     // Node::view_fingerprint()
+    const ring::Rings* rings = nullptr;     // null until the rings exist
+    api::Stats::mapped_type services = {};  // omitted if empty
 };
 
 api::Stats describe(const StatsSource& source);
