@@ -179,11 +179,8 @@ def cpu_per_answer(agent, connect, request, size) -> float:
         return round_trips.ask(sockets, size, 1, agent.process.pid, request)[1]
 
 
-@experiment(Row("members", f"the agent's CPU for the list of 50 members, {CLIENTS} clients", "us"),
-            Row("pick", "the same for a pick among 50 instances", "us"),
-            Row("dns", "the same for a DNS answer with 50 addresses", "us"),
-            Row("pick ratio", "CPU of a pick, divided by that of the member list", "", most=2, steady=False),
-            Row("dns ratio", "CPU of a DNS answer, divided by that of the member list", "", most=2, steady=False),
+@experiment(Row("pick", "CPU for a pick among 50 instances, beside the member list", "us", 2, own="members"),
+            Row("dns", "CPU for a DNS answer of 50 addresses, beside the member list", "us", 2, own="members"),
             rounds=1, kinds=("muster",))
 def service_answers(kind, scale):
     with ServiceFleet(kind, scale, 'check = "none"', dns=True) as fleet:
@@ -196,8 +193,7 @@ def service_answers(kind, scale):
                  "pick": (lambda: Rpc(agent.connect).socket, pick, round_trips.answer_size(agent, pick)),
                  "dns": (lambda: dns_client(agent), dns_query(), resolve(agent, len(fleet.agents)))}
         runs = [{name: cpu_per_answer(agent, *load) for name, load in loads.items()} for _ in range(scale(5, 1))]
-        return ({name: [run[name] for run in runs] for name in loads} |
-                {f"{name} ratio": [run[name] / run["members"] for run in runs] for name in ("pick", "dns")})
+        return {name: [run[name] for run in runs] for name in loads}
 
 
 def resident_mib(agents) -> list:
