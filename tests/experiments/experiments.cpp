@@ -112,6 +112,15 @@ const std::vector<Experiment>& all() {
           {"wrong", "wrong", Figure::Sum}},
          {},
          bootstrap_runs},
+        {"checks",
+         "The health checks of 1,000 members fail at once: seconds until 99 % and all of the "
+         "changes "
+         "have arrived, and healthy members reported as failed",
+         {{"99", "99", Figure::Median},
+          {"all", "all", Figure::Median},
+          {"wrong", "wrong", Figure::Sum}},
+         {},
+         checks_runs},
     };
     return experiments;
 }
@@ -167,7 +176,7 @@ void print_usage() {
         "FILE]\n"
         "  --repeats N  runs of each cell of the grid (1)\n"
         "  --every N    only each N-th cell\n"
-        "  --members N  another size of the cluster (rapid, lossy, scale, bootstrap)\n"
+        "  --members N  another size of the cluster (rapid, lossy, scale, bootstrap, checks)\n"
         "  --seed S     of the first run (1)\n"
         "  --row NAME   only this row of the table\n"
         "  --jobs N     runs at a time (1)\n"

@@ -98,6 +98,31 @@ public:
         measure("restart");
     }
 
+    // Starts all members with an instance that is up, and then takes all instances down at once.
+    void fail_checks() {
+        cluster::ServiceTag web{.name = {"web"}, .port = 8080, .up = true};
+        for (sim::HostId host = 0; host < world_.size(); ++host) {
+            world_.config(host).services = {web};
+            boot(host);
+            world_.run_for(Duration(1s) / world_.size());
+        }
+        measure("boot");
+        world_.run_for(recently);
+        const TimePoint begin = world_.now();
+        updates_ = 0;
+        web.up = false;
+        for (sim::HostId host = 0; host < world_.size(); ++host)
+            world_.set_services(host, {web});
+        const std::size_t pairs = world_.size() * world_.size();
+        for (const auto& [name, count] : {std::pair{"99", pairs * 99 / 100}, {"all", pairs}}) {
+            const std::size_t wanted = count;
+            world_.run_until([&] { return updates_ >= wanted; }, patience);
+            measures_[name].push_back(seconds(world_.now() - begin));
+        }
+        note("checks", begin);
+        world_.run_for(recently);  // a suspicion may still time out
+    }
+
     Measures measures() && {
         measures_["wrong"].push_back(wrong_);
         return std::move(measures_);
@@ -186,6 +211,7 @@ private:
             heard_[std::stoul(event.name)].push_back(world_.now());
         for (const MemberEvent& event : effects.events) {
             const sim::HostId subject = ids_.find(event.name)->second;
+            updates_ += event.kind == MemberEvent::Kind::Update ? 1 : 0;
             views_.hear(host, subject, event.to == cluster::Status::Alive);
             if (event.kind == MemberEvent::Kind::Failed && views_.runs(subject) &&
                 world_.now() - booted_[subject] > recently)
@@ -198,11 +224,14 @@ private:
     std::map<Bytes, sim::HostId, std::less<>> ids_;
     std::vector<TimePoint> booted_;
     std::array<std::vector<TimePoint>, events> heard_;  // each event, by whom, one after the other
+    std::size_t updates_ = 0;                           // member-update events on all members
     double wrong_ = 0;
     Measures measures_;
 };
 
-std::vector<Run> runs_of(const Extent& extent, bool whole) {
+enum class Part : std::uint8_t { Whole, Bootstrap, Checks };
+
+std::vector<Run> runs_of(const Extent& extent, Part part) {
     const std::size_t members = extent.members.value_or(usual_members);
     std::vector<Run> runs;
     for (const unsigned loss : losses) {
@@ -210,9 +239,13 @@ std::vector<Run> runs_of(const Extent& extent, bool whole) {
         for (std::uint64_t i = 0; extent.wants(row) && i < extent.repeats; ++i) {
             const std::uint64_t seed = extent.first_seed + i;
             runs.push_back({row, seed, std::to_string(members) + " members", [=] {
-                                Course course(seed, members, loss / 100.0, /*disks=*/whole);
-                                course.begin(seed);
-                                if (whole)
+                                Course course(seed, members, loss / 100.0,
+                                              /*disks=*/part == Part::Whole);
+                                if (part == Part::Checks)
+                                    course.fail_checks();
+                                else
+                                    course.begin(seed);
+                                if (part == Part::Whole)
                                     course.go_on(seed);
                                 return std::move(course).measures();
                             }});
@@ -224,11 +257,15 @@ std::vector<Run> runs_of(const Extent& extent, bool whole) {
 }  // namespace
 
 std::vector<Run> scale_runs(const Extent& extent) {
-    return runs_of(extent, /*whole=*/true);
+    return runs_of(extent, Part::Whole);
 }
 
 std::vector<Run> bootstrap_runs(const Extent& extent) {
-    return runs_of(extent, /*whole=*/false);
+    return runs_of(extent, Part::Bootstrap);
+}
+
+std::vector<Run> checks_runs(const Extent& extent) {
+    return runs_of(extent, Part::Checks);
 }
 
 }  // namespace muster::experiments

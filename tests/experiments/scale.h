@@ -10,5 +10,7 @@ namespace muster::experiments {
 std::vector<Run> scale_runs(const Extent& extent);
 // Its first part alone, the start and the news: for more members than there is time for all of it.
 std::vector<Run> bootstrap_runs(const Extent& extent);
+// The health checks of all members fail at the same moment.
+std::vector<Run> checks_runs(const Extent& extent);
 
 }  // namespace muster::experiments

@@ -33,6 +33,7 @@ muster_test(sim_tests
     seal_test.cpp
     scenarios_test.cpp
     rules_test.cpp
+    services_test.cpp
     slots_test.cpp
     storm_test.cpp
     LIBS muster_sim_vocabulary

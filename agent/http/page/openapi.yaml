@@ -287,8 +287,11 @@ components:
           type: string
           enum: [start, member-join, member-leave, member-failed, member-update, member-reap, member-suspect, member-cleared,
                  conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, quorum-regained, ring-changed, gap,
-                 members-missing, members-back]
+                 members-missing, members-back, service-up, service-down]
         health: {type: integer}
+        service: {type: string, description: "service-up, service-down: the service's name"}
+        id: {type: string, description: "service-up, service-down: the instance's ID, which may be empty"}
+        address: {type: string, description: "service-up, service-down: the instance's address and port"}
         removed: {type: array, items: {type: string}, description: "ring-changed: members that left the ring"}
         added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
         updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}

@@ -114,6 +114,8 @@ const sentences = {
     gap: describe_gap,
     "members-missing": (c) => `only ${c.alive} of ${c.known} known members are reachable`,
     "members-back": (c) => `${c.alive} of ${c.known} known members are reachable again`,
+    "service-up": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} is healthy`,
+    "service-down": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} is unhealthy (${shown(c.reason)})`,
 };
 export const events = Object.keys(sentences);
 

@@ -28,6 +28,7 @@ muster_test(api_tests
     server_cluster_test.cpp
     server_test.cpp
     server_watch_test.cpp
+    services_handlers_test.cpp
     socket_path_test.cpp
     talk.cpp
     time_spec_test.cpp

@@ -11,6 +11,7 @@ muster_test(daemon_tests
     sd_notify_test.cpp
     manual_test.cpp
     options_test.cpp
+    provide_tables_test.cpp
     rehearse_test.cpp
     ring_tables_test.cpp
     effective_config_test.cpp

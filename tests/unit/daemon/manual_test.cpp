@@ -8,6 +8,7 @@
 
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/load.h"
+#include "daemon/config/provide_tables.h"
 #include "daemon/config/ring_tables.h"
 
 using namespace muster;
@@ -82,14 +83,15 @@ TEST_CASE("muster.toml(5) has every key, and no other") {
     }
     // Their tables among the keys are keys like others.
     for (const auto& [section, table] :
-         {std::pair{"ring", &ring_options()}, std::pair{"hook", &hook_options()}}) {
+         {std::pair{"ring", &ring_options()}, std::pair{"hook", &hook_options()},
+          std::pair{"provide", &provide_options()}}) {
         std::set<std::string> names;
         for (const Option& option : *table)
             names.emplace(option.key);
         INFO("section " << section);
         CHECK(names_of(manual.at(section)) == names);
     }
-    CHECK(manual.size() == sections.size() + 2);
+    CHECK(manual.size() == sections.size() + 3);
 }
 
 TEST_CASE("muster.toml(5) has the default and the range of each key") {

@@ -1,0 +1,86 @@
+#include <catch2/catch.hpp>
+
+#include "tests/unit/api/fake_backend.h"
+#include "tests/unit/api/talk.h"
+
+using namespace muster;
+using namespace muster::api;
+using Catch::Matchers::Contains;
+
+namespace {
+
+std::string json_call(Talk& talk, const std::string& command, const std::string& fields = "") {
+    return talk.say(R"({"Command":")" + command + "\"" + (fields.empty() ? "" : ",") + fields +
+                    "}\n");
+}
+
+}  // namespace
+
+TEST_CASE("services and pick: replies follow the view's index") {
+    FakeBackend backend;
+    backend.add("a", "10.0.0.1:7946", {{"svc.web", "80/up"}, {"zone", "x"}});
+    backend.add("b", "10.0.0.2:7946", {{"svc.web", "80/down"}});
+    Talk talk(backend);
+    json_call(talk, "handshake", R"("Version":1,"ErrorCodes":true)");
+    const std::string first =
+        R"("Instances":[{"Addr":"10.0.0.1","Healthy":true,"ID":"","Member":"a","Port":80,)"
+        R"("Reason":"","Service":"web","Suspect":false,)";
+    CHECK_THAT(json_call(talk, "services"), Contains(first) && Contains(R"("Reason":"down")"));
+    for (const char* filter : {R"("Healthy":true)", R"("Tags":{"zone":"x"})"})
+        CHECK_THAT(json_call(talk, "services", filter),
+                   Contains(first + R"("Tags":{"zone":"x"},"Weight":1}])"));
+    CHECK_THAT(json_call(talk, "services", R"("Name":"db")"), Contains(R"("Instances":[])"));
+    CHECK_THAT(json_call(talk, "pick", R"("Name":"web")"), Contains(first + R"("Weight":1}])"));
+
+    backend.table.front().status = cluster::Status::Failed;
+    ++backend.view_index;
+    CHECK_THAT(json_call(talk, "services"), Contains(R"("Reason":"failed")"));
+    CHECK_THAT(json_call(talk, "pick", R"("Name":"web")"), Contains(R"("Code":"no-instance")"));
+}
+
+TEST_CASE("services and pick: V5, an agent that has not joined returns an error") {
+    FakeBackend backend;
+    backend.fake_services.joined = false;
+    Talk talk(backend);
+    json_call(talk, "handshake", R"("Version":1,"ErrorCodes":true)");
+    for (const char* command : {"services", "pick"})
+        CHECK_THAT(json_call(talk, command, R"("Name":"web")"), Contains(R"("Code":"not-joined")"));
+    CHECK_THAT(json_call(talk, "services", R"("Local":true)"), Contains(R"("Error":"")"));
+}
+
+TEST_CASE("service commands: invalid fields are rejected") {
+    const auto [command, fields, error] = GENERATE(table<const char*, const char*, const char*>({
+        {"services", R"("Name":"a b")", "invalid service name"},
+        {"pick", R"("Name":"a","By":"fastest")", "field By"},
+        {"pick", R"("Name":"a","By":"random","Key":"k")", "cannot be combined"},
+        {"pick", R"("Name":"a","N":65536)", "field N"},
+        {"service-attach", R"("Name":"a","Port":65536)", "field Port"},
+        {"service-attach", R"("Name":"a","Port":1,"Weight":101)", "field Weight"},
+        {"service-report", R"("Name":"a","ID":"-","Up":true)", "invalid instance ID"},
+        {"service-report", R"("Name":"a")", "field Up"},
+    }));
+    FakeBackend backend;
+    Talk talk(backend);
+    CHECK_THAT(json_call(talk, command, fields), Contains(error));
+    CHECK(backend.fake_services.calls->empty());
+}
+
+TEST_CASE("service-attach and service-report: a reader needs to be the instance's user") {
+    FakeBackend backend;
+    backend.fake_services.users["web"] = 33;
+    {
+        Talk user(backend, unix_access(33, 0, {}));
+        Talk stranger(user, unix_access(34, 0, {}));
+        Talk without_uid(user, Access{.denial = "read-only", .json = true});
+        for (const char* command : {"service-attach", "service-report"}) {
+            const std::string web = R"("Name":"web","Up":true)";
+            const std::string other = R"("Name":"db","Up":true,"Port":1)";
+            CHECK_THAT(json_call(user, command, web), Contains(R"("Error":"")"));
+            CHECK_THAT(json_call(user, command, other), Contains("permission denied"));
+            CHECK_THAT(json_call(stranger, command, web), Contains("permission denied"));
+            CHECK_THAT(json_call(without_uid, command, other), Contains("permission denied"));
+        }
+    }
+    CHECK(*backend.fake_services.calls ==
+          std::vector<std::string>{"attach web", "pass web", "detach web"});
+}

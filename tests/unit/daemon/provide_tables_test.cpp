@@ -1,0 +1,82 @@
+#include <catch2/catch.hpp>
+
+#include "daemon/config/load.h"
+
+using namespace muster;
+using namespace std::chrono_literals;
+using Catch::Matchers::Contains;
+
+namespace {
+
+LoadedConfig load_provides(const std::string& file) {
+    Environment environment;
+    environment.variable = [](const char*) -> const char* { return nullptr; };
+    environment.read_file = [&file](const std::string&) -> Result<std::string> { return file; };
+    environment.host_name = "host";
+    environment.find_user = [](const std::string& name) {
+        return name == "www-data" ? std::optional(33U) : std::nullopt;
+    };
+    return load({"--config=m.toml"}, environment);
+}
+
+}  // namespace
+
+TEST_CASE("[[provide]]: every key is read") {
+    const LoadedConfig config = load_provides(R"(
+provide = [
+  {name="web", port=80},
+  {name="web", id="b", port=81, address="fd00::1", weight=0, check="http", path="/up?a=b"},
+  {name="db", port=82, check="command", run=["a", "b"], interval="5s", timeout="3s", rise=3, fall=1},
+  {name="job", port=83, check="ttl", ttl="1m", user="www-data"},
+  {name="app", port=84, check="attached", user="1000"}]
+)");
+    REQUIRE(config.errors == std::vector<std::string>{});
+    using enum services::CheckKind;
+    const std::vector<services::Spec> expected{
+        {.name = {"web"}, .port = 80},
+        {.name = {"web", "b"},
+         .port = 81,
+         .address = *Endpoint::parse("fd00::1", 0),
+         .weight = 0,
+         .check = Http,
+         .path = "/up?a=b"},
+        {.name = {"db"},
+         .port = 82,
+         .check = Command,
+         .arguments = {"a", "b"},
+         .interval = 5s,
+         .timeout = 3s,
+         .rise = 3,
+         .fall = 1},
+        {.name = {"job"}, .port = 83, .check = Ttl, .ttl = 1min, .uid = 33},
+        {.name = {"app"}, .port = 84, .check = Attached, .uid = 1000}};
+    CHECK(config.settings.agent.services == expected);
+    CHECK(config.entries.back().key == "provide.app");
+}
+
+TEST_CASE("[[provide]]: an error names the file, the line and the key") {
+    const std::string web = "[[provide]]\nname = 'web'\nport = 80\n";
+    const auto [file, error] = GENERATE_COPY(table<std::string, std::string>({
+        {"[[provide]]\nport = 1", "m.toml:1: provide '': name: is required"},
+        {"[[provide]]\nname = 'a'", "m.toml:1: provide 'a': port: is required"},
+        {"[[provide]]\nname = 'A'\nport = 1", "m.toml:2: provide 'A': name: invalid service name"},
+        {"[[provide]]\nname = 'a'\nport = 0", "m.toml:3: provide 'a': port: must be an integer"},
+        {web + "id = 'a.b'", "m.toml:4: provide 'web': id: invalid instance ID"},
+        {web + "weight = 101", "m.toml:4: provide 'web': weight: must be an integer from 0 to 100"},
+        {web + "address = 'host'", "m.toml:4: provide 'web': address: must be an IP address"},
+        {web + "check = 'udp'", "m.toml:4: provide 'web': check: must be one of tcp, http"},
+        {web + "interval = '199ms'", "m.toml:4: provide 'web': interval: must be from 200ms"},
+        {web + "path = '/'", "m.toml:4: provide 'web': path: applies only to check = \"http\""},
+        {web + "check = 'http'\npath = \"/\\r\\nX: y\"", "m.toml:5: provide 'web': path: must"},
+        {web + "check = 'command'", "m.toml:1: provide 'web': run: a command is required"},
+        {web + "check = 'ttl'", "m.toml:1: provide 'web': ttl: is required"},
+        {web + "check = 'attached'\nuser = 'x'", "m.toml:5: provide 'web': user: this host has no"},
+        {web + web, "m.toml:5: provide 'web': name: duplicate instance (first declared at line 1"},
+        {web + "[tag]\n'svc.web' = '1'", "m.toml:2: provide 'web': name: the tag 'svc.web' cannot"},
+        {web + "[tag]\na = '" + std::string(470, 'x') + "'",
+         "m.toml:2: provide 'web': name: Encoded length of tags exceeds limit of 512 bytes by "},
+    }));
+    const LoadedConfig config = load_provides(file);
+    REQUIRE(config.errors.size() == 1);
+    CHECK_THAT(config.errors.front(), Contains(error));
+}

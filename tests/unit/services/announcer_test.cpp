@@ -1,0 +1,81 @@
+#include "agent/services/announcer.h"
+
+#include <catch2/catch.hpp>
+
+using namespace muster;
+using namespace muster::services;
+using namespace std::chrono_literals;
+
+namespace {
+
+ServiceTag web_tag(bool up) {
+    return {.name = {"web"}, .port = 80, .up = up};
+}
+
+struct AnnouncerFixture {
+    // Sets the instances and returns how long their next announcement takes.
+    Duration change(std::vector<ServiceTag> instances) {
+        announcer.set(std::move(instances));
+        const TimePoint begin = now;
+        now = std::max(now, announcer.next_deadline(TimePoint::min()));
+        REQUIRE(now != never);
+        announcer.announce(now);
+        return now - begin;
+    }
+
+    TimePoint now{100s};
+    Announcer announcer{{web_tag(false)}, 0xff};
+};
+
+}  // namespace
+
+TEST_CASE("Announcer: down is prompt, and up waits longer after each down") {
+    AnnouncerFixture f;
+    CHECK(f.announcer.next_deadline(TimePoint::min()) == never);
+    CHECK(f.change({web_tag(true)}) == 0s);
+    CHECK(f.announcer.tags() == cluster::Tags{{"svc.web", "80/up"}, {"muster.svc", "00"}});
+    for (const Duration delay : {2s, 4s, 8s, 16s, 32s, 64s, 64s}) {
+        CHECK(f.change({web_tag(false)}) == announcement_gap);
+        CHECK(f.change({web_tag(true)}) == delay);
+    }
+    f.now += damping_window;
+    CHECK(f.change({web_tag(false)}) == 0s);
+    CHECK(f.change({web_tag(true)}) == 2s);
+}
+
+TEST_CASE("Announcer: an instance that vanishes and returns is damped too") {
+    AnnouncerFixture f;
+    f.change({web_tag(true)});
+    f.change({});
+    CHECK(f.announcer.tags() == cluster::Tags{{"muster.svc", "01"}});
+    CHECK(f.change({web_tag(true)}) == announcement_gap);
+    CHECK(f.announcer.tags().at("svc.web") == "80/down");
+    CHECK(f.change({web_tag(true)}) == 2s - announcement_gap);
+    CHECK(f.announcer.is_up({"web"}));
+}
+
+TEST_CASE("Announcer: a damped instance does not delay another one") {
+    AnnouncerFixture f;
+    f.change({web_tag(true)});
+    f.change({web_tag(false)});
+    CHECK(f.change({web_tag(true), {.name = {"db"}, .port = 1, .up = true}}) == announcement_gap);
+    CHECK(f.announcer.is_up({"db"}));
+    CHECK_FALSE(f.announcer.is_up({"web"}));
+}
+
+TEST_CASE("Announcer: only a down interrupts the quiet period after a join") {
+    AnnouncerFixture f;
+    const TimePoint quiet_until = f.now + 4s;
+    f.announcer.set({web_tag(true)});
+    CHECK(f.announcer.next_deadline(quiet_until) == quiet_until);
+    f.announcer.announce(f.now);
+    f.announcer.set({web_tag(false)});
+    CHECK(f.announcer.next_deadline(quiet_until) == f.now + announcement_gap);
+}
+
+TEST_CASE("check_room: a tag cannot take the name of a managed tag") {
+    for (const char* key : {"svc.web", "muster.svc"}) {
+        CHECK(check_room({{key, "x"}}, {web_tag(true)}, "1"));
+        CHECK_FALSE(check_room({{key, "x"}}, {}, "1"));
+    }
+}
