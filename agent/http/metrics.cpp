@@ -85,6 +85,9 @@ constexpr std::array scalar_metrics{
     ScalarMetric{"muster_api_records_dropped_total", Type::Counter,
                  "Stream records dropped because the client read too slowly.", "api",
                  "records_dropped"},
+    ScalarMetric{"muster_service_announcements_total", Type::Counter,
+                 "Times that this agent announced a change of its instances.", "services",
+                 "announcements"},
 };
 
 // A metric family whose samples are several statistics, distinguished by one label.

@@ -18,10 +18,6 @@ beacon_interval = "1s"
 name = "page"
 on = "member-failed"
 run = ["/bin/true"]
-[[provide]]
-name = "web"
-port = 8080
-check = "none"
 """
 
 
@@ -41,9 +37,19 @@ def succeeds(done, what):
     return done.stdout
 
 
+def add_service(agent):
+    """Call it after Cluster.converge(), which does not expect the tags of services."""
+    with open(agent.config, "a") as file:
+        file.write('[[provide]]\nname = "web"\nport = 8080\ncheck = "none"\n')
+    succeeds(agent.cli("reload"), "muster reload")
+    names = {"muster_service_instances", "muster_service_check_passing", "muster_service_announcements_total"}
+    wait_until(lambda: names <= families(metrics_of(agent)).keys(), 20, "the metrics of a service")
+
+
 @case(budget=60)
 def promtool_finds_nothing_to_object_to_in_what_three_agents_serve(run):
     _, agents = three_voters(run)
+    add_service(agents[0])
     for agent in agents:
         wait_until(lambda a=agent: a.cli("leader").returncode == 0, 30, f"a leader, at {agent}")
         text = metrics_of(agent)
@@ -59,6 +65,7 @@ def promtool_finds_nothing_to_object_to_in_what_three_agents_serve(run):
 def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
     _, agents = three_voters(run)
     wait_until(lambda: agents[0].cli("leader").returncode == 0, 30, "a leader")
+    add_service(agents[0])
     with unix(agents[0].socket)() as client:
         client.sendall(b"\xff")     # no request: reasons to refuse something are told once there was one
     wait_until(lambda: "muster_api_refused_total{" in metrics_of(agents[0]), 20, "that it was refused")

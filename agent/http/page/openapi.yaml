@@ -182,6 +182,7 @@ components:
         suspect: {type: boolean}
         tags: {$ref: "#/components/schemas/Tags"}
         tags_base64: {type: object}
+        check: {type: object, nullable: true, description: "Always null: only `muster services --local` shows checks"}
       additionalProperties: false
     Services:
       type: object
@@ -355,7 +356,10 @@ components:
         added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
         updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}
         omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name"}
-        reason: {type: string, enum: [missed-events], description: "gap: set if the agent missed user events"}
+        reason:
+          type: string
+          enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved]
+          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable."
     History:
       type: object
       required: [oldest, newest, next, more, changes]

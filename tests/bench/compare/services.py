@@ -147,7 +147,7 @@ def service_silence(kind, scale):
         fleet.gather()
         fleet.wait_until_all_are_picked()
         time.sleep(3)
-        return {"gone": silence_hosts(fleet, fleet.agents[1:scale(8, 3)])}
+        return {"gone": silence_hosts(fleet, fleet.agents[1:scale(7, 3)])}
 
 
 def dns_client(agent) -> socket.socket:
@@ -249,4 +249,4 @@ if consul.PROGRAM:
                 rounds=1, kinds=("muster", "consul"))
     def service_consul(kind, scale):
         run = muster_with_tcp_checks if kind == "muster" else consul_with_tcp_checks
-        return run(scale, closed=slice(1, scale(8, 3)), silent=slice(8, scale(11, 9)))
+        return run(scale, closed=slice(1, scale(6, 3)), silent=slice(8, scale(11, 9)))
