@@ -57,6 +57,8 @@ void Check::expire(TimePoint now) {
     if (now < deadline_)
         return;
     const bool is_ttl = spec_.check == CheckKind::Ttl;
+    if (!is_ttl)
+        next_run_ = std::max(next_run_, now + min_interval);  // time for the run to be stopped
     // Ignore only one timeout in a row. Otherwise an overloaded agent would never notice that its
     // service hangs.
     if (now - deadline_ > stall_tolerance && !excused_) {

@@ -66,8 +66,9 @@ TEST_CASE("Check: only one run is in progress, and a run that does not end keeps
     CHECK_FALSE(f.check.start_if_due(f.now + 4s));
     f.check.expire(f.now += 5s);
     CHECK(f.check.output() == "timed out after 5s");
-    CHECK(f.check.passing());
     CHECK_FALSE(f.check.start_if_due(f.now));
+    CHECK(f.check.passing());  // one timeout is one failure
+    CHECK_FALSE(f.check.start_if_due(f.now += 1s));
     CHECK_FALSE(f.check.passing());
     f.check.finish(f.now, CheckResult{true});  // too late to count
     CHECK(f.feed("++") == "-+");
@@ -92,6 +93,7 @@ TEST_CASE("Check: a TTL check passes until it expires or is failed") {
     CHECK(f.check.passing());
     SECTION("expiry") {
         f.check.expire(f.now + 10s);
+        CHECK(f.check.output() == "no report for 10s");
     }
     SECTION("failure") {
         f.check.report(f.now, {false, Bytes(2000, 'x')});
