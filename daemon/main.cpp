@@ -13,6 +13,7 @@
 #include "agent/agent.h"
 #include "agent/os/inherited.h"
 #include "agent/store/keyring_file.h"
+#include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
 #include "daemon/config/import_serf.h"
 #include "daemon/config/load.h"
@@ -59,11 +60,8 @@ std::optional<Error> make_directories(const Settings& settings) {
     return make_directory(settings.agent.data_dir, private_mode, "see --data-dir and --ephemeral");
 }
 
-// Logs the notes about the keys. On the first start, saves the credential's keys to the keyring
-// file.
+// On the first start, saves the credential's keys to the keyring file.
 std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
-    for (const std::string& note : settings.notes)
-        log.warn(note);
     if (!settings.seeds_keyring)
         return std::nullopt;
     if (const std::optional<Error> error =
@@ -122,12 +120,17 @@ void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {
 
 int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     Settings& settings = loaded.settings;
+    // Resolve names before signals are blocked, so that a signal can end a lookup that hangs.
+    std::optional<Error> error = resolve_addresses(settings, this_host_network());
     Signals signals;
     MemoryTrimTimer trim_timer;
     Log log(log_config(settings));
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
-    std::optional<Error> error = make_directories(settings);
+    for (const std::string& note : settings.notes)
+        log.warn(note);
+    if (!error)
+        error = make_directories(settings);
     if (!error)
         error = prepare_keys(settings, log);
     AgentConfig config = take_agent_config(settings);
@@ -167,39 +170,13 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     return status;
 }
 
-// Runs `musterd import-serf`. The output is validated before it is printed, because musterd rejects
-// some values that Serf accepts.
-int print_import(const std::vector<std::string>& names) {
-    std::vector<SerfFile> files;
-    std::vector<std::string> errors;
-    for (const std::string& name : names) {
-        Result<std::string> text = read_whole_file(name);
-        if (!text) {
-            errors.push_back(text.error().text);
-            continue;
-        }
-        files.push_back({name, *std::move(text)});
-    }
-    ImportResult imported;
-    if (errors.empty())
-        imported = import_serf(files, read_whole_file);
-    errors.insert(errors.end(), imported.errors.begin(), imported.errors.end());
-    if (errors.empty()) {
-        Environment environment = process_environment();
-        environment.variable = [](const char*) { return nullptr; };
-        environment.read_file = [&](const std::string&) { return imported.toml; };
-        // The keyring file may be on another host.
-        environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };
-        environment.list_directory = nullptr;
-        const std::string config_flag = "--config=" + std::string(generated_file);
-        for (const std::string& error : load({"--validate", config_flag}, environment).errors)
-            errors.push_back("the imported configuration is invalid: " + error);
-    }
+int print_import(const SerfSources& sources) {
+    const ImportResult imported = import_serf(sources, {read_whole_file, json_files_in});
     for (const std::string& note : imported.notes)
         std::fprintf(stderr, "musterd: %s\n", note.c_str());
-    for (const std::string& error : errors)
+    for (const std::string& error : imported.errors)
         std::fprintf(stderr, "musterd: error: %s\n", error.c_str());
-    if (!errors.empty())
+    if (!imported.errors.empty())
         return exit_invalid_config;
     std::fputs(imported.toml.c_str(), stdout);
     return 0;
@@ -231,7 +208,7 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
         case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);
         case LoadedConfig::Action::ImportSerf:
-            return print_import(loaded.serf_files);
+            return print_import(loaded.serf_sources);
         case LoadedConfig::Action::Run:
             break;
     }

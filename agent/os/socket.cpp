@@ -23,6 +23,9 @@ Descriptor open_server_socket(const Endpoint& endpoint, int type) {
         size = sizeof v6;
     }
     Descriptor fd(::socket(address.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    // [::] serves IPv4 too, whatever net.ipv6.bindv6only says.
+    if (const int zero = 0; fd && address.ss_family == AF_INET6)
+        ::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
     // With SO_REUSEADDR on a datagram socket, a second process could bind the same port.
     const bool is_stream = type == SOCK_STREAM;
     const int reuse = is_stream ? 1 : 0;
