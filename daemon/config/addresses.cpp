@@ -23,6 +23,8 @@ public:
             error = resolve_listener("rpc_addr", names_.rpc, *agent_.api.rpc);
         if (!error && settings_.serves_http)
             error = resolve_listener("http_addr", names_.http, settings_.http.listen);
+        if (!error && settings_.serves_dns)
+            error = resolve_listener("dns_addr", names_.dns, agent_.dns.listen);
         // Clients will send this name in their Host header.
         if (!names_.http.empty())
             settings_.http.names.push_back(names_.http);

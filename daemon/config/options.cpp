@@ -71,10 +71,6 @@ ParseError parse_address(const std::string& text, std::uint16_t fallback_port, T
     return std::nullopt;
 }
 
-ParseError parse_dns_addr(const std::string& text, Endpoint& out) {
-    return parse_address(text, dns::default_port, out);
-}
-
 ParseError parse_dns_domain(const std::string& text, std::string& out) {
     const Result<std::string> domain = dns::parse_domain(text);
     if (!domain)
@@ -485,6 +481,20 @@ OptionValue http_addr_value() {
     return {ValueKind::Text, parse, show};
 }
 
+// Setting the address enables the DNS responder.
+OptionValue dns_addr_value() {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+        settings.serves_dns = true;
+        return parse_address(values.front(), dns::default_port, settings.agent.dns.listen,
+                             settings.names.dns);
+    };
+    const auto show = [](const Settings& settings) -> std::string {
+        return settings.serves_dns ? show_address(settings.agent.dns.listen, settings.names.dns)
+                                   : "";
+    };
+    return {ValueKind::Text, parse, show};
+}
+
 // A profile resets every field of swim::Config except the name. The fields' initializers are the
 // lan profile.
 OptionValue profile_value() {
@@ -632,7 +642,7 @@ std::vector<Option> all_options() {
                    "serve metrics, JSON and the web page (default port: 7374)")},
         {"", "http_names", list_field<&http::Config::names>()},
         {"", "http_files", text_field<&http::Config::files>()},
-        {"", "dns_addr", text_field<&dns::Config::listen, parse_dns_addr>(),
+        {"", "dns_addr", dns_addr_value(),
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "answer DNS queries for services (default port: 8600)")},
         {"", "dns_domain", text_field<&dns::Config::domain, parse_dns_domain>()},

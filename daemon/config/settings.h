@@ -33,6 +33,7 @@ struct AddressNames {
     std::string advertise;
     std::string rpc;
     std::string http;
+    std::string dns;
 };
 
 struct Settings {
@@ -48,6 +49,7 @@ struct Settings {
     // the server, and the other HTTP options may be set without it.
     http::Config http;
     bool serves_http = false;
+    bool serves_dns = false;  // agent.dns.listen may have only its port so far
     AddressNames names;
     LogConfig log;
     ServiceSettings service;

@@ -105,7 +105,7 @@ def dns_and_http_fail_until_the_agent_has_joined(run):
 @case(budget=30)
 def invalid_dns_options_are_rejected_with_their_line(run):
     path = os.path.join(run.directory, "musterd.toml")
-    for key, value in (("dns_addr", "localhost"), ("dns_domain", "muster..internal")):
+    for key, value in (("dns_addr", "127.0.0.1:99999"), ("dns_domain", "muster..internal")):
         with open(path, "w") as file:
             file.write(f'\n{key} = "{value}"\n')
         done = run_in(None, BINARIES["musterd"], f"--config={path}", "--validate")

@@ -87,6 +87,8 @@ TEST_CASE("resolve_addresses: resolves the other addresses") {
     CHECK(settings->http.names == Arguments{"box"});
     CHECK(settings->notes.empty());
     CHECK(resolved({"--http-addr=:1"})->http.listen.to_string() == "[::]:1");
+    CHECK(resolved({"--dns-addr=localhost"})->agent.dns.listen.to_string() == "127.0.0.1:8600");
+    CHECK(resolved({"--dns-addr=:1"})->agent.dns.listen.to_string() == "[::]:1");
     CHECK(resolved({"--advertise=:1"})->agent.advertise == Endpoint().with_port(1));
     CHECK_THAT(resolved({"--bind=debian"})->notes.at(0), Catch::Contains("loopback"));
 }
