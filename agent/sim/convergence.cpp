@@ -1,6 +1,7 @@
 #include "agent/sim/convergence.h"
 
 #include "agent/cluster/muster_tag.h"
+#include "agent/services/announcer.h"
 
 namespace muster::sim {
 
@@ -33,7 +34,12 @@ std::string view_error(const Host& observer, const Host& subject) {
         return "with a mark that it does not have";
     }
     tags.erase(Bytes(cluster::muster_tag_name));
-    if (tags != subject.node->tags()) {
+    cluster::Tags expected = subject.node->tags();
+    expected.merge(subject.node->announcer().tags());
+    // The counter is left out when it does not fit, and the incarnations already match.
+    tags.erase(Bytes(cluster::service_counter_tag_name));
+    expected.erase(Bytes(cluster::service_counter_tag_name));
+    if (tags != expected) {
         return "with tags that it does not have";
     }
     return {};
