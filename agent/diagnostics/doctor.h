@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/protocol/services.h"
 #include "agent/api/protocol/status.h"
 #include "agent/diagnostics/decrypt_failures.h"
 #include "agent/diagnostics/health_window.h"
@@ -34,6 +35,15 @@ struct Facts {
     std::vector<std::string>
         other_family_members;  // members in an address family that we are not bound to
     Endpoint bind;
+    // The UDP socket. `recent` counts the packets that it dropped or could not send.
+    struct Socket {
+        std::uint64_t requested_buffer = 0;  // the receive buffer, in bytes
+        std::uint64_t granted_buffer = 0;
+        std::size_t members = 0;  // that can send to it
+        std::string send_error;   // the most recent one; empty if there was none
+        std::string send_advice;
+    };
+    Socket socket;
     unsigned health = 0;
     // Set if fewer than half of the members are reachable. Describes how many are, and since when.
     std::optional<std::string> missing_since;
@@ -95,6 +105,7 @@ struct Facts {
     };
     std::vector<Conflict> conflicts;  // recent name conflicts
     std::vector<hooks::HookStatus> hooks;
+    std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
 };
 
 // Applies all rules. Findings that can explain other findings come first.

@@ -5,12 +5,14 @@
 
 #include "agent/format/escape.h"
 #include "agent/format/suggest.h"
+#include "agent/net/host_port.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/keyring_source.h"
 #include "daemon/config/origin.h"
+#include "daemon/config/provide_tables.h"
 #include "daemon/config/ring_tables.h"
 #include "daemon/config/toml_file.h"
 #include "daemon/config/validate.h"
@@ -55,13 +57,15 @@ public:
     LoadedConfig run() {
         out_.errors = flags_.errors;
         out_.help = flags_.help;
-        out_.action = !flags_.help.empty()         ? LoadedConfig::Action::Help
-                      : flags_.version             ? LoadedConfig::Action::Version
-                      : !flags_.serf_files.empty() ? LoadedConfig::Action::ImportSerf
-                      : flags_.validate            ? LoadedConfig::Action::Validate
-                      : flags_.rehearsal           ? LoadedConfig::Action::Rehearse
-                                                   : LoadedConfig::Action::Run;
-        out_.serf_files = flags_.serf_files;
+        out_.action = !flags_.help.empty()  ? LoadedConfig::Action::Help
+                      : flags_.version      ? LoadedConfig::Action::Version
+                      : flags_.serf_sources ? LoadedConfig::Action::ImportSerf
+                      : flags_.validate     ? LoadedConfig::Action::Validate
+                      : flags_.rehearsal    ? LoadedConfig::Action::Rehearse
+                                            : LoadedConfig::Action::Run;
+        out_.serf_sources = flags_.serf_sources.value_or(SerfSources{});
+        if (out_.action == LoadedConfig::Action::ImportSerf)
+            warn_about_flags_in_import();
         out_.rehearsal = flags_.rehearsal.value_or(RehearseFlags{});
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
             out_.action == LoadedConfig::Action::Version ||
@@ -74,6 +78,8 @@ public:
         values_.insert(values_.end(), flags_.values.begin(), flags_.values.end());
         apply();
         add_hooks();
+        out_.settings.agent.services =
+            parse_provide_tables(provide_tables_, out_.settings, environment_, out_.errors);
         resolve_storage();
         if (std::optional<Error> error = find_keys(out_.settings, environment_)) {
             out_.only_keyring_failed =
@@ -83,7 +89,8 @@ public:
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);
         if (out_.errors.empty())
-            out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_);
+            out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_,
+                                            provide_tables_);
         warn_about_rpc_token();
         return std::move(out_);
     }
@@ -137,6 +144,7 @@ private:
         std::move(file.values.begin(), file.values.end(), std::back_inserter(values_));
         std::move(file.rings.begin(), file.rings.end(), std::back_inserter(ring_tables_));
         std::move(file.hooks.begin(), file.hooks.end(), std::back_inserter(hook_tables_));
+        std::move(file.provides.begin(), file.provides.end(), std::back_inserter(provide_tables_));
     }
 
     void gather_environment() {
@@ -184,11 +192,17 @@ private:
         }
     }
 
+    void warn_about_flags_in_import() {
+        for (const ConfigValue& value : flags_.values)
+            out_.warnings.push_back(value.option->flag() +
+                                    " is not imported (put Serf's flags after --)");
+    }
+
     void warn_about_rpc_token() {
         const AgentConfig& agent = out_.settings.agent;
         if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty())
             out_.warnings.push_back(
-                "rpc_addr " + agent.api.rpc->to_string() +
+                "rpc_addr " + net::HostPort{*agent.api.rpc, out_.settings.names.rpc}.to_string() +
                 " has no token: every local user can read the cluster key (set rpc_auth)");
     }
 
@@ -258,6 +272,7 @@ private:
     std::vector<ConfigValue> values_;
     std::vector<ConfigTable> ring_tables_;
     std::vector<ConfigTable> hook_tables_;
+    std::vector<ConfigTable> provide_tables_;
     Origins origins_;
     LoadedConfig out_;
 };

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agent/api/protocol/command.h"
+#include "agent/api/server/access.h"
 #include "agent/api/server/config.h"
 #include "agent/api/server/pending_queries.h"
 #include "agent/api/server/reply_sink.h"
@@ -42,9 +43,11 @@ public:
 
     virtual format::Encoding encoding() const = 0;
     bool extended() const { return encoding() != format::Encoding::Serf; }
-    virtual bool may_write() const = 0;
+    virtual const Access& access() const = 0;
+    bool may_write() const { return access().may_change; }
     virtual bool has_ended() const = 0;
     virtual ReplySink& sink() = 0;
+    virtual const ServerConfig& config() const = 0;
     virtual ServerStats& stats() = 0;
     // Returns the queries that this client has received and may respond to.
     virtual PendingQueries& pending_queries() = 0;

@@ -1,4 +1,5 @@
 muster_test(daemon_tests
+    addresses_test.cpp
     config_files_test.cpp
     directories_test.cpp
     election_options_test.cpp
@@ -11,6 +12,7 @@ muster_test(daemon_tests
     sd_notify_test.cpp
     manual_test.cpp
     options_test.cpp
+    provide_tables_test.cpp
     rehearse_test.cpp
     ring_tables_test.cpp
     effective_config_test.cpp

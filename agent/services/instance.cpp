@@ -1,0 +1,81 @@
+#include "agent/services/instance.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/cluster/muster_tag.h"
+
+namespace muster::services {
+namespace {
+
+Health health_of(const Host& host, bool drained, const ServiceTag& tag) {
+    if (host.held_out)
+        return Health::HeldOut;
+    if (host.status == cluster::Status::Leaving)
+        return Health::Leaving;
+    if (host.status != cluster::Status::Alive)
+        return Health::Failed;
+    if (drained)
+        return Health::Drained;
+    if (!tag.up)
+        return Health::Down;
+    return tag.weight == 0 ? Health::ZeroWeight : Health::Healthy;
+}
+
+}  // namespace
+
+const char* reason_name(Health health) {
+    switch (health) {
+        case Health::Healthy:
+            return "";
+        case Health::HeldOut:
+            return "held-out";
+        case Health::Failed:
+            return "failed";
+        case Health::Leaving:
+            return "leaving";
+        case Health::Drained:
+            return "drained";
+        case Health::Down:
+            return "down";
+        case Health::ZeroWeight:
+            return "zero-weight";
+    }
+    return "";
+}
+
+bool has_tags(const cluster::Tags& tags, const cluster::Tags& required) {
+    return std::all_of(required.begin(), required.end(), [&tags](const auto& wanted) {
+        const auto found = tags.find(wanted.first);
+        return found == tags.end() ? wanted.second.empty() : found->second == wanted.second;
+    });
+}
+
+Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {
+    return {.name = tag.name,
+            .member = Bytes(host.name),
+            .endpoint = tag.endpoint(host.endpoint),
+            .weight = tag.weight,
+            .health = health_of(host, drained, tag),
+            .suspect = host.suspect};
+}
+
+std::vector<Instance> instances_of(const Host& host) {
+    if (host.status == cluster::Status::Left || !cluster::may_have_service_tags(host.tags))
+        return {};
+    const auto tags = std::make_shared<cluster::Tags>(cluster::decode_tags(host.tags));
+    const bool drained = cluster::is_drained(*tags);
+    tags->erase(Bytes(cluster::service_counter_tag_name));
+    std::vector<Instance> instances;
+    for (const ServiceTag& tag : cluster::service_tags(*tags)) {
+        tags->erase(tag.name.tag_name());
+        Instance instance = instance_of(host, drained, tag);
+        instance.tags = tags;
+        // No client could connect to a member without a usable address.
+        if (!instance.endpoint.is_unspecified() && !instance.endpoint.is_wildcard())
+            instances.push_back(std::move(instance));
+    }
+    return instances;
+}
+
+}  // namespace muster::services
