@@ -1,6 +1,7 @@
 # The C++ client library, whose public header is muster/client.h.
 add_library(muster_client STATIC
     agent.cpp
+    attachment.cpp
     leadership.cpp
     live_ring.cpp
     reconnecting_client.cpp

@@ -2,25 +2,44 @@
 #include <utility>
 
 #include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/services.h"
 #include "agent/client/reconnecting_client.h"
 
 namespace muster::client {
 
+namespace {
+
+std::vector<Instance> to_instances(const std::vector<api::InstanceInfo>& records) {
+    std::vector<Instance> instances;
+    instances.reserve(records.size());
+    for (const api::InstanceInfo& read : records) {
+        Instance& instance = instances.emplace_back();
+        instance.service = read.service;
+        instance.id = read.id;
+        instance.member = read.member;
+        instance.address = read.addr;
+        instance.port = static_cast<std::uint16_t>(read.port);
+        instance.weight = static_cast<std::uint32_t>(read.weight);
+        instance.healthy = read.healthy;
+        instance.reason = read.reason;
+        if (read.tags)
+            instance.tags.insert(read.tags->begin(), read.tags->end());
+    }
+    return instances;
+}
+
+}  // namespace
+
 struct Agent::Parts {
     explicit Parts(const Options& options) : timeout(options.patience), connection(options) {}
 
-    template <class Reply>
-    Reply call(const api::Command<api::NoBody, Reply>& command) {
-        const api::Deadline deadline = deadline_in(timeout);
-        while (api::Client* const agent = connection.open(deadline)) {
-            Result<Reply> result = agent->call(command, {}, {.deadline = deadline});
-            if (result) {
-                connection.record_success();
-                return *std::move(result);
-            }
-            connection.record_failure(result.error());
-        }
-        throw connection.error();
+    template <class Request, class Reply>
+    Reply call(const api::Command<Request, Reply>& command,
+               const std::type_identity_t<Request>& request = {}) {
+        Result<Reply> reply = connection.call(command, request, deadline_in(timeout));
+        if (!reply)
+            throw client::Error(reply.error().text);
+        return *std::move(reply);
     }
 
     Duration timeout;
@@ -57,6 +76,33 @@ Leader Agent::leader() {
     leader.term = reply.term.value_or(0);
     leader.reason = reply.reason;
     return leader;
+}
+
+std::vector<Instance> Agent::services(const std::string& name) {
+    return to_instances(parts_->call(api::commands::services, {.name = name}).instances);
+}
+
+std::vector<Instance> Agent::pick(const std::string& name, const PickOptions& options) {
+    const api::PickRequest request{.name = name,
+                                   .by = options.by,
+                                   .key = options.key,
+                                   .count = options.count,
+                                   .tags = {options.tags.begin(), options.tags.end()}};
+    const Result<api::PickReply> reply =
+        parts_->connection.call(api::commands::pick, request, deadline_in(parts_->timeout));
+    if (reply)
+        return to_instances(reply->instances);
+    if (reply.error().code == ErrorCode::NoInstance)
+        return {};
+    throw client::Error(reply.error().text);
+}
+
+void Agent::report(const std::string& instance, bool passing, const std::string& note) {
+    const auto name = muster::services::InstanceName::parse(instance);
+    if (!name)
+        throw client::Error(name.error().text);
+    parts_->call(api::commands::service_report,
+                 {.name = name->service, .id = name->id, .up = passing, .note = note});
 }
 
 }  // namespace muster::client

@@ -29,6 +29,7 @@ import time
 import weakref
 
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
+__all__ += ["Attachment", "pick", "report", "services"]
 
 FIRST_PAUSE, LAST_PAUSE = 0.05, 2     # between two tries to connect
 
@@ -610,6 +611,127 @@ def lead(name, timeout=None, path=None, patience=10.0):
             silence = _end(patience)
         elif _left(silence) == 0:
             raise Error(line.trouble)
+
+
+# ---- services: docs/services.md ----
+
+
+class _ServiceLine(_Line):
+    """A connection that also receives the codes of the agent's errors."""
+
+    code = ""       # of the last reply
+
+    def receive(self, *ends):
+        reply = super().receive(*ends)
+        self.code = (reply or {}).get("Code", "")
+        return reply
+
+    def request(self, command, end, **fields):
+        """Sends a request until it succeeds, and returns the reply. Raises Error if the agent refuses it or `end` passes."""
+        while self.open(end):
+            try:
+                self.ask("handshake", Version=1, ErrorCodes=True)
+                reply = self.ask(command, **fields)
+                self.works()
+                return reply
+            except OSError as error:
+                self.broke(error)
+            except _Refused as error:
+                self.broke(error)
+                # The process that is attached to an instance may be a predecessor that is about to exit.
+                if self.code not in ("not-joined", "already-attached"):
+                    raise
+        raise Error(self.trouble)
+
+
+def _service_request(command, path, patience, **fields):
+    line = _ServiceLine(path, patience)
+    try:
+        return line.request(command, _end(patience), **fields)
+    except _Refused:
+        if line.code == "no-instance":
+            return {"Instances": []}
+        raise
+    finally:
+        line.close()
+
+
+def _instance_fields(instance):
+    name, dot, identifier = instance.partition(".")
+    if dot and not identifier:
+        raise Error(f"invalid instance '{instance}': use NAME or NAME.ID")
+    return {"Name": name, "ID": identifier}
+
+
+def services(name="", healthy=False, tags=None, path=None, patience=10.0):
+    """Returns the instances of one service, or of all: Service, ID, Member, Addr, Port, Weight, Healthy, Reason, Tags, ...
+
+    tags: only instances on members with exactly these tag values. Like pick(), it waits for an agent that has not joined yet.
+    """
+    return _service_request("services", path, patience, Name=name, Healthy=healthy, Tags=tags or {})["Instances"]
+
+
+def pick(name, by="", key=None, count=1, tags=None, path=None, patience=10.0):
+    """Returns up to `count` healthy instances, the best first. The list is empty if there is none.
+
+    by: "round-robin" (the default), "random" or "nearest". key: a str or bytes for which all hosts pick the same instances.
+    """
+    fields = {"Name": name, "By": by, "N": count, "Tags": tags or {}}
+    if key is not None:
+        data = key.encode("utf-8", "surrogateescape") if isinstance(key, str) else key
+        fields.update(Key=data.decode("utf-8", "replace"), KeyBase64=base64.b64encode(data).decode())
+    return _service_request("pick", path, patience, **fields)["Instances"]
+
+
+def report(instance, passing, note="", path=None, patience=10.0):
+    """Reports the health of an instance (NAME or NAME.ID) that is declared with check = "ttl"."""
+    _service_request("service-report", path, patience, **_instance_fields(instance), Up=bool(passing), Note=note)
+
+
+def _stay_attached(line, fields):
+    """Attaches again whenever the agent closes the connection, until the line is stopped."""
+    while not line.stopped.is_set():
+        try:
+            if line.connection:
+                line.receive()
+            else:
+                line.request("service-attach", None, **fields)
+        except OSError as error:
+            line.broke(error)
+        except Error:
+            pass        # line.trouble has the reason, and the next attempt is delayed
+    line.close()
+
+
+class Attachment:
+    """Keeps an instance of a service up: until close(), the end of its `with`, its own end, or the end of the process.
+
+    Create it once your port accepts connections, and after any fork(): a child would keep the connection open. A thread attaches
+    again if the agent restarts. Needs the right to change things, or the instance's declared `user`.
+    """
+
+    def __init__(self, instance, port=0, weight=None, path=None, patience=10.0):
+        """instance: NAME or NAME.ID. If it is declared with check = "attached", omit port and weight; otherwise port is required."""
+        fields = {**_instance_fields(instance), "Port": port, "Weight": weight}
+        self._line = _ServiceLine(path, patience)
+        self._line.request("service-attach", _end(patience), **fields)
+        weakref.finalize(self, self._line.stop).atexit = False
+        threading.Thread(target=_stay_attached, args=(self._line, fields), daemon=True, name="muster-attach").start()
+
+    @property
+    def trouble(self):
+        """Why the instance is not attached; empty if it is."""
+        return self._line.trouble
+
+    def close(self):
+        """Takes the instance down. Keep serving for a moment afterwards, until the other hosts know."""
+        self._line.stop()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
 
 
 # ---- bytes ----

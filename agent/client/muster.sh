@@ -59,6 +59,33 @@ muster_mine() {
     }
 }
 
+# muster_services NAME [OPTION...]: prints ADDRESS:PORT for each healthy instance of a service, one per
+# line. Accepts --tag KEY=VALUE.
+muster_services() {
+    _muster_output=$(muster services --healthy --format json "$@") || return
+    # A tag cannot imitate these fields, because its value is never a number.
+    printf '%s\n' "$_muster_output" | { grep -oE '"addr":"[0-9a-f.:]+","port":[0-9]+' || true; } |
+        sed -E 's/"addr":"(.*)","port":/\1 /; s/^(.*:.*) /[\1] /; s/ /:/'
+}
+
+# muster_pick NAME [OPTION...]: prints ADDRESS:PORT of a healthy instance. Returns 4 if there is none.
+# Accepts the options of `muster pick`, such as --key user:42.
+muster_pick() {
+    muster pick "$@"
+}
+
+# muster_report NAME[.ID] COMMAND [ARGUMENT...]: runs COMMAND, and reports its result for an instance
+# that is declared with check = "ttl". Returns 4 if COMMAND failed and that was reported.
+muster_report() {
+    _muster_name=$1
+    shift
+    if "$@"; then
+        muster service pass "$_muster_name"
+    else
+        muster service fail "$_muster_name" --note "exit code $?" && return 4
+    fi
+}
+
 # muster_wait DURATION CONDITION...: waits up to DURATION for the conditions of `muster wait`.
 # Example: muster_wait 30s --members 3
 muster_wait() {

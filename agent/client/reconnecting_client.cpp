@@ -113,6 +113,13 @@ bool ReconnectingClient::await_handshake(Deadline deadline) {
     return true;
 }
 
+bool ReconnectingClient::is_temporary(const muster::Error& failure, bool from_agent) {
+    if (!from_agent)
+        return failure.code != ErrorCode::UnknownCommand;  // that reply has no body to decode
+    // The process that is attached to an instance may be a predecessor that is about to exit.
+    return failure.code == ErrorCode::NotJoined || failure.code == ErrorCode::AlreadyAttached;
+}
+
 Deadline ReconnectingClient::response_deadline() const {
     return deadline_in(timeout_);
 }

@@ -24,6 +24,23 @@ public:
     // Returns the client, connecting first if necessary. Returns null if the deadline passes or
     // stop() was called. Throws if permission is denied and no earlier connection has succeeded.
     api::Client* open(api::Deadline deadline);
+    // Sends a request until it succeeds, and returns its reply. Returns the agent's error if
+    // retrying cannot fix it. Throws if the deadline passes or stop() was called.
+    template <class Request, class Reply>
+    Result<Reply> call(const api::Command<Request, Reply>& command,
+                       const std::type_identity_t<Request>& request, api::Deadline deadline) {
+        while (api::Client* const agent = open(deadline)) {
+            auto outcome = agent->exchange(command, request, {.deadline = deadline});
+            const std::optional<muster::Error> failure = outcome ? outcome->error : outcome.error();
+            if (failure && is_temporary(*failure, outcome.has_value())) {
+                record_failure(*failure);
+                continue;
+            }
+            record_success();
+            return failure ? Result<Reply>(*failure) : std::move(outcome->reply);
+        }
+        throw error();
+    }
     // Returns the deadline for the response to a request that is sent now.
     api::Deadline response_deadline() const;
     // Records an error and closes the connection. The next open() reconnects after a backoff.
@@ -47,6 +64,8 @@ public:
 
 private:
     enum class WakeReason : std::uint8_t { Input, Timeout, Stopped };
+    // `from_agent` is false for an error of the connection.
+    static bool is_temporary(const muster::Error& failure, bool from_agent);
     WakeReason poll(int descriptor, api::Deadline deadline) const;
 
     // Each performs one step of connecting. They return false on timeout or stop().

@@ -1,6 +1,6 @@
 // The C++ client library for muster. It queries the local agent (musterd) for the cluster's
-// members, the owner of a key, the leader and the stream of changes. See docs/clients.md for
-// examples and for the guarantees behind each result.
+// members and services, the owner of a key, the leader and the stream of changes. See
+// docs/clients.md for examples and for the guarantees behind each result.
 //
 //     muster::client::LiveRing ring;                          // a local copy, kept current
 //     if (ring.now().is_mine("user:42")) ...
@@ -11,9 +11,9 @@
 // an argument is rejected. Other calls throw only when memory is exhausted.
 //
 // Thread safety: separate objects may be used concurrently. Calls on one object must not overlap,
-// except for those marked "Thread-safe". LiveRing and Leadership each own a background thread,
-// which blocks all signals and never runs your code. Objects do not survive fork(), so create them
-// after forking.
+// except for those marked "Thread-safe". LiveRing, Leadership and Attachment each own a background
+// thread, which blocks all signals and never runs your code. Objects do not survive fork(), so
+// create them after forking.
 //
 // This header needs only C++17 and the standard library. Link with muster::client (CMake) or with
 // the flags from `pkg-config --libs muster-client`. The library is shared because it ships in the
@@ -71,6 +71,33 @@ struct Leader {
     std::string reason;               // for example "2 of 5 voters reachable"
 };
 
+// An instance of a service (docs/services.md).
+struct Instance {
+    std::string service;
+    std::string id;  // distinguishes several instances on one member; may be empty
+    std::string member;
+    std::string address;  // an IP address, without the port
+    std::uint16_t port = 0;
+    std::uint32_t weight = 0;
+    bool healthy = false;
+    std::string reason;                       // why it is not healthy: "down", "failed", ...
+    std::map<std::string, std::string> tags;  // the member's tags; empty in the result of a pick
+
+    // Returns "10.0.0.1:8080" or "[fd00::1]:8080".
+    std::string endpoint() const {
+        const bool is_ipv6 = address.find(':') != std::string::npos;
+        return (is_ipv6 ? "[" + address + "]" : address) + ":" + std::to_string(port);
+    }
+};
+
+struct PickOptions {
+    std::string by = {};  // "round-robin" (the default), "random" or "nearest"
+    // If set, all hosts pick the same instances for this key. Cannot be combined with `by`.
+    std::optional<std::string> key = {};
+    std::size_t count = 1;                         // at most this many different instances
+    std::map<std::string, std::string> tags = {};  // only members with exactly these tag values
+};
+
 // Queries the local agent. Results reflect that agent's view, which other members may not share
 // yet.
 class Agent {
@@ -82,6 +109,36 @@ public:
 
     std::vector<Member> members();
     Leader leader();
+
+    // Returns the instances of one service, or of all if `name` is empty, including the unhealthy
+    // ones. This call and pick() treat an agent that has not joined yet like one that is down.
+    std::vector<Instance> services(const std::string& name = {});
+    // Returns healthy instances, the best first. The result is empty if there is none.
+    std::vector<Instance> pick(const std::string& name, const PickOptions& options = {});
+    // Reports the health of an instance (NAME or NAME.ID) that is declared with check = "ttl".
+    void report(const std::string& instance, bool passing, const std::string& note = {});
+
+private:
+    struct Parts;
+    std::unique_ptr<Parts> parts_;
+};
+
+// Keeps an instance of a service up until the object is destroyed or the process exits. Create it
+// once your port accepts connections. A background thread attaches again if the agent restarts.
+// Requires write access to the agent, or the instance's declared `user`.
+class Attachment {
+public:
+    // Blocks until the instance (NAME or NAME.ID) is attached. If it is declared with
+    // check = "attached", omit `port` and `weight`. Otherwise `port` is required. Throws if the
+    // agent refuses the instance, or if it stays attached to another process for Options::patience.
+    explicit Attachment(const std::string& instance, std::uint16_t port = 0,
+                        std::optional<std::uint32_t> weight = {}, const Options& options = {});
+    Attachment(Attachment&&) noexcept;
+    Attachment& operator=(Attachment&&) noexcept;
+    ~Attachment();  // may block for Options::patience if the agent hangs
+
+    // Returns why the instance is not attached, or an empty string if it is. Thread-safe.
+    std::string trouble() const;
 
 private:
     struct Parts;

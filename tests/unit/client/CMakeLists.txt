@@ -4,6 +4,7 @@ muster_test(client_tests
     live_ring_test.cpp
     watch_cursor_test.cpp
     ring_copy_test.cpp
+    services_test.cpp
     watch_test.cpp
     ../cli/agent.cpp
     LIBS muster_client muster_cli muster_api_client muster_fake_backend muster_asio muster_json

@@ -1,0 +1,76 @@
+// Implements client::Attachment. The instance is up while the connection that attached it is open.
+#include <thread>
+#include <utility>
+
+#include "agent/api/protocol/services.h"
+#include "agent/client/reconnecting_client.h"
+#include "agent/os/signals.h"
+
+namespace muster::client {
+
+struct Attachment::Parts {
+    Parts(api::ServiceAttachRequest attach, const Options& options)
+        : request(std::move(attach)), connection(options) {}
+    ~Parts() {
+        connection.stop();
+        if (thread.joinable())
+            thread.join();
+    }
+
+    void run();
+    bool attach_again();
+
+    const api::ServiceAttachRequest request;
+    ReconnectingClient connection;
+    std::thread thread;
+};
+
+void Attachment::Parts::run() {
+    // The agent sends nothing more, so input means that it has closed the connection.
+    while (connection.wait(std::nullopt)) {
+        connection.record_failure({"the agent closed the connection"});
+        if (!attach_again())
+            return;
+    }
+}
+
+// Returns false if the attachment is being destroyed. Refusals are retried too, because the
+// operator may correct the agent's configuration.
+bool Attachment::Parts::attach_again() {
+    while (api::Client* const agent = connection.open(std::nullopt)) {
+        const auto reply = agent->call(api::commands::service_attach, request,
+                                       {.deadline = connection.response_deadline()});
+        if (reply) {
+            connection.record_success();
+            return true;
+        }
+        connection.record_failure(reply.error());
+    }
+    return false;
+}
+
+Attachment::Attachment(const std::string& instance, std::uint16_t port,
+                       std::optional<std::uint32_t> weight, const Options& options) {
+    const auto name = services::InstanceName::parse(instance);
+    if (!name)
+        throw client::Error(name.error().text);
+    parts_ = std::make_unique<Parts>(
+        api::ServiceAttachRequest{
+            .name = name->service, .id = name->id, .port = port, .weight = weight},
+        options);
+    const auto reply = parts_->connection.call(api::commands::service_attach, parts_->request,
+                                               deadline_in(options.patience));
+    if (!reply)
+        throw client::Error(reply.error().text);
+    parts_->thread = os::start_thread_without_signals([parts = parts_.get()] { parts->run(); });
+}
+
+Attachment::Attachment(Attachment&&) noexcept = default;
+Attachment& Attachment::operator=(Attachment&&) noexcept = default;
+Attachment::~Attachment() = default;
+
+std::string Attachment::trouble() const {
+    return parts_->connection.last_error();
+}
+
+}  // namespace muster::client
