@@ -14,6 +14,12 @@ add_library(muster_cli STATIC
     commands/messaging.cpp
     commands/ring.cpp
     commands/run.cpp
+    commands/services/attacher.cpp
+    commands/services/output_file.cpp
+    commands/services/proxy_config.cpp
+    commands/services/service_run.cpp
+    commands/services/service_watch.cpp
+    commands/services/services.cpp
     commands/status.cpp
     commands/top/keyboard.cpp
     commands/top/map.cpp

@@ -25,7 +25,16 @@ public:
 };
 
 // The sections of `muster --help`, in their order.
-enum class Topic : std::uint8_t { Members, Messages, Rings, Leader, Hooks, Diagnostics, Agent };
+enum class Topic : std::uint8_t {
+    Members,
+    Services,
+    Messages,
+    Rings,
+    Leader,
+    Hooks,
+    Diagnostics,
+    Agent
+};
 
 struct CommandSpec {
     std::string_view name;  // "members", or "ring owners" for a subcommand

@@ -75,17 +75,50 @@ std::string apply_values(const Flag& flag, const std::vector<std::string>& value
     return {};
 }
 
+// In `COMMAND NAME -- CMD`, CLI11 fills NAME and CMD in order and ignores where `--` stands. This
+// gives CMD exactly the words after it, so that a missing NAME cannot take the program's name and a
+// stray word is never executed. Returns a usage error, or an empty string.
+std::string split_at_separator(const std::deque<Flag>& flags,
+                               const std::vector<std::string>& arguments,
+                               std::vector<std::vector<std::string>>& values) {
+    std::vector<std::size_t> positions;
+    for (std::size_t i = 0; i < flags.size(); ++i) {
+        if (flags[i].name.empty())
+            positions.push_back(i);
+    }
+    if (positions.size() != 2 || flags[positions[1]].placeholder != "CMD")
+        return {};
+    std::vector<std::string>& name = values[positions[0]];
+    std::vector<std::string>& command = values[positions[1]];
+    const auto separator = std::find(arguments.begin(), arguments.end(), "--");
+    const auto words_after = separator == arguments.end()
+                                 ? 0
+                                 : static_cast<std::size_t>(arguments.end() - separator - 1);
+    if (command.size() > words_after)
+        return "unexpected argument '" + unmarked(command.front()) + "'; a command must follow --";
+    if (command.size() < words_after) {
+        command.insert(command.begin(), name.begin(), name.end());
+        name.clear();
+    }
+    return {};
+}
+
 std::string apply_flags(const Level& level, const std::vector<std::string>& arguments) {
     const std::deque<Flag>& flags = level.flags.all();
+    std::vector<std::vector<std::string>> values;
+    values.reserve(flags.size());
+    for (const CLI::Option* option : level.options)
+        values.push_back(option->results());
+    if (auto error = split_at_separator(flags, arguments, values); !error.empty())
+        return error;
     std::set<std::string_view> given;
     for (std::size_t i = 0; i < flags.size(); ++i) {
-        if (level.options[i]->count() == 0)
+        if (values[i].empty())
             continue;
         given.insert(flags[i].label());
         if (flags[i].toggle != nullptr)
             continue;
-        if (auto error = apply_values(flags[i], level.options[i]->results(), arguments);
-            !error.empty())
+        if (auto error = apply_values(flags[i], values[i], arguments); !error.empty())
             return error;
     }
     for (const Flag& flag : flags) {

@@ -89,8 +89,13 @@ ControlMessage make_message(const KillDeadlines& deadlines) {
 class Supervisor {
 public:
     Supervisor(Program& program, Duration grace, const CommandCgroup& cgroup, int control,
-               int report)
-        : program_(program), grace_(grace), cgroup_(cgroup), control_(control), report_(report) {}
+               int report, os::Descriptor running)
+        : program_(program),
+          grace_(grace),
+          cgroup_(cgroup),
+          control_(control),
+          report_(report),
+          running_(std::move(running)) {}
 
     [[noreturn]] void run(const ControlMessage& first) {
         apply(first);
@@ -155,6 +160,7 @@ private:
             if (pid == main_) {
                 status_ = shell_status(status);
                 main_exited_ = true;
+                running_.close();
             }
             if (pid == 0)
                 return false;
@@ -215,6 +221,7 @@ private:
     const CommandCgroup& cgroup_;
     const int control_;
     const int report_;
+    os::Descriptor running_;  // the write end of the guard's exit_descriptor()
     const KillSwitch inherited_group_;
     const KillSwitch own_group_;
     os::Clock clock_;
@@ -241,6 +248,11 @@ std::optional<Error> SupervisedProcess::start(const SupervisedCommand& command,
     Result<Program> program = Program::prepare(command.arguments, environment_of(command), "");
     if (!program)
         return program.error();
+    int exit_pipe[2];
+    if (pipe2(exit_pipe, O_CLOEXEC) != 0)
+        return Error{"cannot create a pipe: " + errno_text(errno)};
+    exit_ = os::Descriptor(exit_pipe[0]);
+    os::Descriptor running(exit_pipe[1]);
     int control[2];
     int report[2];
     // Use a socket, because writing to a pipe after the supervisor has exited would raise SIGPIPE.
@@ -260,7 +272,7 @@ std::optional<Error> SupervisedProcess::start(const SupervisedCommand& command,
     if (pid_ == 0) {
         close(control[1]);
         close(report[0]);
-        Supervisor(*program, command.grace, cgroup_, control[0], report[1])
+        Supervisor(*program, command.grace, cgroup_, control[0], report[1], std::move(running))
             .run(make_message(deadlines));
     }
     const int error = errno;

@@ -1,7 +1,7 @@
 // Runs the command of `muster run` under a supervisor process. The supervisor leads the command's
 // session and adopts its orphans (PR_SET_CHILD_SUBREAPER). It terminates all of them when the lease
 // expires or when the guard exits. The guard is the `muster run` process, which passes the lease's
-// deadlines to the supervisor.
+// deadlines to the supervisor. `muster service run` is a guard too, with deadlines of `never`.
 //
 // If a cgroup can be created, the command runs in it and the kernel kills it as a whole. Without
 // one, a process that the guard may not signal survives, and is reported. If the supervisor dies,
@@ -9,7 +9,7 @@
 //
 // The guard enforces the same deadlines, so either process covers for the other if that one is
 // killed or stopped. The guard kills and reaps every descendant that it gains after start(), so it
-// must not start other children. Use this only in `muster run`, never in the daemon. Descendants
+// must not start other children. Use this only in the CLI, never in the daemon. Descendants
 // that existed before start() are left alone: a shell that execs the guard may hand down a child
 // such as `> >(gzip)`.
 //
@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/os/descriptor.h"
 #include "agent/process/command_cgroup.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
@@ -65,6 +66,9 @@ public:
     void send_signal(int signal) const;
     // Returns a descriptor that becomes readable when the supervisor reports or exits.
     int descriptor() const { return report_; }
+    // Returns a descriptor that becomes readable as soon as the command's own process or the
+    // supervisor has exited. The report follows only once all descendants are gone too.
+    int exit_descriptor() const { return exit_.get(); }
     // Reads the supervisor's report and calls kill_all(). Returns nullopt if no report could be
     // read. REQUIRES: descriptor() is readable.
     std::optional<CommandExit> read_exit();
@@ -84,6 +88,7 @@ private:
     pid_t pid_ = -1;
     int control_ = -1;
     int report_ = -1;
+    os::Descriptor exit_;
 };
 
 }  // namespace muster::process

@@ -148,6 +148,6 @@ STEPS = (
 QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
 LINTERS = ("format", "python", "javascript", "tidy")
 # `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
-FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs", "install",
-        "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript", "bench")
+FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
+        "install", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript", "bench")
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants", "fuzz", "tidy-all")

@@ -96,6 +96,7 @@ std::optional<Error> Client::send(const CommandInfo& command, const std::string&
     const RequestHeader header{.command = Bytes(command.name),
                                .seq = ++seq_,
                                .min_index = options.min_index,
+                               .max_wait = options.max_wait,
                                .for_good = options.for_good};
     return connection_.send(encode(header) + body, options.deadline.value_or(std::nullopt));
 }

@@ -34,6 +34,7 @@ struct Target {
 
 struct CallOptions {
     std::uint64_t min_index = 0;  // see RequestHeader
+    Duration max_wait = {};
     bool for_good = false;
     // Replaces the default timeout; an empty Deadline waits forever. Discard the client if it
     // passes, because the reply may still arrive.

@@ -16,14 +16,14 @@ namespace {
 // There is no notification when the processes that a command left behind exit, so poll for that.
 constexpr int orphan_poll_ms = 50;
 
+}  // namespace
+
 int poll_timeout_until(Deadline deadline) {
     if (!deadline)
         return -1;
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(*deadline - Clock::now());
     return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1'000'000'000));
 }
-
-}  // namespace
 
 EventCommand::Outcome EventCommand::run(const process::Command& command, Duration timeout) {
     Result<process::Child> child = process::Child::start(command);

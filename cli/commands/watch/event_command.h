@@ -1,5 +1,5 @@
-// EventCommand runs the command of `muster watch`, one run at a time, each in its own process
-// group.
+// EventCommand runs the command of `muster watch` or `muster services --watch`, one run at a time,
+// each in its own process group.
 //
 // While it exists, SIGTERM, SIGINT and SIGHUP do not terminate this process. stop_requested()
 // reports them instead.
@@ -32,11 +32,16 @@ public:
     // `descriptor` may be -1.
     void wait(int descriptor, Deadline deadline);
     bool stop_requested() const { return stop_requested_; }
+    // Returns a descriptor that is readable while a termination signal is pending. wait() takes it.
+    int signal_descriptor() const { return signals_.descriptor(); }
 
 private:
     TerminationSignals signals_;
     bool stop_requested_ = false;
 };
+
+// Returns the timeout for poll() in milliseconds, rounded up, or -1 if there is no deadline.
+int poll_timeout_until(Deadline deadline);
 
 // Returns this process's environment without the variables that are reserved for hooks.
 std::vector<std::string> inherited_environment();

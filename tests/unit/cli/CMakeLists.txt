@@ -13,8 +13,11 @@ muster_test(cli_tests
     leader_test.cpp
     members_test.cpp
     messaging_test.cpp
+    output_file_test.cpp
+    proxy_config_test.cpp
     ring_test.cpp
     rotation_plan_test.cpp
+    services_test.cpp
     status_test.cpp
     table_test.cpp
     termination_signals_test.cpp

@@ -223,6 +223,18 @@ TEST_CASE("command line: each keys subcommand selects its own operation") {
     CHECK(values_of("keygen", {}).empty());
 }
 
+TEST_CASE("command line: CMD gets exactly the words after the separator") {
+    CHECK(values_of("services", split_at("--write f --watch -- systemctl reload -- x")) ==
+          Values{{"--write", {"f"}}, {"CMD", {"systemctl", "reload", "--", "x"}}});
+    CHECK(values_of("services", split_at("--write f --watch -- true")) ==
+          Values{{"--write", {"f"}}, {"CMD", {"true"}}});
+    CHECK(values_of("service run", split_at("run --port 80 -- run --port 81")) ==
+          Values{{"NAME[.ID]", {"run"}}, {"--port", {"80"}}, {"CMD", {"run", "--port", "81"}}});
+    CHECK_THAT(usage_of(split_at("services web reboot --write f --watch")).text,
+               Contains("unexpected argument 'reboot'"));
+    CHECK_THAT(usage_of(split_at("service run -- web x")).text, Contains("NAME[.ID] is required"));
+}
+
 TEST_CASE("command line: rtt takes one or two members") {
     CHECK(values_of("rtt", {"a", "b"}) == Values{{"MEMBER", {"a", "b"}}});
     CHECK(values_of("rtt", {"a"}) == Values{{"MEMBER", {"a"}}});
@@ -285,6 +297,15 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"keys rotate --to 1a2b3c4d", "--to requires --resume"},
         {"leader check-token 7x", "got '7x'"},
         {"rtt", "MEMBER is required"},
+        {"services --format nginx", "--format nginx requires NAME"},
+        {"--format json services web --format nginx", "--format can be given only once"},
+        {"services a;b --format nginx", "invalid service name 'a;b'"},
+        {"services web --write f -- true", "CMD requires --watch"},
+        {"services --local --write f", "--local cannot be combined with --write"},
+        {"pick web --key k --by random", "--key cannot be combined with --by"},
+        {"service run web --port 0 -- x", "from 1 to 65535, got '0'"},
+        {"service run web --linger 2h -- x", "--linger: must be at most 1h"},
+        {"service pass web.", "invalid instance ID ''"},
         {"info [a]", "unexpected argument '[a]' (see"},
         {"info --format [a]", "got '[a]' (see"},
         {"wait --timeout 1s --member [a]", "got '[a]' (see"},

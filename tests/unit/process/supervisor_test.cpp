@@ -82,6 +82,25 @@ pid_t own_child() {
     return 0;
 }
 
+TEST_CASE("Supervisor: the command's exit is signalled while its descendants are still running") {
+    const Pipe ready;
+    SupervisedProcess command;
+    SupervisedCommand script =
+        shell("trap '' TERM; sleep 60 & echo $$" + ready.out() + "; exec sleep 60");
+    script.grace = 60s;
+    REQUIRE_FALSE(command.start(script, {never, never}));
+    const pid_t main_pid = std::stoi(ready.line());
+    pollfd exited{command.exit_descriptor(), POLLIN, 0};
+    CHECK(poll(&exited, 1, 0) == 0);
+    kill(main_pid, SIGKILL);
+    CHECK(poll(&exited, 1, 30'000) == 1);
+    pollfd report{command.descriptor(), POLLIN, 0};
+    CHECK(poll(&report, 1, 0) == 0);
+    command.send_signal(SIGKILL);
+    CHECK(wait(command).status == 128 + SIGKILL);
+    CHECK(nothing_left());
+}
+
 TEST_CASE("the parent is found after a name that holds anything") {
     CHECK(parent_in_stat("12 (sh) S 7 12 12") == 7);
     CHECK(parent_in_stat("12 (a) R 9 (b) S 7 12") == 7);

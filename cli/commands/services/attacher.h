@@ -1,0 +1,48 @@
+// Attacher keeps an instance attached to the agent for `muster service run`. It attaches once the
+// instance's port accepts connections, and again whenever the agent restarts. Destroying it closes
+// the connection, which detaches the instance.
+//
+// Thread safety: use it from one thread. Every wait ends when `cancel_fd` becomes readable.
+#pragma once
+
+#include <optional>
+
+#include "agent/api/protocol/services.h"
+#include "cli/commands/services/errors.h"
+
+namespace muster::cli {
+
+class Attacher {
+public:
+    // REQUIRES: `context` outlives the attacher, and `cancel_fd` is valid.
+    Attacher(const Context& context, api::ServiceAttachRequest request, int cancel_fd);
+
+    // Attaches, and stays attached until `cancel_fd` is readable. Reports problems and retries.
+    void run_until_cancelled();
+    // Returns true if the instance has been attached at some time.
+    bool was_attached() const { return was_attached_; }
+
+private:
+    std::optional<Error> try_attach();
+    void disconnect();
+    // Returns true if `descriptor` (-1 for none) is readable, and false on timeout or cancellation.
+    bool wait_for_input(int descriptor, int timeout_ms) const;
+    bool is_cancelled() const;
+
+    Target target_;
+    const api::ServiceAttachRequest request_;
+    RetryLog log_;
+    const Clock::time_point started_ = Clock::now();
+    std::optional<Client> client_;
+    Endpoint endpoint_;           // looked up once for each connection
+    std::uint64_t failures_ = 0;  // in a row, while an agent was running
+    bool attached_ = false;
+    bool was_attached_ = false;
+};
+
+// Returns an error if `request` can never be attached, so that the command should not be started.
+// An agent that is not running is no error, because the service must not depend on it.
+std::optional<Error> check_attachable(const Context& context,
+                                      const api::ServiceAttachRequest& request);
+
+}  // namespace muster::cli

@@ -1,0 +1,17 @@
+// `muster service run`, which offers an instance of a service while a command runs.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/api/protocol/services.h"
+#include "cli/context.h"
+
+namespace muster::cli {
+
+// Runs `command` under a supervisor (agent/process/supervisor.h) and returns its exit code. After a
+// termination signal, detaches the instance and waits for `linger` before it passes the signal on.
+ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
+                       const std::vector<std::string>& command, Duration linger);
+
+}  // namespace muster::cli

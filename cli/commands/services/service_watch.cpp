@@ -1,0 +1,230 @@
+#include "cli/commands/services/service_watch.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "cli/commands/services/errors.h"
+#include "cli/commands/services/output_file.h"
+#include "cli/commands/services/own_member.h"
+#include "cli/commands/watch/event_command.h"
+
+namespace muster::cli {
+
+namespace {
+
+// InstanceFeed reads successive lists from the agent with blocking requests, and reconnects.
+class InstanceFeed {
+public:
+    InstanceFeed(Target target, api::ServicesRequest request)
+        : target_(std::move(target)), request_(std::move(request)) {}
+
+    // Waits up to `max_wait` for the view to change, and returns the current list in any case.
+    Result<api::ServicesReply> next(Clock::duration max_wait) {
+        Result<api::ServicesReply> reply = read(max_wait);
+        if (!reply) {
+            next_index_ = 0;
+            had_healthy_ = is_trusted_ = false;
+            if (reply.error().code != ErrorCode::NotJoined)
+                client_.reset();
+            return reply;
+        }
+        next_index_ = reply->index + 1;
+        const bool has_healthy = std::any_of(reply->instances.begin(), reply->instances.end(),
+                                             [](const auto& each) { return each.healthy; });
+        if (has_healthy != std::exchange(had_healthy_, has_healthy))
+            is_trusted_ = has_healthy || !is_agent_leaving();
+        return reply;
+    }
+
+    // Returns false if the last list may lack healthy instances only because the agent is starting
+    // or stopping. One without seeds counts as joined before any member has reached it, and one
+    // that is leaving takes its own instances with it.
+    bool is_trusted() const { return is_trusted_; }
+
+private:
+    static constexpr auto reply_timeout = std::chrono::seconds(10);
+
+    bool is_agent_leaving() {
+        const Result<api::MemberInfo> self = fetch_own_member(*client_);
+        return !self || self->shown_status() == "leaving" || self->shown_status() == "left";
+    }
+
+    Result<api::ServicesReply> read(Clock::duration max_wait) {
+        if (!client_) {
+            Result<Client> client = Client::connect(target_);
+            if (!client)
+                return client.error();
+            client_.emplace(*std::move(client));
+        }
+        if (next_index_ != 0 && max_wait > Clock::duration::zero()) {
+            auto outcome = client_->exchange(commands::services, request_,
+                                             {.min_index = next_index_,
+                                              .max_wait = max_wait,
+                                              .deadline = Clock::now() + max_wait + reply_timeout});
+            if (!outcome)
+                return outcome.error();
+            if (!outcome->error)
+                return std::move(outcome->reply);
+            // The wait timed out. Any other error recurs in the request below.
+        }
+        return client_->call(commands::services, request_);
+    }
+
+    const Target target_;
+    const api::ServicesRequest request_;
+    std::optional<Client> client_;
+    std::uint64_t next_index_ = 0;  // 0 if the next request must not wait
+    bool had_healthy_ = false;      // the last list on this connection had a healthy instance
+    bool is_trusted_ = false;
+};
+
+// ReloadCommand runs the user's command on request, at most once a second, until it succeeds.
+class ReloadCommand {
+public:
+    // REQUIRES: `context` and `runner` outlive this object.
+    ReloadCommand(const Context& context, EventCommand& runner, std::vector<std::string> arguments)
+        : runner_(runner), log_(context) {
+        command_.arguments = std::move(arguments);
+        command_.environment = inherited_environment();
+        command_.capture_output = false;
+    }
+
+    void request() { pending_ = !command_.arguments.empty(); }
+    // Returns when run_if_due() should be called next, or nullopt if no run is pending.
+    Deadline due() const { return pending_ ? Deadline(earliest_) : std::nullopt; }
+
+    void run_if_due() {
+        if (!pending_ || Clock::now() < earliest_ || runner_.stop_requested())
+            return;
+        const std::string failure = runner_.run(command_, timeout).failure;
+        pending_ = !failure.empty();
+        delay_ = pending_ ? std::clamp<Clock::duration>(2 * delay_, min_interval, max_retry_delay)
+                          : Clock::duration::zero();
+        earliest_ = Clock::now() + std::max<Clock::duration>(delay_, min_interval);
+        const std::string& program = command_.arguments.front();
+        if (!pending_)
+            log_.succeeded(program + " succeeded");
+        else if (!runner_.stop_requested())
+            log_.failed(program + " failed (" + failure + "); retrying");
+    }
+
+private:
+    static constexpr auto timeout = std::chrono::seconds(60);
+    static constexpr auto min_interval = std::chrono::seconds(1);
+    static constexpr auto max_retry_delay = std::chrono::seconds(8);
+
+    EventCommand& runner_;
+    RetryLog log_;
+    process::Command command_;
+    bool pending_ = false;
+    Clock::duration delay_{};  // before the next retry; zero after a success
+    Clock::time_point earliest_{};
+};
+
+class ServiceWatch {
+public:
+    // REQUIRES: both arguments outlive the watch.
+    ServiceWatch(const Context& context, const ServiceWatchOptions& options)
+        : context_(context),
+          options_(options),
+          feed_(cancelled_by(context.target(), runner_), options.request),
+          reload_(context, runner_, options.command),
+          agent_log_(context),
+          file_log_(context) {}
+
+    ExitStatus run();
+
+private:
+    // A busy cluster changes its view far more often than a proxy needs to know.
+    static constexpr auto min_read_interval = std::chrono::milliseconds(100);
+    // An unchanged list is read this often, which repairs the file and detects a hung agent.
+    static constexpr auto max_read_interval = std::chrono::seconds(10);
+
+    static Target cancelled_by(Target target, const EventCommand& runner) {
+        target.cancel_fd = runner.signal_descriptor();
+        return target;
+    }
+
+    bool print(const api::ServicesReply& reply);
+    void write(const api::ServicesReply& reply);
+    bool has_changed(api::ServicesReply reply);
+
+    const Context& context_;
+    const ServiceWatchOptions& options_;
+    EventCommand runner_;
+    InstanceFeed feed_;
+    ReloadCommand reload_;
+    RetryLog agent_log_;
+    RetryLog file_log_;
+    std::optional<std::string> last_list_;  // see has_changed()
+    std::string content_;                   // what the file should contain
+    bool unloaded_ = false;  // the file may have changed since the command was requested
+};
+
+ExitStatus ServiceWatch::run() {
+    for (bool has_read = false; !runner_.stop_requested();) {
+        const Clock::time_point start = Clock::now();
+        const Deadline due = reload_.due();
+        const Result<api::ServicesReply> reply = feed_.next(due ? *due - start : max_read_interval);
+        runner_.wait(-1, Clock::now());  // a signal cancels the request, which is not an error
+        if (runner_.stop_requested())
+            break;
+        if (!reply) {
+            if (!has_read && is_setup_error(reply.error()))
+                return context_.fail(service_error_text(reply.error()));
+            agent_log_.failed(service_error_text(reply.error()) + "; retrying");
+        } else {
+            agent_log_.succeeded("the agent is available");
+            if (!options_.file.empty())
+                write(*reply);
+            else if (!print(*reply))
+                return ExitStatus::Error;
+            // An earlier watch may have exited between writing the file and running the command.
+            if (!std::exchange(has_read, true) && ::access(options_.file.c_str(), F_OK) == 0)
+                reload_.request();
+        }
+        reload_.run_if_due();
+        runner_.wait(-1, start + min_read_interval);
+    }
+    return ExitStatus::Done;
+}
+
+// Returns true if the output differs from that of the previous call in more than the view's index.
+bool ServiceWatch::has_changed(api::ServicesReply reply) {
+    reply.index = 0;
+    const std::string list = options_.render(reply);
+    return std::exchange(last_list_, list) != list;
+}
+
+bool ServiceWatch::print(const api::ServicesReply& reply) {
+    return !has_changed(reply) || context_.print(options_.render(reply)) == ExitStatus::Done;
+}
+
+void ServiceWatch::write(const api::ServicesReply& reply) {
+    const std::string& file = options_.file;
+    if (has_changed(reply))
+        content_ = options_.render(reply);
+    if (!feed_.is_trusted() && ::access(file.c_str(), F_OK) == 0 &&
+        !file_has_content(file, content_))
+        return file_log_.failed("keeping " + file + " until the agent lists a healthy instance");
+    const Result<bool> replaced = update_output_file(file, content_);
+    // A file may have been replaced although syncing its directory failed.
+    if (!replaced || *replaced)
+        unloaded_ = true;
+    if (!replaced)
+        return file_log_.failed(replaced.error().text + "; retrying");
+    file_log_.succeeded(file + " is up to date");
+    if (std::exchange(unloaded_, false))
+        reload_.request();
+}
+
+}  // namespace
+
+ExitStatus watch_services(const Context& context, const ServiceWatchOptions& options) {
+    return ServiceWatch(context, options).run();
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,31 @@
+// The file of `muster services --write`.
+#include "cli/commands/services/output_file.h"
+
+#include <sys/stat.h>
+
+#include <catch2/catch.hpp>
+#include <cstdlib>
+#include <filesystem>
+
+using namespace muster;
+using namespace muster::cli;
+
+TEST_CASE("output file: only a regular file that differs is replaced, and it keeps its mode") {
+    namespace fs = std::filesystem;
+    char folder[] = "/tmp/muster-output-XXXXXX";
+    REQUIRE(::mkdtemp(folder) != nullptr);
+    const std::string path = std::string(folder) + "/web.conf";
+    CHECK(*update_output_file(path, "one two"));
+    CHECK_FALSE(*update_output_file(path, "one two"));
+    fs::permissions(path, fs::perms::owner_read | fs::perms::owner_write);
+    CHECK(*update_output_file(path, "one"));  // a prefix of the old content
+    CHECK(file_has_content(path, "one"));
+    CHECK(fs::status(path).permissions() == (fs::perms::owner_read | fs::perms::owner_write));
+
+    const std::string fifo = std::string(folder) + "/fifo";
+    REQUIRE(::mkfifo(fifo.c_str(), 0600) == 0);
+    CHECK_FALSE(update_output_file(fifo, "one"));
+    CHECK(fs::is_fifo(fifo));
+    CHECK(check_output_file(std::string(folder) + "/missing/web.conf"));
+    fs::remove_all(folder);
+}
