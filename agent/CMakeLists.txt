@@ -6,6 +6,7 @@ add_subdirectory(net)
 add_subdirectory(election)
 add_subdirectory(cluster)
 add_subdirectory(ring)
+add_subdirectory(services)
 add_subdirectory(history)
 add_subdirectory(node)
 add_subdirectory(sim)
@@ -16,6 +17,7 @@ add_subdirectory(hooks)
 add_subdirectory(api)
 add_subdirectory(diagnostics)
 add_subdirectory(client)
+add_subdirectory(dns)
 add_subdirectory(http)
 
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
@@ -29,6 +31,7 @@ add_library(muster_agent STATIC
     controllers/pending_join.cpp
     controllers/ring_cache.cpp
     controllers/ring_controller.cpp
+    controllers/service_controller.cpp
     controllers/stats.cpp
     controllers/status_controller.cpp
     runtime/discovery.cpp
@@ -41,7 +44,8 @@ add_library(muster_agent STATIC
     runtime/loss_reporter.cpp
     runtime/node_driver.cpp
     runtime/notice_log.cpp
+    runtime/service_monitor.cpp
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent
-    PUBLIC muster_api muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
+    PUBLIC muster_api muster_check_runner muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
     PRIVATE muster_asio muster_http muster_version)

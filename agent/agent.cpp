@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <span>
 #include <utility>
 
 #include "agent/api/handlers/all.h"
@@ -17,6 +18,7 @@
 #include "agent/controllers/member_controller.h"
 #include "agent/controllers/messaging_controller.h"
 #include "agent/controllers/ring_controller.h"
+#include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
 #include "agent/os/descriptor_limit.h"
 #include "agent/runtime/discovery.h"
@@ -29,6 +31,7 @@
 #include "agent/runtime/loss_reporter.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
+#include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
 #include "swim/base/assert.h"
 #include "swim/base/errno_text.h"
@@ -85,6 +88,7 @@ struct Agent::Impl {
     std::optional<Error> start_api();
     std::optional<Error> start_hooks();
     std::optional<Error> start_http();
+    http::Config http_settings();
     void log_startup();
 
     void on_timer();
@@ -114,6 +118,7 @@ struct Agent::Impl {
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
+    ServiceMonitor checks{loop, driver, notices.writer(), random_seed()};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter};
@@ -123,8 +128,9 @@ struct Agent::Impl {
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{loop, dispatcher, journal};
+    ServiceController instances{loop, driver, checks, random_seed()};
     ConfigReloader reloader{loop,
-                            driver,
+                            checks,
                             dispatcher,
                             log,
                             std::move(config.reload),
@@ -132,8 +138,10 @@ struct Agent::Impl {
                             config.node.tags};
     StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
                              dispatcher, health, shutdown, leader, server, log, config.version,
-                             config.api.path, config.keyring_file, losses.log(), config.api}};
-    api::Backend backend{members, messaging, rings, leader, history, hooks, reloader, status, bus};
+                             config.api.path, config.keyring_file, losses.log(), config.api,
+                             instances}};
+    api::Backend backend{members, messaging, rings,  leader, history,
+                         hooks,   reloader,  status, bus,    instances};
 
     std::optional<api::Server> server;
     http::Server http;
@@ -184,6 +192,7 @@ std::optional<Error> Agent::Impl::start() {
     losses.start();
     health.start(now + settling_time);
     driver.start(now);
+    checks.start(now, config.services);
     transport.start();
     loop.rearm();
     return std::nullopt;
@@ -211,6 +220,7 @@ std::optional<Error> Agent::Impl::create_node() {
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
+    node.services = services::initial_tags(config.services);
     node.has_seeds = !config.seeds.empty();
     node.cluster.sends_beacons = config.http.has_value();
     // The view's index starts at the wall time in milliseconds. No run makes more changes than it
@@ -250,20 +260,38 @@ std::optional<Error> Agent::Impl::start_hooks() {
     return std::nullopt;
 }
 
-// The HTTP server is a read-only client of the local API, connected through socket pairs.
+// HTTP and DNS share a thread. It is a read-only client of the local API, connected through socket
+// pairs.
 std::optional<Error> Agent::Impl::start_http() {
-    if (!config.http)
+    if (!config.http && !config.dns.enabled())
         return std::nullopt;
     http::Server::Descriptors descriptors{};
-    for (int& descriptor : descriptors) {
+    descriptors.fill(-1);
+    for (int& descriptor : std::span(descriptors).first(config.http ? descriptors.size() : 1)) {
         std::array<int, 2> ends{};
         if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-            return Error{"cannot serve HTTP: " + errno_text(errno)};
+            return Error{"cannot serve HTTP or DNS: " + errno_text(errno)};
         api::Access access;
         access.denial = "HTTP access is read-only";
         server->adopt(ends[0], access);
         descriptor = ends[1];
     }
+    config.dns.seed = random_seed();
+    if (std::optional<Error> error =
+            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns))
+        return error;
+    if (config.http) {
+        log.info("serving HTTP at http://" + http.bound().to_string() + "/");
+        if (!http.bound().is_loopback())
+            log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
+                     http.bound().to_string() + " can read members, tags and history");
+    }
+    if (config.dns.enabled())
+        log.info("serving DNS for " + config.dns.domain + " at " + http.dns_bound().to_string());
+    return std::nullopt;
+}
+
+http::Config Agent::Impl::http_settings() {
     http::Config settings = *config.http;
     settings.max_connections = reserve_http_clients(settings.max_connections, log);
     settings.warn = [this](const std::string& text) {
@@ -274,13 +302,7 @@ std::optional<Error> Agent::Impl::start_http() {
                  " is not a directory (see http_files)");
         settings.files.clear();
     }
-    if (std::optional<Error> error = http.start(settings, descriptors))
-        return error;
-    log.info("serving HTTP at http://" + http.bound().to_string() + "/");
-    if (!settings.listen.is_loopback())
-        log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
-                 http.bound().to_string() + " can read members, tags and history");
-    return std::nullopt;
+    return settings;
 }
 
 void Agent::Impl::log_startup() {
@@ -325,6 +347,7 @@ void Agent::Impl::tick() {
     health.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
+    checks.tick(now);
     if (shutdown.exit_if_overdue(now))
         return;
     loop.rearm();
@@ -335,7 +358,7 @@ TimePoint Agent::Impl::next_deadline() const {
     return std::min({driver.node().next_deadline(), transport.next_deadline(),
                      discovery.next_deadline(), shutdown.next_deadline(),
                      snapshotter.next_deadline(), journal.next_deadline(),
-                     dispatcher.next_deadline()});
+                     dispatcher.next_deadline(), checks.next_deadline()});
 }
 
 // ---- Effects ----

@@ -16,10 +16,12 @@ add_library(muster_daemon STATIC
     config/normalize.cpp
     config/options.cpp
     config/origin.cpp
+    config/provide_tables.cpp
     config/ring_tables.cpp
     config/serf_config.cpp
     config/serf_flags.cpp
     config/serf_limits.cpp
+    config/table_reader.cpp
     config/toml_file.cpp
     config/toml_text.cpp
     config/validate.cpp
@@ -30,7 +32,7 @@ add_library(muster_daemon STATIC
     lifecycle/status_reporter.cpp
     resident_memory.cpp)
 target_link_libraries(muster_daemon PUBLIC muster_api_protocol muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
-    muster_net muster_process muster_cli11 muster_json muster_nettle muster_toml)
+    muster_dns muster_net muster_process muster_cli11 muster_json muster_dns muster_nettle muster_toml)
 
 # `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)

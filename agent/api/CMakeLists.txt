@@ -6,6 +6,7 @@ add_library(muster_api_protocol STATIC
     protocol/member_filter.cpp
     protocol/member_record.cpp
     protocol/members.cpp
+    protocol/services.cpp
     protocol/socket_path.cpp
     protocol/status.cpp
     protocol/time_spec.cpp
@@ -17,7 +18,7 @@ add_library(muster_api_protocol STATIC
     wire/schema.cpp
     wire/value.cpp)
 target_link_libraries(muster_api_protocol
-    PUBLIC muster_format muster_hooks muster_history muster_cluster
+    PUBLIC muster_format muster_hooks muster_history muster_services muster_cluster
     PRIVATE muster_msgpack)
 
 # A blocking client, for the CLI and for the installed library.
@@ -28,6 +29,7 @@ target_link_libraries(muster_api_client PUBLIC muster_api_protocol)
 add_library(muster_api STATIC
     handlers/all.cpp
     handlers/broadcast_query.cpp
+    handlers/catalog_cache.cpp
     handlers/history.cpp
     handlers/hooks.cpp
     handlers/key_text.cpp
@@ -38,6 +40,7 @@ add_library(muster_api STATIC
     handlers/messaging.cpp
     handlers/read_limiter.cpp
     handlers/ring.cpp
+    handlers/services.cpp
     handlers/status.cpp
     handlers/trace.cpp
     handlers/watch.cpp

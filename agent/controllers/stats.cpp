@@ -237,6 +237,8 @@ api::Stats describe(const StatsSource& source) {
     }
     if (source.rings != nullptr)
         add_ring_sections(*source.rings, stats);
+    if (!source.services.empty())
+        stats["services"] = source.services;
     stats["packets"] = packets(node, source.udp, source.receive_queue);
     stats["streams"] = streams(source.streams);
     stats["api"] = api_section(source);

@@ -143,7 +143,8 @@ api::Stats StatusController::stats() const {
                                 .cpus = usable_cpus(),
                                 .encrypted = agent_.seal.has_keys(),
                                 .view_fingerprint = node.view_fingerprint(),
-                                .rings = &node.rings()});
+                                .rings = &node.rings(),
+                                .services = agent_.instances.stats()});
 }
 
 void StatusController::replay_log(events::Subscriber& subscriber) const {
@@ -233,6 +234,7 @@ std::vector<api::Finding> StatusController::findings() const {
     diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
     add_election_facts(facts);
+    facts.instances = agent_.instances.local_instances();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now()))

@@ -6,6 +6,7 @@
 #include "agent/api/protocol/history_range.h"
 #include "agent/api/protocol/watch.h"
 #include "agent/cluster/muster_tag.h"
+#include "agent/cluster/service_tag.h"
 #include "agent/format/duration.h"
 #include "agent/format/input.h"
 #include "agent/format/suggest.h"
@@ -36,7 +37,8 @@ std::optional<Error> set_status(const Argument& argument, MembersQuery& query) {
     return std::nullopt;
 }
 
-std::optional<Error> add_tag(const Argument& argument, MembersQuery& query) {
+template <class Query>
+std::optional<Error> add_tag(const Argument& argument, Query& query) {
     if (argument.name == tag_prefix)
         return Error{"the tag's key is missing (write tag.KEY=VALUE)"};
     query.tags.emplace_back(argument.name.substr(tag_prefix.size()), argument.value);
@@ -72,12 +74,18 @@ std::optional<Error> set_range_end(const Argument& argument, HistoryQuery& query
     return std::nullopt;
 }
 
-std::optional<Error> set_wait(const Argument& argument, MembersQuery& query) {
+template <class Query>
+std::optional<Error> set_wait(const Argument& argument, Query& query) {
     const Result<Duration> wait = format::parse_duration(argument.value);
     if (!wait)
         return wait.error();
     query.wait = std::min(*wait, max_long_poll_wait);
     return std::nullopt;
+}
+
+std::optional<Error> set_service(const Argument& argument, ServicesQuery& query) {
+    query.name = argument.value;
+    return cluster::validate_service_name(argument.value);
 }
 
 }  // namespace
@@ -125,8 +133,8 @@ Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int
                                       param("index", &MembersQuery::after_index),
                                       param("name", &MembersQuery::name),
                                       {"status", set_status},
-                                      {any_tag, add_tag},
-                                      {"wait", set_wait}};
+                                      {any_tag, add_tag<MembersQuery>},
+                                      {"wait", set_wait<MembersQuery>}};
     Result<MembersQuery> query = parse_params(params, parameters, now_ns);
     if (query && query->at && query->after_index)
         return Error{"parameters 'at' and 'index' cannot be used together"};
@@ -147,6 +155,20 @@ Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int
         !error.empty())
         return Error{std::move(error)};
     return query;
+}
+
+Result<ServicesQuery> parse_services_query(const QueryParams& parameters) {
+    return parse_params<ServicesQuery>({param("healthy", &ServicesQuery::healthy),
+                                        param("index", &ServicesQuery::after_index),
+                                        {"name", set_service},
+                                        {any_tag, add_tag<ServicesQuery>},
+                                        {"wait", set_wait<ServicesQuery>}},
+                                       parameters, /*now_ns=*/0);
+}
+
+Result<ServicesQuery> parse_discovery_query(const QueryParams& parameters) {
+    return parse_params<ServicesQuery>(
+        {{"service", set_service}, {any_tag, add_tag<ServicesQuery>}}, parameters, /*now_ns=*/0);
 }
 
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters,

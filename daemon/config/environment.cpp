@@ -1,5 +1,6 @@
 #include "daemon/config/environment.h"
 
+#include <pwd.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -39,6 +40,16 @@ int check_program(const std::string& name, const std::string& search_path) {
     return program ? program->check_executable() : ENOENT;
 }
 
+std::optional<std::uint32_t> uid_of(const std::string& name) {
+    std::vector<char> buffer(16 * 1024);
+    passwd entry{};
+    passwd* found = nullptr;
+    if (getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0 ||
+        found == nullptr)
+        return std::nullopt;
+    return entry.pw_uid;
+}
+
 }  // namespace
 
 Environment process_environment() {
@@ -51,7 +62,8 @@ Environment process_environment() {
             .read_credential = store::load_credential,
             .exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
             .variables = variable_names,
-            .check_program = check_program};
+            .check_program = check_program,
+            .find_user = uid_of};
 }
 
 }  // namespace muster

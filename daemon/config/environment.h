@@ -1,7 +1,9 @@
 // Everything that loading a configuration reads from the host. Tests substitute their own.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +32,8 @@ struct Environment {
     // if it can be executed, otherwise ENOENT or EACCES. May be null.
     std::function<int(const std::string& program, const std::string& search_path)> check_program =
         {};
+    // Returns the uid of a user, or nullopt if there is no such user. May be null.
+    std::function<std::optional<std::uint32_t>(const std::string&)> find_user = {};
 };
 
 // Returns the environment of this process.

@@ -17,6 +17,7 @@ struct FileValues {
     std::vector<ConfigTable> hooks;          // the [[hook]] tables
     std::vector<std::string> errors;         // each starts with the file name and line
     std::vector<std::string> warnings = {};  // likewise
+    std::vector<ConfigTable> provides = {};  // the [[provide]] tables
 };
 
 // Parses `text`. `name` is the file name for errors. REQUIRES: `options` outlives the result.

@@ -21,6 +21,29 @@ paths:
       responses:
         "200": {description: Members, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/services:
+    get:
+      summary: List the instances of services, or wait for a change
+      description: Returns 503 until the agent has joined.
+      parameters:
+        - {name: index, in: query, description: "Wait until the view's index exceeds this value", schema: {type: integer, minimum: 0}}
+        - {name: wait, in: query, description: "Timeout for `index` (default 30s, maximum 5m), after which the current instances are returned", schema: {type: string}}
+        - {name: name, in: query, description: "Only instances of this service", schema: {type: string}}
+        - {name: healthy, in: query, description: "Only healthy instances, or only the others", schema: {type: boolean}}
+        - {name: tag.KEY, in: query, description: "Only instances on members whose tag KEY has this value; a missing tag counts as empty", schema: {type: string}}
+      responses:
+        "200": {description: Instances, content: {application/json: {schema: {$ref: "#/components/schemas/Services"}}}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/sd:
+    get:
+      summary: List all instances as targets for Prometheus's HTTP service discovery
+      description: Returns 503 until the agent has joined.
+      parameters:
+        - {name: service, in: query, description: "Only instances of this service", schema: {type: string}}
+        - {name: tag.KEY, in: query, description: "Only instances on members whose tag KEY has this value; a missing tag counts as empty", schema: {type: string}}
+      responses:
+        "200": {description: One target group per instance, content: {application/json: {schema: {$ref: "#/components/schemas/TargetGroups"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/leader:
     get:
       summary: Get the leader and the voters
@@ -145,6 +168,43 @@ components:
         index: {type: integer}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
       additionalProperties: false
+    Instance:
+      type: object
+      required: [service, id, member, addr, port, weight, healthy, reason, suspect]
+      properties:
+        service: {type: string}
+        id: {type: string, description: "Empty if the instance has none"}
+        member: {type: string}
+        member_base64: {type: string}
+        addr: {type: string}
+        port: {type: integer}
+        weight: {type: integer, minimum: 0, maximum: 100}
+        healthy: {type: boolean}
+        reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, null], description: "Why the instance is unhealthy"}
+        suspect: {type: boolean}
+        tags: {$ref: "#/components/schemas/Tags"}
+        tags_base64: {type: object}
+        check: {type: object, nullable: true, description: "Always null: only `muster services --local` shows checks"}
+      additionalProperties: false
+    Services:
+      type: object
+      required: [index, instances]
+      properties:
+        index: {type: integer}
+        instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+      additionalProperties: false
+    TargetGroups:
+      type: array
+      items:
+        type: object
+        required: [targets, labels]
+        properties:
+          targets: {type: array, items: {type: string}, minItems: 1, maxItems: 1}
+          labels:
+            type: object
+            required: [__meta_muster_service, __meta_muster_id, __meta_muster_member, __meta_muster_healthy]
+            additionalProperties: {type: string}
+        additionalProperties: false
     Leader:
       type: object
       required: [mode, fenced, leader, addr, self, term, lease_ms, needed, reachable, voters, cluster_id, age_ms]
@@ -289,13 +349,19 @@ components:
           type: string
           enum: [start, member-join, member-leave, member-failed, member-update, member-reap, member-suspect, member-cleared,
                  conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, quorum-regained, ring-changed, gap,
-                 members-missing, members-back]
+                 members-missing, members-back, service-up, service-down]
         health: {type: integer}
+        service: {type: string, description: "service-up, service-down: the service's name"}
+        id: {type: string, description: "service-up, service-down: the instance's ID, which may be empty"}
+        address: {type: string, description: "service-up, service-down: the instance's address and port"}
         removed: {type: array, items: {type: string}, description: "ring-changed: members that left the ring"}
         added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
         updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}
         omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name"}
-        reason: {type: string, enum: [missed-events], description: "gap: set if the agent missed user events"}
+        reason:
+          type: string
+          enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved]
+          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable."
     History:
       type: object
       required: [oldest, newest, next, more, changes]
