@@ -67,8 +67,8 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
         monitor_.configure(config.services, config.tags);
     if (!changed) {
         return Error{
-            "nothing was applied: the configured tags do not fit together with the tags set at "
-            "runtime: " +
+            "nothing was applied: the configured tags and services do not fit together with those "
+            "set at runtime: " +
             changed.error().text};
     }
     reloaded.changed.insert(reloaded.changed.end(), changed->begin(), changed->end());
