@@ -51,12 +51,12 @@ std::optional<std::uint32_t> ServiceController::instance_user(
 }
 
 Result<api::ServiceBackend::Detach> ServiceController::attach(
-    const api::ServiceAttachRequest& request) {
+    const api::ServiceAttachRequest& request, std::function<void()> on_revoked) {
     std::optional<std::uint32_t> weight;
     if (request.weight)
         weight = static_cast<std::uint32_t>(*request.weight);
     return monitor_.attach({request.name, request.id}, static_cast<std::uint16_t>(request.port),
-                           weight);
+                           weight, std::move(on_revoked));
 }
 
 std::optional<Error> ServiceController::report(const api::ServiceReportRequest& request) {

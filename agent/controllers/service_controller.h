@@ -17,7 +17,8 @@ public:
     std::vector<api::InstanceInfo> local_instances() const override;
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override;
     std::uint64_t pick_seed() const override { return seed_; }
-    Result<Detach> attach(const api::ServiceAttachRequest& request) override;
+    Result<Detach> attach(const api::ServiceAttachRequest& request,
+                          std::function<void()> on_revoked) override;
     std::optional<Error> report(const api::ServiceReportRequest& request) override;
 
     // Returns the stats section `services`. It is empty if this agent has never had an instance.

@@ -25,6 +25,12 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
         return *std::move(error);
     // Commit first. The node's effects can resume a client, whose next request may come here.
     instances_ = std::move(next);
+    std::erase_if(on_revoked_, [this](const auto& each) {
+        const bool is_revoked = !instances_.is_attached(each.first);
+        if (is_revoked)
+            loop_.post(each.second);
+        return is_revoked;
+    });
     const std::optional<Error> error = driver_.configure_tags(tags, instances_.tags());
     MUSTER_ASSERT(!error);
     return changes;
@@ -32,7 +38,8 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
 
 Result<std::function<void()>> ServiceMonitor::attach(const services::InstanceName& name,
                                                      std::uint16_t port,
-                                                     std::optional<std::uint32_t> weight) {
+                                                     std::optional<std::uint32_t> weight,
+                                                     std::function<void()> on_revoked) {
     LocalInstances next = instances_;
     const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, port, weight);
     if (!ticket)
@@ -40,10 +47,12 @@ Result<std::function<void()>> ServiceMonitor::attach(const services::InstanceNam
     if (const std::optional<Error> error = driver_.node().check_services(next.tags()))
         return Error{"cannot add service \"" + name.to_string() + "\": " + error->text};
     instances_ = std::move(next);
+    on_revoked_.emplace(*ticket, std::move(on_revoked));
     publish();
     return std::function<void()>([weak = std::weak_ptr(self_), attachment = *ticket] {
         if (const auto alive = weak.lock()) {
             ServiceMonitor& self = **alive;
+            self.on_revoked_.erase(attachment);
             self.instances_.detach(self.loop_.now(), attachment);
             self.publish_at_ = self.loop_.now();
             self.loop_.rearm();

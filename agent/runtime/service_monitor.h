@@ -37,8 +37,10 @@ public:
 
     // See LocalInstances::attach(). Returns the function that detaches. That function gives the
     // node no input, so it may be called at any time, even after this object is destroyed.
+    // `on_revoked` is posted to the loop if configure() ends the attachment.
     Result<std::function<void()>> attach(const services::InstanceName& name, std::uint16_t port,
-                                         std::optional<std::uint32_t> weight);
+                                         std::optional<std::uint32_t> weight,
+                                         std::function<void()> on_revoked);
     std::optional<Error> report(const services::InstanceName& name, services::CheckResult result);
 
     void tick(TimePoint now);
@@ -60,6 +62,7 @@ private:
     std::unique_ptr<services::CheckRunner> runner_;  // null until a check has to run
     TimePoint publish_at_ = never;                   // set after a detach
     std::map<services::InstanceName, bool> logged_;  // whether each check passed, as last logged
+    std::map<services::LocalInstances::Ticket, std::function<void()>> on_revoked_;
     Counters counters_;
     const std::shared_ptr<ServiceMonitor*> self_ = std::make_shared<ServiceMonitor*>(this);
 };

@@ -10,12 +10,13 @@ std::string label_of(const InstanceName& name) {
     return "service \"" + name.to_string() + "\"";
 }
 
-// Returns true if the results for `before` also hold for `after`. An attachment holds for as long
-// as its connection is open.
+// Returns true if the results for `before` also hold for `after`. An attachment does not outlast
+// the `user` that may have authorized it.
 bool keeps_state(const Spec& before, const Spec& after) {
-    return before.check == after.check &&
-           (after.check == CheckKind::Attached ||
-            (before.port == after.port && before.address == after.address));
+    if (before.check == CheckKind::Attached && before.uid && before.uid != after.uid)
+        return false;
+    return before.check == after.check && before.port == after.port &&
+           before.address == after.address;
 }
 
 Error wrong_check_error(const Spec& spec, CheckKind needed) {
@@ -100,6 +101,11 @@ void LocalInstances::detach(TimePoint now, Ticket ticket) {
     found->second.check.report(now, {false, "the process has detached"});
     if (!found->second.declared)
         entries_.erase(found);
+}
+
+bool LocalInstances::is_attached(Ticket ticket) const {
+    return std::any_of(entries_.begin(), entries_.end(),
+                       [ticket](const auto& each) { return each.second.ticket == ticket; });
 }
 
 std::optional<Error> LocalInstances::report(TimePoint now, const InstanceName& name,

@@ -33,7 +33,8 @@ public:
     explicit LocalInstances(std::uint64_t seed) : random_(seed) {}
 
     // Replaces the declared instances, and returns a phrase for each change. An instance keeps its
-    // state unless its address, port or kind of check changes.
+    // state unless its address, port or kind of check changes. An attachment ends with that state,
+    // and also if the instance's `user` is replaced or removed.
     std::vector<std::string> configure(TimePoint now, const std::vector<Spec>& specs);
 
     // Makes an instance pass until detach(). If it is not declared, `port` must not be 0, and the
@@ -41,6 +42,8 @@ public:
     Result<Ticket> attach(TimePoint now, const InstanceName& name, std::uint16_t port,
                           std::optional<std::uint32_t> weight);
     void detach(TimePoint now, Ticket ticket);
+    // Returns false once detach() or configure() has ended the attachment.
+    bool is_attached(Ticket ticket) const;
     // Records a result for an instance with a TTL check.
     std::optional<Error> report(TimePoint now, const InstanceName& name, CheckResult result);
 

@@ -28,8 +28,10 @@ public:
     virtual std::uint64_t pick_seed() const = 0;
 
     // Returns the function that ends the attachment. It may be called at any time, even after the
-    // backend is destroyed.
-    virtual Result<Detach> attach(const ServiceAttachRequest& request) = 0;
+    // backend is destroyed. If a reload ends the attachment, `on_revoked` is called in a later
+    // iteration of the event loop.
+    virtual Result<Detach> attach(const ServiceAttachRequest& request,
+                                  std::function<void()> on_revoked) = 0;
     virtual std::optional<Error> report(const ServiceReportRequest& request) = 0;
 };
 

@@ -58,7 +58,13 @@ public:
     void attach(const ServiceAttachRequest& request, const Call<NoBody>& call) {
         if (!authorize({request.name, request.id}, call))
             return;
-        Result<ServiceBackend::Detach> detach = backend_.services.attach(request);
+        // Closing the connection makes the client attach again, under the new declaration.
+        const auto disconnect = [client = call.client()] {
+            if (const std::shared_ptr<Caller> caller = client.lock();
+                caller && !caller->has_ended())
+                caller->end();
+        };
+        Result<ServiceBackend::Detach> detach = backend_.services.attach(request, disconnect);
         if (!detach)
             return call.fail(detach.error());
         call.caller().state<Attachments>()->add(*std::move(detach));

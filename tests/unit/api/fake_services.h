@@ -1,9 +1,11 @@
 // A ServiceBackend whose answers a test sets, and that records the calls.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/api/backend/services.h"
@@ -17,6 +19,7 @@ public:
     std::map<std::string, std::uint32_t> users;  // by NAME or NAME.ID
     // "attach web", "detach web", "pass web" or "fail web". A detach may outlive this object.
     std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
+    std::function<void()> revoke;  // of the last attachment
 
     bool has_joined() const override { return joined; }
     std::vector<InstanceInfo> local_instances() const override { return local; }
@@ -25,7 +28,9 @@ public:
         return found != users.end() ? std::optional(found->second) : std::nullopt;
     }
     std::uint64_t pick_seed() const override { return 1; }
-    Result<Detach> attach(const ServiceAttachRequest& request) override {
+    Result<Detach> attach(const ServiceAttachRequest& request,
+                          std::function<void()> on_revoked) override {
+        revoke = std::move(on_revoked);
         calls->push_back("attach " + request.name);
         return Detach([log = calls, name = request.name] { log->push_back("detach " + name); });
     }

@@ -84,3 +84,15 @@ TEST_CASE("service-attach and service-report: a reader needs to be the instance'
     CHECK(*backend.fake_services.calls ==
           std::vector<std::string>{"attach web", "pass web", "detach web"});
 }
+
+TEST_CASE("service-attach: a revoked attachment ends its connection") {
+    FakeBackend backend;
+    {
+        Talk talk(backend);
+        json_call(talk, "service-attach", R"("Name":"web")");
+        REQUIRE(backend.fake_services.revoke);
+        backend.fake_services.revoke();
+        CHECK(*backend.fake_services.calls == std::vector<std::string>{"attach web", "detach web"});
+    }
+    backend.fake_services.revoke();  // has no effect once the client has gone
+}

@@ -74,3 +74,34 @@ TEST_CASE("LocalInstances: a reload keeps the state unless the check has a new t
     CHECK(summary_of(instances) == "web=81/down/5");
     CHECK(instances.configure(now + 1s, {}) == Phrases{"service \"web\" removed"});
 }
+
+TEST_CASE("LocalInstances: a reload ends an attachment unless its target and user stay") {
+    const TimePoint now{1s};
+    LocalInstances instances(1);
+    Spec app{.name = {"app"}, .port = 1, .check = CheckKind::Attached};
+    app.uid = 33;
+    instances.configure(now, {app});
+    const auto ticket = instances.attach(now, {"app"}, 0, {});
+    REQUIRE(ticket);
+    app.weight = 2;
+    instances.configure(now, {app});
+    CHECK(instances.is_attached(*ticket));
+
+    SECTION("a new port") {
+        app.port = 2;
+    }
+    SECTION("a new user") {
+        app.uid = 34;
+    }
+    SECTION("removed and declared again") {
+        instances.configure(now, {});
+    }
+    instances.configure(now, {app});
+    CHECK_FALSE(instances.is_attached(*ticket));
+    CHECK_FALSE(instances.tags().front().up);
+
+    // The end of the old connection does not affect the next attachment.
+    REQUIRE(instances.attach(now, {"app"}, 0, {}));
+    instances.detach(now, *ticket);
+    CHECK(instances.tags().front().up);
+}
