@@ -31,6 +31,7 @@ add_library(muster_agent STATIC
     controllers/ring_controller.cpp
     controllers/stats.cpp
     controllers/status_controller.cpp
+    runtime/address_watch.cpp
     runtime/discovery.cpp
     runtime/event_loop.cpp
     runtime/event_recorder.cpp

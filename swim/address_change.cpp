@@ -39,12 +39,14 @@ void AddressChange::start_check(TimePoint now) {
     peer_deadline_ = now + timing_.timeout;
 }
 
-void AddressChange::depart(TimePoint now) {
+void AddressChange::start_move(TimePoint now, bool has_peers) {
     phase_ = Phase::Checking;
     pings_sent_ = clone_check_pings;
     due_ = now;
-    peer_deadline_ = now;
-    peer_state_ = StateAtPeer::Alive;
+    peer_deadline_ = now + timing_.timeout;
+    departed_ = false;
+    // A node without peers may have a join in flight, which announces the old address.
+    peer_state_ = has_peers ? std::nullopt : std::optional(StateAtPeer::Alive);
 }
 
 void AddressChange::note_clone() {

@@ -47,8 +47,10 @@ public:
     // Begins the check for a clone, after a restart at a different address. No update is sent until
     // the check ends.
     void start_check(TimePoint now);
-    // Begins a move at run time. The check is skipped, because the old address was our own.
-    void depart(TimePoint now);
+    // Begins a move at run time. The check is skipped, because the old address was our own. If the
+    // node `has_peers`, they may have declared it dead without its knowledge, so it starts by
+    // reviving the old address. If none of them is live, it first waits for one.
+    void start_move(TimePoint now, bool has_peers);
     // Records that another process answered to our name at the old address.
     void note_clone();
     // Records this node's state at a peer. Returns true if that peer missed our updates and should

@@ -241,8 +241,12 @@ void Swim::detect_stall(TimePoint now) {
     grace_until_ = now + config_.probe_interval;
     awareness_.apply(1);
     prober_.abandon_probes(grace_until_);
+    postpone_suspicions(grace_until_);
+}
+
+void Swim::postpone_suspicions(TimePoint until) {
     for (const Member* member : table_.suspects()) {
-        member->suspicion->postpone(grace_until_);
+        member->suspicion->postpone(until);
         table_.update_deadlines(*member);
     }
 }
@@ -309,13 +313,15 @@ void Swim::update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& o
     after_input(now, out);
 }
 
-void Swim::move(TimePoint now, const Endpoint& endpoint, Output& out) {
+void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out) {
     if (address_change_.settled()) {
         if (membership_.leaving() || endpoint.plain() == local_endpoint().plain()) {
             return;
         }
         membership_.set_old_endpoint(self().endpoint);
-        address_change_.depart(now);
+        address_change_.start_move(now, has_failed_peers || table_.live() > 1);
+        // Refutations go to the old address until the change has spread.
+        postpone_suspicions(now + 2 * move_timeout);
     }
     membership_.set_local_endpoint(endpoint);
     after_input(now, out);
@@ -370,6 +376,7 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
         case AddressChange::Action::Repeat:
             membership_.repeat(out);
             out.address_changed = true;
+            push_pull_.expedite(now);  // for the gossip that went to the old address
             break;
     }
     membership_.send_to_all(out);

@@ -80,8 +80,9 @@ public:
     void announce_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta
     void update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out);
-    // Changes this node's address (swim/address_change.h).
-    void move(TimePoint now, const Endpoint& endpoint, Output& out);
+    // Changes this node's address (swim/address_change.h). `has_failed_peers` means that the layer
+    // above is trying to reconnect to members, which this layer may have reaped.
+    void move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out);
     void broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t ticket, Output& out);
     // Sends a user message directly to one member, in a single packet.
     void send(const Endpoint& to, BytesView payload, Output& out) {
@@ -121,6 +122,7 @@ private:
                           const PushPullMessage& remote, Output& out);
     void handle_stream_ping(StreamId id, const Ping& ping, Output& out);
     void detect_stall(TimePoint now);
+    void postpone_suspicions(TimePoint until);
     void after_input(TimePoint now, Output& out);
     void advance_address_change(TimePoint now, Output& out);
     void observe_address_change(TimePoint now, Output& out);

@@ -155,6 +155,8 @@ public:
     // Broadcasts a join intent after the local address has changed. SWIM has announced a leave for
     // the old address, and the intent overrides peers that propagate it as a leave of this node.
     void address_changed(TimePoint now, Output& out);
+    // Tries to reconnect to every failed member soon, regardless of the backoff.
+    void expedite_reconnects(TimePoint now) { reconnect_list_.expedite(now); }
     // Broadcasts a leave intent for the name that this node had before it was renamed.
     void announce_left(TimePoint now, BytesView name, Output& out);
     // Returns the last used time of each clock, for the snapshot.

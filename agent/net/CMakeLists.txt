@@ -1,5 +1,6 @@
 # UDP, TCP and DNS with Asio, and the choice of the advertised address.
 add_library(muster_net STATIC
+    address_notifications.cpp
     advertise_address.cpp
     connection.cpp
     error_text.cpp

@@ -814,7 +814,9 @@ Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> u
 
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     Effects effects = impl_->acquire_effects();
-    impl_->swim.move(now, advertise, effects.wire);
+    impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);
+    // Failed members may only have been unreachable from the old address.
+    impl_->cluster.expedite_reconnects(now);
     impl_->snapshot_tracker.mark_self_dirty();
     impl_->run_to_quiescence(now, effects);
     return effects;

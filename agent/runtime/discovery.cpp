@@ -51,13 +51,20 @@ void Discovery::restore_address(const Endpoint& previous) {
 }
 
 void Discovery::start(TimePoint now) {
-    if (address_->is_automatic())
-        next_address_check_ = now + address_check_interval;
+    if (!address_->is_automatic())
+        return;
+    next_address_check_ = now + address_check_interval;
+    watch_.start();
 }
 
 void Discovery::tick(TimePoint now) {
-    if (now >= next_address_check_)
+    if ((watch_.take_due(now) && address_would_change()) || now >= next_address_check_)
         check_address();
+}
+
+// Refreshes a copy, because AdvertiseAddress measures its waiting times in refreshes.
+bool Discovery::address_would_change() const {
+    return net::AdvertiseAddress(*address_).refresh().has_value();
 }
 
 void Discovery::resolve_seeds() {

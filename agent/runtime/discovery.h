@@ -4,6 +4,7 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "agent/log/log.h"
 #include "agent/net/advertise_address.h"
 #include "agent/net/resolver.h"
+#include "agent/runtime/address_watch.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
@@ -31,7 +33,9 @@ public:
     void start(TimePoint now);
 
     void tick(TimePoint now);
-    TimePoint next_deadline() const { return next_address_check_; }
+    TimePoint next_deadline() const {
+        return std::min(next_address_check_, watch_.next_deadline());
+    }
 
     // Resolves the configured seeds and passes the result to the node.
     void resolve_seeds();
@@ -52,6 +56,7 @@ public:
 private:
     void on_seeds_resolved(const std::vector<net::Resolved>& seeds);
     void check_address();
+    bool address_would_change() const;
 
     EventLoop& loop_;
     NodeDriver& driver_;
@@ -62,6 +67,7 @@ private:
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;
     TimePoint next_address_check_ = never;
+    AddressWatch watch_{loop_};
     bool resolving_ = false;
     bool all_seeds_are_self_ = false;
     std::vector<net::Resolved> resolved_seeds_;

@@ -140,12 +140,21 @@ void Streams::schedule(TimePoint at, HostId host, std::uint64_t number, Step ste
                  .step = static_cast<std::uint8_t>(step)});
 }
 
+void Streams::address_lost(const Endpoint& address) {
+    for (auto& [number, connection] : connections_) {
+        if (connection.opener.endpoint.plain() == address.plain() ||
+            connection.target.endpoint.plain() == address.plain()) {
+            connection.severed = true;
+        }
+    }
+}
+
 // Returns whether the connection is blocked. If so, retries the event with exponential backoff, as
 // TCP does, until both sides have timed out.
 bool Streams::stalled(TimePoint now, const Event& event, Connection& connection) {
     const HostId from = connection.opener.host;
     const HostId to = connection.target.host;
-    if (network_.stream_open(from, to) && network_.stream_open(to, from)) {
+    if (!connection.severed && network_.stream_open(from, to) && network_.stream_open(to, from)) {
         return false;
     }
     if (now + connection.backoff < connection.deadline + timeout_) {

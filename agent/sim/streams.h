@@ -66,6 +66,8 @@ public:
     StreamInput advance(TimePoint now, const Event& event, const std::vector<RunId>& run_ids);
     // Resets the connections of a process that has exited.
     void process_died(TimePoint now, HostId host);
+    // Lets the connections from and to `address` time out, because their host has lost it.
+    void address_lost(const Endpoint& address);
 
     std::size_t size() const { return connections_.size(); }
     // Returns whether the kernel handles this event even while the process is paused.
@@ -90,6 +92,7 @@ private:
         bool expects_reply = true;
         bool accepted = false;
         bool replied = false;  // the listener has closed its side
+        bool severed = false;  // one end has lost its address
         std::size_t sent = 0;  // how much of `bytes` has been sent
         Bytes bytes;           // the request, and later the reply
         swim::StreamReader reader{swim::StreamReader::From::Dialer};  // parses `bytes`

@@ -180,7 +180,9 @@ void World::set_work(HostId id, Duration work) {
 
 void World::move(HostId id) {
     Host& host = at(id);
-    MUSTER_ASSERT(run_ids_[id] == 0);
+    if (run_ids_[id] != 0) {
+        streams_.address_lost(endpoint(id));
+    }
     owners_[host.address].reset();
     host.address = new_address(id);
 }

@@ -74,8 +74,8 @@ public:
     // Submits a disk write. The node is notified when it completes. REQUIRES: the process is
     // running.
     void store(HostId id, DiskWrite&& record);
-    // Moves the host to a new address, or to the address of `former`, which loses it. REQUIRES:
-    // neither host has a process.
+    // Moves the host to a new address, or to the address of `former`, which loses it. A running
+    // node is not told of a move(). REQUIRES: for move_to_address_of(), neither host has a process.
     void move(HostId id);
     void move_to_address_of(HostId id, HostId former);
     // Adds another address that routes to the host. The node does not know about it.

@@ -28,6 +28,7 @@ muster_test(sim_tests
     memory_test.cpp
     guarantees_test.cpp
     queries_test.cpp
+    readdress_test.cpp
     restart_test.cpp
     ring_test.cpp
     seal_test.cpp

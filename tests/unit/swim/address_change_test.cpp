@@ -151,7 +151,7 @@ TEST_CASE("an answer to our name ends it: nothing is said for whoever lives ther
 
 TEST_CASE("a broadcast that never ends does not hold it up for ever") {
     AddressChange relocation(timing);
-    relocation.depart(t);
+    relocation.start_move(t, /*has_peers=*/false);
     CHECK(relocation.next(t, false) == Action::Depart);
     CHECK(relocation.next(t + 4s, false) == Action::None);
     CHECK(relocation.next(t + 5s, false) == Action::Arrive);
@@ -160,14 +160,26 @@ TEST_CASE("a broadcast that never ends does not hold it up for ever") {
 TEST_CASE("who missed it after all have been told is told alone") {
     Play play;
     play.alone = false;
-    play.relocation.depart(t);
+    play.relocation.start_move(t, /*has_peers=*/true);
     play.until(1h);
-    CHECK(play.done == std::vector<Action>{Action::Depart, Action::Arrive, Action::Repeat});
+    CHECK(play.done ==
+          std::vector<Action>{Action::Revive, Action::Depart, Action::Arrive, Action::Repeat});
     CHECK(play.relocation.note_peer_state(play.now, StateAtPeer::Alive));
     CHECK(play.relocation.note_peer_state(play.now, StateAtPeer::Dead));
     CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Left));
     CHECK_FALSE(play.relocation.note_peer_state(play.now, StateAtPeer::Unknown));
     CHECK(play.relocation.settled());
+}
+
+TEST_CASE("a move waits for a peer if all peers have failed") {
+    Play play;
+    play.relocation.start_move(t, /*has_peers=*/true);
+    play.until(3s);
+    CHECK(play.done.empty());
+    play.alone = false;
+    play.until(1h);
+    CHECK(play.done ==
+          std::vector<Action>{Action::Revive, Action::Depart, Action::Arrive, Action::Repeat});
 }
 
 TEST_CASE("the time to spread grows with the logarithm of the members") {

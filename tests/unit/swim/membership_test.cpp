@@ -146,7 +146,7 @@ TEST_CASE("a next life keeps the form in which the others hold it") {
     Script s(config);
     CHECK(s.state(1) == State::Alive);
     CHECK(s.member(1)->endpoint == endpoint(1).mapped());
-    s.swim().move(s.now, endpoint(1), s.out);
+    s.swim().move(s.now, endpoint(1), /*has_failed_peers=*/false, s.out);
     s.pass(10s);
     CHECK(s.state(1) == State::Alive);
     CHECK(s.member(1)->endpoint == endpoint(1).mapped());

@@ -484,26 +484,26 @@ TEST_CASE("a changed address is announced after the old one was said to have lef
     s.meet(3);
     s.pass(10s);
     s.sent();
-    s.swim().move(s.now, endpoint(50), s.out);
-    s.pass(2s);
+    s.swim().move(s.now, endpoint(50), /*has_failed_peers=*/false, s.out);
+    s.pass(4s);
     std::vector<std::string> said;
     for (const Sent& one : s.sent()) {
         if (const auto* dead = std::get_if<Dead>(&one.message)) {
             CHECK(dead->from == dead->node);
             said.emplace_back("left");
         } else if (const auto* alive = std::get_if<Alive>(&one.message)) {
-            CHECK(Endpoint::from_bytes(alive->ip, alive->port) == endpoint(50));
-            CHECK(alive->incarnation == 2);
-            said.emplace_back("alive");
+            const bool moved = alive->incarnation == 3;
+            CHECK(Endpoint::from_bytes(alive->ip, alive->port) == endpoint(moved ? 50 : 1));
+            said.emplace_back(moved ? "arrived" : "revived");
         }
     }
-    REQUIRE(said.size() >= 4);
-    CHECK(std::is_sorted(said.rbegin(), said.rend()));
+    said.erase(std::unique(said.begin(), said.end()), said.end());
+    CHECK(said == std::vector<std::string>{"revived", "left", "arrived"});
     CHECK(s.state(1) == State::Alive);
     CHECK(s.swim().self().endpoint == endpoint(50));
     // And it refutes again.
-    s.suspect(1, 2, 2);
-    CHECK(s.swim().self().incarnation == 3);
+    s.suspect(1, 3, 2);
+    CHECK(s.swim().self().incarnation == 4);
 }
 
 TEST_CASE("who has left stays so, though somebody remembers its former address") {
