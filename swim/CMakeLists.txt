@@ -14,11 +14,14 @@ add_library(muster_swim STATIC
     join_forwarder.cpp
     member_table.cpp
     membership.cpp
+    mtu_check.cpp
     output.cpp
     precedence.cpp
     probe_schedule.cpp
     prober.cpp
     push_pull.cpp
+    recent_broadcasts.cpp
+    repair.cpp
     sender.cpp
     suspect_notifier.cpp
     suspicion.cpp
@@ -31,6 +34,7 @@ add_library(muster_swim STATIC
     wire/message.cpp
     wire/msgpack.cpp
     wire/packet.cpp
+    wire/repair_messages.cpp
     wire/seal.cpp
     wire/stream.cpp
     wire/stream_reader.cpp)

@@ -82,6 +82,9 @@ struct Config {
     bool probe_slots = true;
     // Shortens the wait for a direct ack according to the target's measured round-trip time.
     bool measured_timeout = true;
+    // Offers recent broadcasts in pings and acks, and requests those that gossip did not deliver
+    // (swim/repair.h).
+    bool repair = true;
 };
 
 enum class Profile : std::uint8_t { Lan, Wan, Local, Fast };

@@ -525,6 +525,7 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
         const Member* member = table_.find(name);
         return member != nullptr && member->state == State::Suspect;
     };
+    sender_.recent().set_merging(true);
     for (const NodeState& node : nodes) {
         switch (node.state) {
             case static_cast<std::int64_t>(State::Alive):
@@ -545,6 +546,7 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
                 break;
         }
     }
+    sender_.recent().set_merging(false);
 }
 
 // Address changes: sending the updates, and detecting peers that still use the old address.

@@ -107,6 +107,8 @@ struct UserState {
     bool join = false;      // the push/pull was a join
     bool our_join = false;  // this node initiated that join
     StreamId id;            // the push/pull's stream
+    // The IDs of the broadcasts that this push/pull was started to obtain (swim/repair.h).
+    std::vector<std::uint32_t> missing = {};
 };
 
 // The outcome of a push/pull that this node initiated.

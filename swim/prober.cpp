@@ -91,7 +91,7 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     probe.expires =
         now + awareness_.scale(config_.probe_interval) - (config_.probe_timeout - direct);
 
-    encode_ping(probe.sequence, target->name);
+    encode_ping(probe.sequence, target->name, sender_.recent().offer(now));
     if (target->state == State::Alive || !config_.buddy_system) {
         const BytesView parts[] = {message_};
         sender_.send(target->endpoint, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
@@ -104,13 +104,13 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     sender_.send(target->endpoint, parts, Sender::Fill::Bare, target->understands_crc(), out);
 }
 
-void Prober::encode_ping(std::uint32_t sequence, BytesView node) {
+void Prober::encode_ping(std::uint32_t sequence, BytesView node, BytesView have) {
     const Endpoint& self = membership_.local_endpoint();
     message_.clear();
-    encode(Ping{sequence, node, {self.ip(), self.port(), config_.name}}, message_);
+    encode(Ping{sequence, node, {self.ip(), self.port(), config_.name}, have}, message_);
 }
 
-void Prober::send_indirect_pings(Probe& probe, Output& out) {
+void Prober::send_indirect_pings(TimePoint now, Probe& probe, Output& out) {
     probe.relayed = true;
     table_.choose(
         config_.indirect_checks, random_,
@@ -135,12 +135,12 @@ void Prober::send_indirect_pings(Probe& probe, Output& out) {
         sender_.send(relay->endpoint, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
     }
     if (config_.stream_pings && probe.versions.protocol_max >= version_with_stream_ping) {
-        ping_stream(probe, out);
+        ping_stream(now, probe, out);
     }
 }
 
-void Prober::ping_stream(Probe& probe, Output& out) {
-    encode_ping(probe.sequence, probe.name);
+void Prober::ping_stream(TimePoint now, Probe& probe, Output& out) {
+    encode_ping(probe.sequence, probe.name, sender_.recent().offer(now));
     StreamOpen open;
     open.id = sequences_.next_stream();
     open.to = probe.endpoint;
@@ -153,6 +153,15 @@ void Prober::ping_stream(Probe& probe, Output& out) {
     }
     probe.stream = open.id;
     out.opens.push_back(std::move(open));
+}
+
+BytesView Prober::target_of(std::uint32_t sequence) const {
+    for (const Probe& probe : probes_) {
+        if (probe.sequence == sequence) {
+            return probe.name;
+        }
+    }
+    return {};
 }
 
 bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
@@ -342,7 +351,7 @@ void Prober::start_next_probe(TimePoint now, Output& out) {
 void Prober::tick(TimePoint now, Output& out) {
     for (Probe& probe : probes_) {
         if (!probe.relayed && now >= probe.relays_at) {
-            send_indirect_pings(probe, out);
+            send_indirect_pings(now, probe, out);
         }
     }
     const auto expired = [now](const Probe& probe) { return now >= probe.expires; };

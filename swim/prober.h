@@ -40,6 +40,8 @@ public:
     // The fault may then be local.
     bool may_be_isolated() const { return unanswered_.size() >= 2; }
 
+    // Returns the target of the probe in flight with this sequence number, or an empty view.
+    BytesView target_of(std::uint32_t sequence) const;
     // Handles an ack or a nack. ack() returns true if it belongs to one of our pings.
     bool ack(TimePoint now, const Ack& ack, Output& out);
     void nack(const Nack& nack);
@@ -94,14 +96,14 @@ private:
     Member* next_target(TimePoint now);
     Duration direct_timeout(const Member& target) const;
     void begin(TimePoint now, Member* target, Output& out);
-    void send_indirect_pings(Probe& probe, Output& out);
-    void ping_stream(Probe& probe, Output& out);
+    void send_indirect_pings(TimePoint now, Probe& probe, Output& out);
+    void ping_stream(TimePoint now, Probe& probe, Output& out);
     void note_ack(TimePoint now, const Probe& probe, bool streamed);
     Probes::iterator probe_of(StreamId id);
     void succeed(TimePoint now, Probes::iterator probe, Output& out);
     void fail(TimePoint now, Probes::iterator probe, Output& out);
     void suspect(TimePoint now, Member& member, std::uint32_t incarnation, Output& out);
-    void encode_ping(std::uint32_t sequence, BytesView node);
+    void encode_ping(std::uint32_t sequence, BytesView node, BytesView have = {});
     void run_deferred_tick(TimePoint now, Output& out);
 
     const Config& config_;

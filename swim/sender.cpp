@@ -31,7 +31,8 @@ Sender::Sender(const Config& config)
     : config_(config),
       members_(member_queue_capacity),
       users_{BroadcastQueue(user_queue_capacity), BroadcastQueue(user_queue_capacity),
-             BroadcastQueue(user_queue_capacity)} {}
+             BroadcastQueue(user_queue_capacity)},
+      recent_(config) {}
 
 void Sender::set_member_population(std::size_t n) {
     member_limit_ = retransmit_limit(config_.retransmit_mult, n);
@@ -42,12 +43,16 @@ void Sender::set_user_population(std::size_t n) {
 }
 
 void Sender::broadcast(BytesView subject, BytesView message, std::uint64_t ticket, Output& out) {
+    recent_.add_update(subject, message);
     push(members_, subject, message, ticket, out);
 }
 
 void Sender::broadcast_user(Tier tier, BytesView payload, std::uint64_t ticket, Output& out) {
     message_.assign(1, static_cast<char>(MessageType::User));
     message_ += payload;
+    if (tier != Tier::Query) {
+        recent_.add_user(message_);
+    }
     push(users_[static_cast<std::size_t>(tier)], {}, message_, ticket, out);
 }
 
@@ -192,6 +197,7 @@ bool Sender::fits_one_packet() const {
 
 void Sender::check() const {
     members_.check();
+    recent_.check();
     for (const BroadcastQueue& queue : users_) {
         queue.check();
     }

@@ -15,6 +15,7 @@
 #include "swim/broadcast_queue.h"
 #include "swim/config.h"
 #include "swim/output.h"
+#include "swim/recent_broadcasts.h"
 #include "swim/wire/packet.h"
 
 namespace muster::swim {
@@ -74,6 +75,8 @@ public:
     std::uint64_t packets() const { return packets_; }
     std::uint64_t bytes() const { return bytes_; }
     const MessageCounts& counts() const { return counts_; }
+    RecentBroadcasts& recent() { return recent_; }
+    const RecentBroadcasts& recent() const { return recent_; }
     void check() const;
 
 private:
@@ -90,6 +93,7 @@ private:
     const Config& config_;
     BroadcastQueue members_;
     std::array<BroadcastQueue, tier_count> users_;
+    RecentBroadcasts recent_;
     unsigned member_limit_ = 0;
     unsigned user_limit_ = 0;
     std::size_t recipient_count_ = 0;

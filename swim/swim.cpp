@@ -29,6 +29,7 @@ Swim::Swim(const Config& config, const Delegate& delegate, Random random)
       indirect_probes_(config_, membership_, sender_, sequences_),
       gossip_(config_, table_, sender_, random_),
       push_pull_(config_, table_, membership_, delegate_, random_, sequences_),
+      repair_(config_, table_, membership_, sender_, push_pull_, sequences_),
       join_forwarder_(config_, table_, sender_),
       address_change_({config_.probe_timeout / 2, move_timeout}),
       address_change_retries_(config_.probe_timeout) {
@@ -81,9 +82,12 @@ void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output
 void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out) {
     const Origin origin{Origin::Kind::Gossip, {}};
     if (const auto* ping = std::get_if<Ping>(&message)) {
-        handle_ping(from, *ping, out);
+        handle_ping(now, from, *ping, out);
         check_ping_sender(now, ping->source.node);
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
+        repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Packet,
+                             out);
+        repair_.handle_ack(ack->sequence);
         if (!prober_.ack(now, *ack, out)) {
             indirect_probes_.ack(now, *ack, out);
         }
@@ -98,7 +102,15 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
     } else if (const auto* dead = std::get_if<Dead>(&message)) {
         membership_.dead(now, *dead, origin, out);
     } else if (const auto* user = std::get_if<User>(&message)) {
-        out.user_messages.push_back({Bytes(user->payload), from});
+        handle_user(now, from, *user, out);
+    }
+}
+
+void Swim::handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out) {
+    if (!is_repair_message(user.payload)) {
+        out.user_messages.push_back({Bytes(user.payload), from});
+    } else if (!repair_.handle_message(now, user.payload, out)) {
+        count_rejected(RejectReason::Body);
     }
 }
 
@@ -112,7 +124,7 @@ void Swim::check_ping_sender(TimePoint now, BytesView name) {
 }
 
 // See section 8.1. A node that has left still responds.
-void Swim::handle_ping(const Endpoint& from, const Ping& ping, Output& out) {
+void Swim::handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out) {
     if (!ping.node.empty() && ping.node != config_.name) {
         return;
     }
@@ -122,10 +134,11 @@ void Swim::handle_ping(const Endpoint& from, const Ping& ping, Output& out) {
     payload_.clear();
     delegate_.append_ack_payload(payload_);
     message_.clear();
-    encode(Ack{ping.sequence, payload_}, message_);
+    encode(Ack{ping.sequence, payload_, sender_.recent().offer(now)}, message_);
     const BytesView parts[] = {message_};
     sender_.send(reply_address(ping.source, from), parts, Sender::Fill::Piggyback, /*crc=*/false,
                  out);
+    repair_.handle_offer(now, ping.source.node, ping.have, Repair::Path::Packet, out);
 }
 
 void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
@@ -134,7 +147,7 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
         if (const auto* remote = std::get_if<PushPullMessage>(&message)) {
             handle_push_pull(now, id, from, *remote, out);
         } else if (const auto* ping = std::get_if<Ping>(&message)) {
-            handle_stream_ping(id, *ping, out);
+            handle_stream_ping(now, id, *ping, out);
         } else {
             if (const auto* user = std::get_if<User>(&message)) {
                 out.user_messages.push_back({Bytes(user->payload), from});
@@ -148,6 +161,8 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
             prober_.stream_failed(id);
         }
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
+        repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Stream,
+                             out);
         if (!prober_.stream_ack(now, id, ack->sequence, out)) {
             push_pull_.failed(now, id, "the peer responded with an unexpected ack", out);
         }
@@ -169,13 +184,14 @@ void Swim::handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,
     }
 }
 
-void Swim::handle_stream_ping(StreamId id, const Ping& ping, Output& out) {
+void Swim::handle_stream_ping(TimePoint now, StreamId id, const Ping& ping, Output& out) {
     StreamReply reply;
     reply.id = id;
     reply.kind = MessageType::Ack;
     if (ping.node.empty() || ping.node == config_.name) {
+        repair_.handle_offer(now, ping.source.node, ping.have, Repair::Path::Stream, out);
         message_.clear();
-        encode(Ack{ping.sequence, {}}, message_);
+        encode(Ack{ping.sequence, {}, sender_.recent().offer(now)}, message_);
         if (config_.compression) {
             compress_stream(message_, reply.bytes);
         } else {
@@ -259,6 +275,7 @@ void Swim::tick(TimePoint now, Output& out) {
     membership_.expire_suspicions(now, out);
     push_pull_.tick(now, out);
     join_forwarder_.tick(now, out);
+    repair_.tick(now, out);
     after_input(now, out);
     gossip_.tick(now, out);
     expected_tick_ = never;
@@ -270,7 +287,7 @@ TimePoint Swim::next_deadline() const {
                                indirect_probes_.next_deadline(), gossip_.next_deadline(),
                                push_pull_.next_deadline(), membership_.next_suspicion_deadline()});
     return std::min({next, join_forwarder_.next_deadline(), address_change_.next_deadline(),
-                     address_change_retries_.next_deadline()});
+                     address_change_retries_.next_deadline(), repair_.next_deadline()});
 }
 
 void Swim::forget_refutations(BytesView name) {
@@ -332,6 +349,8 @@ void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, 
 void Swim::after_input(TimePoint now, Output& out) {
     rejected_[static_cast<std::size_t>(RejectReason::Body)] += membership_.take_rejected();
     advance_address_change(now, out);
+    repair_.observe_fallback(now, out);
+    sender_.recent().advance(now);
     prober_.refresh_schedule(now);
     sender_.set_recipient_count(table_.live() > 0 ? table_.live() - 1 : 0);
     gossip_.update_timers(now);

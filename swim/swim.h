@@ -8,6 +8,7 @@
 //     Sender           builds packets and owns the broadcast queues
 //     Gossip           decides when and where to send broadcasts
 //     PushPull         exchanges the full state with a peer
+//     Repair           fetches broadcasts that gossip did not deliver
 //     JoinForwarder    forwards joins to members that have just joined
 //     AddressChange    moves this node to a new address
 //
@@ -35,6 +36,7 @@
 #include "swim/output.h"
 #include "swim/prober.h"
 #include "swim/push_pull.h"
+#include "swim/repair.h"
 #include "swim/sender.h"
 #include "swim/sequence_numbers.h"
 #include "swim/suspect_notifier.h"
@@ -102,6 +104,7 @@ public:
     unsigned health() const { return awareness_.score(); }
     const Sender& sender() const { return sender_; }
     const Prober& prober() const { return prober_; }
+    RepairStatus repair_status(TimePoint now) const { return repair_.status(now); }
     std::uint64_t refutations() const { return membership_.refutations(); }
     std::uint64_t stalls() const { return stalls_; }
     // Returns by how much the latest stall delayed a tick.
@@ -117,10 +120,11 @@ public:
 private:
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
     void check_ping_sender(TimePoint now, BytesView name);
-    void handle_ping(const Endpoint& from, const Ping& ping, Output& out);
+    void handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out);
+    void handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out);
     void handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,
                           const PushPullMessage& remote, Output& out);
-    void handle_stream_ping(StreamId id, const Ping& ping, Output& out);
+    void handle_stream_ping(TimePoint now, StreamId id, const Ping& ping, Output& out);
     void detect_stall(TimePoint now);
     void postpone_suspicions(TimePoint until);
     void after_input(TimePoint now, Output& out);
@@ -140,6 +144,7 @@ private:
     IndirectProbes indirect_probes_;
     Gossip gossip_;
     PushPull push_pull_;
+    Repair repair_;
     JoinForwarder join_forwarder_;
     PacketReader reader_;
 

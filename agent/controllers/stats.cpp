@@ -114,6 +114,14 @@ Section probing(const NodeStats& node) {
             {"refutations", std::to_string(node.refutations)}};
 }
 
+Section repair_section(const swim::RepairCounts& counts) {
+    return {{"offers", std::to_string(counts.offers)},
+            {"wants", std::to_string(counts.wants)},
+            {"gives", std::to_string(counts.gives)},
+            {"repairs", std::to_string(counts.repairs)},
+            {"fallbacks", std::to_string(counts.fallbacks)}};
+}
+
 // Returns a histogram of the round-trip times of directly acknowledged probes.
 Section round_trips(const swim::ProbeCounts& probes) {
     const auto microseconds = [](Duration duration) {
@@ -222,6 +230,7 @@ api::Stats describe(const StatsSource& source) {
                         {"advertise", source.advertise.endpoint.plain().to_string()},
                         {"advertise_is", net::to_string(source.advertise.reason)}};
     stats["probing"] = probing(node);
+    stats["repair"] = repair_section(node.repair.counts);
     stats["round_trips"] = round_trips(node.probes);
     stats["changes"] = changes(node);
     stats["messages"] = messages(node);

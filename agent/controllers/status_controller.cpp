@@ -229,6 +229,7 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.members_at_own_address = members_at_address(members, node.advertise());
     facts.other_family_members = members_of_other_family(members, facts.bind);
     facts.paths = node.probe_paths(now());
+    facts.large_packet_loss = node.stats().repair.large_packet_loss;
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "agent/events/log_lines.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
 
@@ -116,6 +117,22 @@ void check_udp(const Facts& facts, Report& out) {
                  "check for high latency, asymmetric routes, and firewall rules that allow UDP in "
                  "only one direction"});
     }
+}
+
+void check_mtu(const Facts& facts, Report& out) {
+    if (!facts.large_packet_loss)
+        return;
+    const swim::LargePacketLoss& loss = *facts.large_packet_loss;
+    constexpr std::size_t fits_ipv6_minimum = 1200;  // with all headers, in an MTU of 1,280
+    const std::size_t budget =
+        loss.lost_size > fits_ipv6_minimum ? fits_ipv6_minimum : loss.delivered_size;
+    out.add({"large UDP packets are lost, so gossip often needs repair",
+             events::quote_name(loss.peer) + " answered every ping of " +
+                 std::to_string(loss.delivered_size) + " bytes and none of " +
+                 std::to_string(loss.lost_size),
+             "set `swim.packet_budget = " + std::to_string(budget) +
+                 "` on all hosts and restart them, or let IP fragments and ICMP pass on the path "
+                 "with the small MTU"});
 }
 
 void check_tcp(const Facts& facts, Report& out) {
@@ -420,6 +437,7 @@ Report apply_rules(const Facts& facts) {
                             check_duplicate_address,
                             check_address_family,
                             check_udp,
+                            check_mtu,
                             check_tcp,
                             check_refutations,
                             check_probe_failures,

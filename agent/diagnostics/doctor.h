@@ -45,6 +45,7 @@ struct Facts {
     };
     std::optional<HeldOut> held_out;
     ProbePaths paths;
+    std::optional<swim::LargePacketLoss> large_packet_loss;
     HealthCounters recent;
     Duration worst_lag{};  // the recent maximum of the event loop's lag
     std::vector<RecentSender> decrypt_failures;

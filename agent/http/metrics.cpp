@@ -52,6 +52,13 @@ constexpr std::array scalar_metrics{
                  "Resets of this agent's network coordinate.", "serf", "coordinate_resets"},
     ScalarMetric{"muster_events_missed_total", Type::Counter,
                  "User events that this agent is known to have missed.", "events", "missed"},
+    ScalarMetric{
+        "muster_repairs_total", Type::Counter,
+        "Broadcasts that gossip did not deliver and that this agent requested from a peer.",
+        "repair", "repairs"},
+    ScalarMetric{"muster_repair_fallbacks_total", Type::Counter,
+                 "Push/pulls started because a missed broadcast could not be fetched over UDP.",
+                 "repair", "fallbacks"},
     ScalarMetric{"muster_log_lines_dropped_total", Type::Counter,
                  "Log lines dropped because the log's reader was too slow.", "agent",
                  "log_lines_dropped"},

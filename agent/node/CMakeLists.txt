@@ -14,6 +14,7 @@ add_library(muster_node STATIC
     node_rename.cpp
     reconnects.cpp
     rejoin.cpp
+    repaired_events.cpp
     ring_updater.cpp
     snapshot.cpp
     snapshot_tracker.cpp)

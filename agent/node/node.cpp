@@ -13,6 +13,7 @@
 #include "agent/node/internal_responder.h"
 #include "agent/node/join_coordinator.h"
 #include "agent/node/local_metadata.h"
+#include "agent/node/repaired_events.h"
 #include "agent/node/ring_updater.h"
 #include "agent/node/snapshot_tracker.h"
 #include "agent/ring/hash.h"
@@ -245,6 +246,7 @@ void Node::Impl::drain_swim_output(TimePoint now, Effects& effects) {
     deliver_wire_events(now, effects.wire);
     deliver_user_messages(now, effects);
     joins.merge_user_states(now, effects.wire.user_states, cluster_out);
+    broadcast_repaired_events(effects.wire.user_states, cluster_out);
     effects.wire.user_states.clear();
     // Restore the order of user events. A packet has the longest first, and a push/pull may start
     // anywhere in the sender's buffer.
@@ -1022,6 +1024,7 @@ NodeStats Node::stats() const {
     stats.packets_out = sender.packets();
     stats.bytes_out = sender.bytes();
     stats.probes = impl_->swim.prober().counts();
+    stats.repair = impl_->swim.repair_status(impl_->last_input);
     stats.may_be_isolated = impl_->swim.prober().may_be_isolated();
     stats.messages_in = impl_->swim.messages_in();
     stats.messages_out = sender.counts();

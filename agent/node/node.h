@@ -34,6 +34,7 @@
 #include "swim/config.h"
 #include "swim/last_heard.h"
 #include "swim/probe_counts.h"
+#include "swim/repair_status.h"
 #include "swim/wire/message_counts.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
@@ -86,6 +87,7 @@ struct NodeStats {
     std::uint64_t rejected[swim::reject_reason_count] = {};
     std::uint64_t stalls = 0, packets_in = 0, packets_out = 0, bytes_in = 0, bytes_out = 0;
     swim::ProbeCounts probes;
+    swim::RepairStatus repair;
     bool may_be_isolated = false;  // see swim::Prober::may_be_isolated()
     swim::MessageCounts messages_in, messages_out;
     // The push/pull counts exclude joins, rejoins and reconnects.

@@ -672,6 +672,7 @@ std::vector<Option> all_options() {
         {"swim", "correct_stale", bool_field<&SwimConfig::correct_stale>()},
         {"swim", "probe_slots", bool_field<&SwimConfig::probe_slots>()},
         {"swim", "measured_timeout", bool_field<&SwimConfig::measured_timeout>()},
+        {"swim", "repair", bool_field<&SwimConfig::repair>()},
         {"swim", "verify_incoming", bool_field<&swim::Verify::incoming>()},
         {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>()},
 

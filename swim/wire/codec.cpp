@@ -35,6 +35,12 @@ void write_octets(BytesView key, BytesView value, Bytes& out) {
     write_bytes_or_nil(value, out);
 }
 
+void write_unless_empty(BytesView key, BytesView value, Bytes& out) {
+    if (!value.empty()) {
+        write_text(key, value, out);
+    }
+}
+
 std::size_t field_count(const Source& source) {
     return std::size_t{!source.ip.empty()} + std::size_t{!source.node.empty()} +
            std::size_t{source.port != 0};
@@ -78,6 +84,7 @@ template <class T>
 struct Field {
     BytesView name;
     bool (*read)(In& in, T& body);
+    bool in_array = true;  // false for muster's own keys, which have no position in the array form
 };
 
 // Lists the fields of each body in memberlist's declaration order, which the array form depends on
@@ -94,6 +101,7 @@ struct Layout<Ping> {
         {"SourceAddr", [](In& in, Ping& ping) { return in.read_bytes(ping.source.ip); }},
         {"SourcePort", [](In& in, Ping& ping) { return read(in, ping.source.port); }},
         {"SourceNode", [](In& in, Ping& ping) { return in.read_string(ping.source.node); }},
+        {"Have", [](In& in, Ping& ping) { return in.read_string(ping.have); }, /*in_array=*/false},
     };
 };
 
@@ -118,6 +126,7 @@ struct Layout<Ack> {
     static constexpr Field<Ack> fields[] = {
         {"SeqNo", [](In& in, Ack& ack) { return read(in, ack.sequence); }},
         {"Payload", [](In& in, Ack& ack) { return in.read_bytes(ack.payload); }},
+        {"Have", [](In& in, Ack& ack) { return in.read_string(ack.have); }, /*in_array=*/false},
     };
 };
 
@@ -234,8 +243,12 @@ Result<Message> decode_as(BytesView body, Scratch& scratch) {
 }  // namespace
 
 void encode(const Ping& ping, Bytes& out) {
-    begin_message(MessageType::Ping, 2 + field_count(ping.source), out);
+    const std::size_t own_keys =
+        std::size_t{!ping.have.empty()} + std::size_t{!ping.padding.empty()};
+    begin_message(MessageType::Ping, 2 + own_keys + field_count(ping.source), out);
+    write_unless_empty("Have", ping.have, out);
     write_text("Node", ping.node, out);
+    write_unless_empty("Pad", ping.padding, out);
     write("SeqNo", ping.sequence, out);
     write(ping.source, out);
 }
@@ -252,7 +265,8 @@ void encode(const IndirectPing& ping, Bytes& out) {
 }
 
 void encode(const Ack& ack, Bytes& out) {
-    begin_message(MessageType::Ack, 2, out);
+    begin_message(MessageType::Ack, 2 + std::size_t{!ack.have.empty()}, out);
+    write_unless_empty("Have", ack.have, out);
     write_octets("Payload", ack.payload, out);
     write("SeqNo", ack.sequence, out);
 }
@@ -333,7 +347,7 @@ Result<T> read_body(MsgpackReader& in) {
     }
     const auto& fields = Layout<T>::fields;
     for (std::size_t i = 0; i < container.entries; ++i) {
-        const Field<T>* field = i < std::size(fields) ? &fields[i] : nullptr;
+        const Field<T>* field = i < std::size(fields) && fields[i].in_array ? &fields[i] : nullptr;
         if (container.is_map) {
             BytesView key;
             if (!in.read_string(key)) {

@@ -67,6 +67,9 @@ struct Ping {
     std::uint32_t sequence = 0;
     BytesView node;  // the intended recipient; empty matches any
     Source source;
+    // muster's own keys, which are omitted if empty (docs/protocol/memberlist.md section 13).
+    BytesView have = {};     // the IDs of recent broadcasts
+    BytesView padding = {};  // only enlarges the packet; the decoder skips it
 };
 
 struct IndirectPing {
@@ -81,6 +84,7 @@ struct IndirectPing {
 struct Ack {
     std::uint32_t sequence = 0;
     BytesView payload;
+    BytesView have = {};  // as in Ping
 };
 
 struct Nack {

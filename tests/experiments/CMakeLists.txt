@@ -2,5 +2,5 @@
 # docs/benchmarks.md. Figures take minutes to hours, and a release build.
 find_package(Threads REQUIRED)
 add_executable(experiments EXCLUDE_FROM_ALL classic.cpp cluster.cpp experiments.cpp lifeguard.cpp lossy.cpp
-    rapid.cpp scale.cpp table.cpp variants.cpp)
+    rapid.cpp scale.cpp stragglers.cpp table.cpp variants.cpp)
 target_link_libraries(experiments PRIVATE muster_sim muster_json muster_options Threads::Threads)

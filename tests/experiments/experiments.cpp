@@ -19,6 +19,7 @@
 #include "tests/experiments/lossy.h"
 #include "tests/experiments/rapid.h"
 #include "tests/experiments/scale.h"
+#include "tests/experiments/stragglers.h"
 #include "tests/experiments/table.h"
 
 namespace muster::experiments {
@@ -88,6 +89,18 @@ const std::vector<Experiment>& all() {
           {"runs", "failed", Figure::Count}},
          {},
          lossy_runs},
+        {"stragglers",
+         "Ten user events a second among 50 members: seconds until the last member has an event, "
+         "and UDP bytes per event and member",
+         {{"median", "delay", Figure::Median},
+          {"99", "delay", Figure::P99},
+          {"longest", "delay", Figure::Max},
+          {"over 1 s", "over 1 s", Figure::Sum},
+          {"over 5 s", "over 5 s", Figure::Sum},
+          {"events", "delay", Figure::Count},
+          {"bytes", "bytes", Figure::Mean}},
+         {},
+         straggler_runs},
         {"scale",
          "A thousand members: seconds until all agree after a start of all at once, two minutes of "
          "churn, the death and the return of a quarter, a restart of all; and until an event has "

@@ -27,6 +27,7 @@ NodeConfig swim_alone() {
     config.correct_stale = false;
     config.probe_slots = false;
     config.measured_timeout = false;
+    config.repair = false;
     return node;
 }
 

@@ -19,6 +19,7 @@
 #include "agent/node/node.h"
 #include "swim/base/assert.h"
 #include "swim/wire/codec.h"
+#include "swim/wire/repair_messages.h"
 #include "swim/wire/stream.h"
 #include "tests/fuzz/script.h"
 
@@ -43,7 +44,11 @@ public:
     }
 
     void step(Script& script) {
-        switch (script.byte() % 14) {
+        const std::uint8_t action = script.byte();
+        if (action >= 252) {  // the values that are left over after 18 rounds of 14
+            return repair(action - 252, script);
+        }
+        switch (action % 14) {
             case 0:
                 return perform(node_.receive(now_, script.endpoint(), script.text()));
             case 1:
@@ -95,6 +100,34 @@ private:
         config.election.emplace().config.candidate = true;
         config.election->config.expect = 1;
         return config;
+    }
+
+    // The IDs are those that the node last offered or requested, and any others from the script.
+    void repair(int action, Script& script) {
+        const Bytes name = script.name();
+        const Bytes ids = ids_ + Bytes(script.text());
+        const swim::Ping ping{1, "", {{}, 0, name}, ids};
+        switch (action) {
+            case 0:
+                return say(ping);
+            case 1:
+                return perform(node_.receive_stream(now_, {++inbound_, true}, from_, ping));
+            case 2:
+                return say(swim::Want{name, ids});
+            default:
+                return say(swim::Give{ids});
+        }
+    }
+
+    void note_ids(const swim::Message& message) {
+        if (const auto* ack = std::get_if<swim::Ack>(&message)) {
+            ids_ = ack->have;
+        } else if (const auto* user = std::get_if<swim::User>(&message)) {
+            const auto sent = swim::decode_repair_message(user->payload);
+            if (const auto* want = sent ? std::get_if<swim::Want>(&*sent) : nullptr) {
+                ids_ = want->ids;
+            }
+        }
     }
 
     void rare(Script& script) {
@@ -314,6 +347,7 @@ private:
             reader_.decode(effects.wire.view(datagram));
             MUSTER_ASSERT(reader_.errors().empty());
             for (const swim::Message& message : reader_.messages()) {
+                note_ids(message);
                 if (const auto* user = std::get_if<swim::User>(&message)) {
                     note_asked(user->payload);
                 }
@@ -362,6 +396,7 @@ private:
     const Endpoint from_ = *Endpoint::from_bytes({"\x0a\0\0\x01", 4}, 7946);
     std::uint32_t incarnation_ = 0;
     std::uint32_t asked_ = 0;
+    Bytes ids_;
     std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
     std::vector<cluster::IncomingEvent> journal_;  // the same, in their order
     RequestId request_ = 0;

@@ -6,6 +6,7 @@
 
 #include "swim/base/assert.h"
 #include "swim/wire/packet.h"
+#include "swim/wire/repair_messages.h"
 #include "swim/wire/seal.h"
 #include "tests/support/rewritten.h"
 
@@ -15,9 +16,20 @@ using muster::swim::test::rewritten;
 
 namespace {
 
+// A repair message has only one encoding.
+void check_repair_message(const Message& message) {
+    const auto* user = std::get_if<User>(&message);
+    if (const auto repair = user != nullptr ? decode_repair_message(user->payload) : std::nullopt) {
+        Bytes bytes;
+        std::visit([&](const auto& each) { encode(each, bytes); }, *repair);
+        MUSTER_ASSERT(bytes == rewritten(message));
+    }
+}
+
 std::vector<Bytes> messages_of(const PacketReader& reader) {
     std::vector<Bytes> messages;
     for (const Message& message : reader.messages()) {
+        check_repair_message(message);
         messages.push_back(rewritten(message));
     }
     return messages;

@@ -58,6 +58,12 @@ for number, ring in enumerate([
 ]):
     plant("seal", f"keyring-{number}", b"\x00\x07" + ring.encode())
 
+for name, text in json.loads((here / "../vectors/repair.json").read_text()).items():
+    plant("packet", f"repair-{name}", bytes.fromhex(text))
+# n1 joins. Later it is offered broadcasts, requests them, and makes offers by UDP and over a stream.
+plant("node", "repair", bytes([1, 1, 1, 1, 0, 8, 55, 252, 1, 0, 254, 1, 0, 252, 1, 4, 1, 2, 3, 4, 8, 1, 255, 1, 0,
+                               253, 1, 4, 5, 6, 7, 8, 6, 1, 0, 0, 0]))
+
 serf = json.loads((here / "../vectors/serf.json").read_text())
 for message in serf["messages"]:
     if message["group"] in ("meta", "ping") or message.get("type") in ("leave", "join", "pushPull"):

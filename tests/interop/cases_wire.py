@@ -23,7 +23,7 @@ def a_pair_and_a_peer(run, **options):
 
 
 def check_ack(fields, what):
-    check_equal(set(fields), {"SeqNo", "Payload"}, f"the fields of the ack {what}")
+    check_equal(set(fields) - {"Have"}, {"SeqNo", "Payload"}, f"the fields of the ack {what}")
     payload = fields["Payload"]
     if payload:     # a network coordinate: serf sends one, a musterd may
         coordinate, end = packing.decode(payload, 1)
@@ -195,10 +195,10 @@ def a_hand_made_member_is_probed_accused_and_buried_by_the_rules(run):
     pings = []
     for agent in agents:
         _, fields = peer.expect(agent, PING, seconds=15)
-        check_equal({k: v for k, v in fields.items() if k != "SeqNo"},
+        check_equal({k: v for k, v in fields.items() if k not in ("SeqNo", "Have")},
                     {"Node": peer.name.encode(), "SourceAddr": bytes(map(int, agent.ip.split("."))),
                      "SourcePort": PORT, "SourceNode": agent.name.encode()}, f"the fields of a ping of {agent}")
-        pings.append(set(fields))
+        pings.append(set(fields) - {"Have"})
 
     # An accusation: each agent accuses the peer to its face, together with the next ping, and believes a refutation.
     peer.answering = False

@@ -29,6 +29,7 @@ muster_test(sim_tests
     guarantees_test.cpp
     queries_test.cpp
     readdress_test.cpp
+    repair_test.cpp
     restart_test.cpp
     ring_test.cpp
     seal_test.cpp

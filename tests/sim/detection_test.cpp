@@ -114,6 +114,7 @@ TEST_CASE("a refutation that an accuser missed is told to it when it accuses aga
     CAPTURE(correct);
     Options options = lan();
     options.node.swim.correct_stale = correct;
+    options.node.swim.repair = false;  // it would deliver the refutation too
     options.node.swim.second_opinion = false;
     options.node.swim.push_pull_interval = off;
     Sim sim{seed, options};
@@ -137,6 +138,7 @@ TEST_CASE("whoever missed a refutation asks the accused itself, in time") {
     CAPTURE(asks);
     Options options = lan();
     options.node.swim.accuse_first = asks;
+    options.node.swim.repair = false;  // it would deliver the refutation too
     options.node.swim.second_opinion = false;
     options.node.swim.buddy_system = false;
     options.node.swim.push_pull_interval = off;

@@ -11,6 +11,7 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
+from . import stragglers  # noqa: F401 (registers its experiment)
 from . import traffic
 from .experiments import EXPERIMENTS, Scale
 from .plot import plot

@@ -26,8 +26,8 @@ TEST_CASE("every knob of the two layers, and of the seal, can be configured") {
            gossip_interval, gossip_to_the_dead_time, compression, packet_budget, packet_overhead,
            dead_node_reclaim_time, max_members, buddy_system, confirm_suspicions, broadcast_at_once,
            exchange_floods, accuse_first, second_opinion, notice_own_stall, correct_stale,
-           probe_slots, measured_timeout] = swim;
-    constexpr std::size_t swim_fields = 33;
+           probe_slots, measured_timeout, repair] = swim;
+    constexpr std::size_t swim_fields = 34;
     // name, advertise, bind_port, former, versions and packet_overhead follow from other settings.
     const swim::Verify verify;
     auto& [incoming, outgoing] = verify;

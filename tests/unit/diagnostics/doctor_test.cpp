@@ -44,6 +44,15 @@ TEST_CASE("nothing is found about a healthy agent, nor about one that lost a pac
     CHECK(diagnostics::diagnose(facts).empty());
 }
 
+TEST_CASE("the loss of large packets leads to the next smaller packet budget") {
+    diagnostics::Facts facts = healthy();
+    facts.large_packet_loss = {"web-1", 1024, 1400};
+    CHECK(only(facts).evidence == "web-1 answered every ping of 1024 bytes and none of 1400");
+    CHECK_THAT(only(facts).remedy, Contains("packet_budget = 1200"));
+    facts.large_packet_loss->lost_size = 1200;
+    CHECK_THAT(only(facts).remedy, Contains("packet_budget = 1024"));
+}
+
 TEST_CASE("an agent that is alone says why") {
     diagnostics::Facts facts = healthy();
     facts.unreachable_seeds = {"10.0.0.9:7946: connection refused"};

@@ -44,6 +44,7 @@ MetricsInput some() {
         {"changes",
          {{"member_failed", "3"}, {"returned", "2"}, {"flapped", "1"}, {"failures_refuted", "1"}}},
         {"messages", {{"received_ping", "21"}, {"sent_indirect-ping_bytes", "900"}}},
+        {"repair", {{"repairs", "5"}, {"fallbacks", "1"}}},
         {"view", {{"fingerprint", "ffff000000000010"}}},
         {"ring_members", {{"default", "5"}, {"web", "2"}}},
         {"ring_changes", {{"default", "9"}, {"web", "0"}}},

@@ -9,6 +9,7 @@ muster_test(swim_wire_tests
     message_test.cpp
     msgpack_test.cpp
     packet_test.cpp
+    repair_messages_test.cpp
     seal_test.cpp
     stream_reader_test.cpp
     stream_test.cpp
@@ -29,6 +30,7 @@ muster_test(swim_state_tests
     membership_test.cpp
     precedence_test.cpp
     refutation_rate_test.cpp
+    repair_test.cpp
     address_change_test.cpp
     probe_schedule_test.cpp
     suspicion_test.cpp
