@@ -335,6 +335,11 @@ void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, 
         if (membership_.leaving() || endpoint.plain() == local_endpoint().plain()) {
             return;
         }
+        // No peer has learned the old address, so there is nothing to retract.
+        if (!config_.previous_run && packets_in_ == 0 && table_.size() == 1) {
+            membership_.announce(now, endpoint, Bytes(self().meta), 0, out);
+            return after_input(now, out);
+        }
         membership_.set_old_endpoint(self().endpoint);
         address_change_.start_move(now, has_failed_peers || table_.live() > 1);
         // Refutations go to the old address until the change has spread.

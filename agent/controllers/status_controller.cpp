@@ -8,6 +8,8 @@
 #include "agent/controllers/stats.h"
 #include "agent/events/log_lines.h"
 #include "agent/history/explain.h"
+#include "agent/net/error_text.h"
+#include "agent/net/interfaces.h"
 #include "agent/os/replace_file.h"
 
 namespace muster {
@@ -33,17 +35,39 @@ std::vector<std::string> members_at_address(const std::vector<MemberView>& membe
     return names;
 }
 
-// Returns the members whose address family this agent's sockets cannot reach.
+// Returns the members whose address family this agent cannot reach. A dual-stack socket reaches the
+// family that the agent does not advertise only if the host has an address in it.
 std::vector<std::string> members_of_other_family(const std::vector<MemberView>& members,
-                                                 const Endpoint& bind) {
+                                                 const diagnostics::Facts& facts) {
+    const auto is_other = [&](const Endpoint& ip) { return ip.is_ipv4() != facts.uses_ipv4(); };
+    const std::vector<Endpoint> own = net::own_addresses();
+    const bool has_both = std::any_of(own.begin(), own.end(), [&](const Endpoint& ip) {
+        return is_other(ip) && !ip.is_loopback();
+    });
     std::vector<std::string> found;
     for (const MemberView& member : members) {
-        const bool is_reachable = member.endpoint.plain().is_ipv4() == bind.is_ipv4() ||
-                                  (bind.is_wildcard() && !bind.is_ipv4());
+        const bool is_reachable =
+            !is_other(member.endpoint) ||
+            (facts.is_dual_stack() && (has_both || member.endpoint.is_loopback()));
         if (!is_reachable && member.status != cluster::Status::Left)
             found.push_back(events::quote_name(member.name) + " at " + member.endpoint.to_string());
     }
     return found;
+}
+
+diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::size_t members) {
+    const net::ReceiveQueue queue = transport.receive_queue();
+    const net::UdpCounters& udp = transport.udp_counters();
+    diagnostics::Facts::Socket socket;
+    socket.requested_buffer = queue.requested_bytes;
+    socket.granted_buffer = queue.granted_bytes;
+    socket.members = members;
+    if (udp.last_send_error) {
+        socket.send_error = net::send_error_text(udp.last_send_error_to, udp.last_send_error);
+        socket.send_error_to = udp.last_send_error_to;
+        socket.send_advice = net::send_error_advice(udp.last_send_error);
+    }
+    return socket;
 }
 
 // A name conflict is resolved once the member is at the claimant's address, which means that its
@@ -87,6 +111,7 @@ api::Stats StatusController::stats() const {
     const AgentStatus status = summary();
     return describe(StatsSource{.node = node.stats(),
                                 .udp = agent_.transport.udp_counters(),
+                                .receive_queue = agent_.transport.receive_queue(),
                                 .streams = agent_.transport.stream_counters(),
                                 .api = agent_.server->stats(),
                                 .advertise = agent_.discovery.address().choice(),
@@ -180,6 +205,8 @@ diagnostics::Facts StatusController::shared_facts() const {
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
     if (agent_.seal.has_keys() && agent_.api_config.auth_key.empty())
         facts.rpc_without_token = agent_.api_config.rpc;
+    facts.recent = agent_.health.recent_counters();
+    facts.socket = socket_facts(agent_.transport, agent_.driver.reachability().alive);
     facts.health = agent_.driver.node().health();
     facts.missing_since = partition_warning();
     if (const auto& hold = agent_.driver.node().own_hold())
@@ -206,7 +233,6 @@ std::vector<api::Finding> StatusController::findings() const {
     diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
     add_election_facts(facts);
-    facts.recent = agent_.health.recent_counters();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now()))
@@ -227,7 +253,7 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.bind = address.bind();
     facts.advertise = node.advertise();
     facts.members_at_own_address = members_at_address(members, node.advertise());
-    facts.other_family_members = members_of_other_family(members, facts.bind);
+    facts.other_family_members = members_of_other_family(members, facts);
     facts.paths = node.probe_paths(now());
     facts.large_packet_loss = node.stats().repair.large_packet_loss;
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));

@@ -13,7 +13,7 @@ namespace muster::diagnostics {
 namespace {
 
 // The order of the warnings in `muster info`, which differs from that of the findings.
-enum class Rank : std::uint8_t { Address, Keys, Health, Partition, Disk, Hooks, Log };
+enum class Rank : std::uint8_t { Address, Socket, Keys, Health, Partition, Disk, Hooks, Log };
 
 struct Report {
     void add(api::Finding finding) { findings.push_back(std::move(finding)); }
@@ -32,6 +32,9 @@ constexpr std::uint64_t probe_failure_divisor = 3;
 constexpr std::size_t min_responders = 5;
 constexpr std::uint64_t min_stalls = 3;
 constexpr std::uint64_t min_push_pulls = 4;
+constexpr std::uint64_t min_unsent_packets = 3;
+// What a full packet takes of the receive buffer: 2,304 bytes of the doubled size.
+constexpr std::uint64_t buffer_per_packet = 1152;
 constexpr Duration long_stall = std::chrono::seconds(1);
 
 std::string join_names(const std::vector<std::string>& items) {
@@ -135,6 +138,50 @@ void check_mtu(const Facts& facts, Report& out) {
                  "with the small MTU"});
 }
 
+// Most distributions grant less than the agent requests, and small clusters never notice. So the
+// size is reported only if packets were dropped, or if one packet from each member would not fit.
+void check_receive_buffer(const Facts& facts, Report& out) {
+    const Facts::Socket& socket = facts.socket;
+    const bool is_capped = socket.granted_buffer < socket.requested_buffer;
+    const std::string size = "the UDP receive buffer has " +
+                             std::to_string(socket.granted_buffer / 1024) + " KiB instead of the " +
+                             std::to_string(socket.requested_buffer / 1024) + " KiB requested";
+    const std::string raise =
+        "run sysctl -w net.core.rmem_max=" + std::to_string(socket.requested_buffer) +
+        ", add that setting to /etc/sysctl.d, and restart musterd";
+    if (facts.recent.packets_dropped > 0) {
+        const std::string dropped =
+            "the kernel dropped " +
+            format::pluralize(facts.recent.packets_dropped, "incoming packet", "incoming packets") +
+            " recently";
+        out.warn(Rank::Socket, dropped + " (see `muster doctor`)");
+        out.add({"packets arrive faster than this agent reads them",
+                 is_capped ? dropped + "; " + size : dropped,
+                 is_capped ? raise
+                           : "check this host for CPU starvation, and find what floods UDP port " +
+                                 std::to_string(facts.bind.port())});
+    } else if (is_capped && socket.members * buffer_per_packet > socket.granted_buffer) {
+        out.warn(Rank::Socket, size + " (see `muster doctor`)");
+        out.add({"the receive buffer is too small for this cluster",
+                 size + "; it cannot hold one packet from each of " +
+                     std::to_string(socket.members) + " members",
+                 raise});
+    }
+}
+
+void check_send_errors(const Facts& facts, Report& out) {
+    // check_address_family() explains the errors for members of another family.
+    const bool is_explained = !facts.other_family_members.empty() &&
+                              facts.socket.send_error_to.is_ipv4() != facts.uses_ipv4();
+    if (facts.recent.packets_unsent < min_unsent_packets || is_explained)
+        return;
+    const std::string evidence = std::to_string(facts.recent.packets_unsent) +
+                                 " packets could not be sent recently; " + facts.socket.send_error;
+    out.warn(Rank::Socket, evidence);
+    out.add({"this host refuses to send some of this agent's packets", evidence,
+             facts.socket.send_advice});
+}
+
 void check_tcp(const Facts& facts, Report& out) {
     const HealthCounters& recent = facts.recent;
     if (recent.push_pulls < min_push_pulls ||
@@ -153,13 +200,21 @@ void check_tcp(const Facts& facts, Report& out) {
 void check_address_family(const Facts& facts, Report& out) {
     if (facts.other_family_members.empty())
         return;
-    const std::string ours = facts.bind.is_ipv4() ? "IPv4" : "IPv6";
-    const std::string theirs = facts.bind.is_ipv4() ? "IPv6" : "IPv4";
-    out.add({"members advertise " + theirs + " addresses, but this agent is bound only to " + ours,
+    const std::string ours = facts.uses_ipv4() ? "IPv4" : "IPv6";
+    const std::string theirs = facts.uses_ipv4() ? "IPv6" : "IPv4";
+    // Both forms listen on both families. Each prefers to advertise the family in use now.
+    const std::string wildcard =
+        (facts.uses_ipv4() ? ":" : "[::]:") + std::to_string(facts.bind.port());
+    const std::string cause = facts.is_dual_stack() ? "this host has no " + theirs + " address"
+                                                    : "this agent is bound only to " + ours;
+    const std::string remedy =
+        facts.is_dual_stack()
+            ? "give this host an " + theirs + " address"
+            : "bind this agent to both families (musterd --bind " + wildcard + ")";
+    out.add({"members advertise " + theirs + " addresses, but " + cause,
              join_names(facts.other_family_members),
-             "bind this agent to both families (musterd --bind [::]), or make those members "
-             "advertise an " +
-                 ours + " address (musterd --advertise)"});
+             remedy + ", or make those members advertise an " + ours +
+                 " address (musterd --advertise)"});
 }
 
 void check_refutations(const Facts& facts, Report& out) {
@@ -436,6 +491,8 @@ Report apply_rules(const Facts& facts) {
                             check_advertise_address,
                             check_duplicate_address,
                             check_address_family,
+                            check_receive_buffer,
+                            check_send_errors,
                             check_udp,
                             check_mtu,
                             check_tcp,

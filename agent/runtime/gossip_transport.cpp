@@ -1,6 +1,7 @@
 #include "agent/runtime/gossip_transport.h"
 
-#include <utility>
+#include <algorithm>
+#include <variant>
 
 #include "agent/net/nonces.h"
 
@@ -13,15 +14,23 @@ constexpr std::size_t max_waiting_datagrams = 8192;
 // A port that is free for UDP may be taken for TCP.
 constexpr int max_bind_attempts = 16;
 
+// Returns true if some member in `state` advertises an address in the family of `peer`. A
+// dual-stack peer may connect over IPv6 although its cluster uses only IPv4.
+bool lists_family_of(const swim::PushPullMessage& state, const Endpoint& peer) {
+    return std::any_of(state.nodes.begin(), state.nodes.end(), [&](const swim::NodeState& node) {
+        const std::optional<Endpoint> address = Endpoint::from_bytes(node.ip, node.port);
+        return address && address->is_ipv4() == peer.is_ipv4();
+    });
+}
+
 }  // namespace
 
 GossipTransport::GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog& notices,
-                                 swim::Seal& seal, Duration tcp_timeout,
-                                 std::function<void(const Endpoint&)> on_peer_reached)
+                                 swim::Seal& seal, Duration tcp_timeout, Discovery& discovery)
     : driver_(driver),
       notices_(notices),
       seal_(seal),
-      on_peer_reached_(std::move(on_peer_reached)),
+      discovery_(discovery),
       udp_(
           loop.io(), loop.clock(),
           [this](TimePoint now, const Endpoint& from, BytesView datagram) {
@@ -95,8 +104,11 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
 
 void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                                      const swim::StreamMessage& message) {
+    const auto* const state = std::get_if<swim::PushPullMessage>(&message);
     if (!id.inbound)
-        on_peer_reached_(from);
+        discovery_.on_peer_reached(from);
+    else if (state != nullptr && state->join && lists_family_of(*state, from))
+        discovery_.on_joined_by(from, streams_.local_address(id));
     driver_.receive_stream(now, id, from, message);
 }
 
