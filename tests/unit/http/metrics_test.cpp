@@ -121,6 +121,8 @@ TEST_CASE("what an agent measures of itself is told by Prometheus's conventions"
           "muster_journal_size_bytes 61440",
           "muster_health_score 2",
           "muster_view_index 41",
+          "muster_repairs_total 5",
+          "muster_repair_fallbacks_total 1",
           R"(muster_rejected_total{reason="decrypt"} 9)",
           R"(muster_api_refused_total{reason="permission"} 8)",
           R"(muster_loop_lag_seconds_bucket{le="0.001"} 8)",
