@@ -39,11 +39,15 @@ void Repair::handle_offer(TimePoint now, BytesView peer, BytesView have, Path pa
     if (have.empty() || !sender_.recent().enabled() || membership_.leaving()) {
         return;
     }
+    // Each unknown ID costs a scan of all known ones, so first drop the offers that cannot be used.
     const Member* member = find_live_peer(peer);
+    if (member == nullptr || (path == Path::Packet && !missing_.empty())) {
+        return;
+    }
     read_ids(have, ids_);
     remove_known(ids_);
-    if (member == nullptr || ids_.empty() ||
-        (path == Path::Stream && start_fallback(now, *member, ids_, out)) || !missing_.empty()) {
+    if (ids_.empty() || (path == Path::Stream && start_fallback(now, *member, ids_, out)) ||
+        !missing_.empty()) {
         return;
     }
     // The Want waits for the next tick, because the rest of this packet may bring the broadcasts.
