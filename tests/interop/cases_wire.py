@@ -147,6 +147,7 @@ def a_ping_on_a_stream_is_answered_or_closed(run):
         for wrap in (lambda ping: ping, wire.compressed):
             seq = peer.seq()
             kind, fields, _, _, was_compressed = peer.ask(agent, wrap(peer.ping(seq, agent.name)))
+            fields.pop("Have", None)    # a musterd offers its recent broadcasts
             check_equal((kind, fields), (ACK, {"SeqNo": seq, "Payload": None}), f"the ack of {agent} on a stream")
             check_equal(was_compressed, True, f"{agent} compresses what it says on streams")
         check_equal(peer.ask(agent, peer.ping(1, "somebody-else")), None, f"{agent}, asked for another name")
