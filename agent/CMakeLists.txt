@@ -34,6 +34,7 @@ add_library(muster_agent STATIC
     controllers/service_controller.cpp
     controllers/stats.cpp
     controllers/status_controller.cpp
+    runtime/address_watch.cpp
     runtime/discovery.cpp
     runtime/event_loop.cpp
     runtime/event_recorder.cpp

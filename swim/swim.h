@@ -8,6 +8,7 @@
 //     Sender           builds packets and owns the broadcast queues
 //     Gossip           decides when and where to send broadcasts
 //     PushPull         exchanges the full state with a peer
+//     Repair           fetches broadcasts that gossip did not deliver
 //     JoinForwarder    forwards joins to members that have just joined
 //     AddressChange    moves this node to a new address
 //
@@ -35,6 +36,7 @@
 #include "swim/output.h"
 #include "swim/prober.h"
 #include "swim/push_pull.h"
+#include "swim/repair.h"
 #include "swim/sender.h"
 #include "swim/sequence_numbers.h"
 #include "swim/suspect_notifier.h"
@@ -80,8 +82,9 @@ public:
     void announce_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta
     void update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out);
-    // Changes this node's address (swim/address_change.h).
-    void move(TimePoint now, const Endpoint& endpoint, Output& out);
+    // Changes this node's address (swim/address_change.h). `has_failed_peers` means that the layer
+    // above is trying to reconnect to members, which this layer may have reaped.
+    void move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out);
     void broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t ticket, Output& out);
     // Sends a user message directly to one member, in a single packet.
     void send(const Endpoint& to, BytesView payload, Output& out) {
@@ -101,6 +104,7 @@ public:
     unsigned health() const { return awareness_.score(); }
     const Sender& sender() const { return sender_; }
     const Prober& prober() const { return prober_; }
+    RepairStatus repair_status(TimePoint now) const { return repair_.status(now); }
     std::uint64_t refutations() const { return membership_.refutations(); }
     std::uint64_t stalls() const { return stalls_; }
     // Returns by how much the latest stall delayed a tick.
@@ -116,11 +120,13 @@ public:
 private:
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
     void check_ping_sender(TimePoint now, BytesView name);
-    void handle_ping(const Endpoint& from, const Ping& ping, Output& out);
+    void handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out);
+    void handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out);
     void handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,
                           const PushPullMessage& remote, Output& out);
-    void handle_stream_ping(StreamId id, const Ping& ping, Output& out);
+    void handle_stream_ping(TimePoint now, StreamId id, const Ping& ping, Output& out);
     void detect_stall(TimePoint now);
+    void postpone_suspicions(TimePoint until);
     void after_input(TimePoint now, Output& out);
     void advance_address_change(TimePoint now, Output& out);
     void observe_address_change(TimePoint now, Output& out);
@@ -138,6 +144,7 @@ private:
     IndirectProbes indirect_probes_;
     Gossip gossip_;
     PushPull push_pull_;
+    Repair repair_;
     JoinForwarder join_forwarder_;
     PacketReader reader_;
 

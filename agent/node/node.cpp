@@ -13,6 +13,7 @@
 #include "agent/node/internal_responder.h"
 #include "agent/node/join_coordinator.h"
 #include "agent/node/local_metadata.h"
+#include "agent/node/repaired_events.h"
 #include "agent/node/ring_updater.h"
 #include "agent/node/snapshot_tracker.h"
 #include "agent/ring/hash.h"
@@ -248,6 +249,7 @@ void Node::Impl::drain_swim_output(TimePoint now, Effects& effects) {
     deliver_wire_events(now, effects.wire);
     deliver_user_messages(now, effects);
     joins.merge_user_states(now, effects.wire.user_states, cluster_out);
+    broadcast_repaired_events(effects.wire.user_states, cluster_out);
     effects.wire.user_states.clear();
     // Restore the order of user events. A packet has the longest first, and a push/pull may start
     // anywhere in the sender's buffer.
@@ -840,7 +842,9 @@ Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> u
 
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     Effects effects = impl_->acquire_effects();
-    impl_->swim.move(now, advertise, effects.wire);
+    impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);
+    // Failed members may only have been unreachable from the old address.
+    impl_->cluster.expedite_reconnects(now);
     impl_->snapshot_tracker.mark_self_dirty();
     impl_->run_to_quiescence(now, effects);
     return effects;
@@ -1054,6 +1058,7 @@ NodeStats Node::stats() const {
     stats.packets_out = sender.packets();
     stats.bytes_out = sender.bytes();
     stats.probes = impl_->swim.prober().counts();
+    stats.repair = impl_->swim.repair_status(impl_->last_input);
     stats.may_be_isolated = impl_->swim.prober().may_be_isolated();
     stats.messages_in = impl_->swim.messages_in();
     stats.messages_out = sender.counts();

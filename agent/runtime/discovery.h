@@ -14,6 +14,7 @@
 #include "agent/log/log.h"
 #include "agent/net/advertise_address.h"
 #include "agent/net/resolver.h"
+#include "agent/runtime/address_watch.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
@@ -34,7 +35,9 @@ public:
     void start(TimePoint now);
 
     void tick(TimePoint now);
-    TimePoint next_deadline() const { return std::min(next_address_check_, partial_join_at_); }
+    TimePoint next_deadline() const {
+        return std::min({next_address_check_, partial_join_at_, watch_.next_deadline()});
+    }
 
     // Resolves the configured seeds and passes the result to the node. Seeds are independent: one
     // whose lookup hangs delays neither the join of the others nor their next lookup.
@@ -63,6 +66,7 @@ private:
     // address disturbs nobody.
     bool is_unknown_to_others() const;
     void check_address();
+    bool address_would_change() const;
 
     EventLoop& loop_;
     NodeDriver& driver_;
@@ -73,6 +77,7 @@ private:
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;
     TimePoint next_address_check_ = never;
+    AddressWatch watch_{loop_};
     std::set<std::size_t> resolving_;  // the positions of the seeds that are being looked up
     bool join_due_ = false;            // the node is waiting for the seeds, or some are new to it
     TimePoint partial_join_at_ = never;
