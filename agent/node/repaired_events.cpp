@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "agent/cluster/wire/messages.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/repair_messages.h"
 

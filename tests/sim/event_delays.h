@@ -13,19 +13,19 @@ namespace muster::sim {
 // Sends `count` events, ten a second and from each member in turn. Returns for each the time until
 // the last member had it, or `timeout` if some member had not received it by then.
 inline std::vector<Duration> event_delays(World& world, std::size_t count, Duration timeout) {
-    struct Progress {
+    struct SentEvent {
         TimePoint sent;
         std::size_t receivers = 0;
         Duration delay;
     };
     // The watch outlives this call.
-    const auto events = std::make_shared<std::vector<Progress>>();
+    const auto events = std::make_shared<std::vector<SentEvent>>();
     const auto complete = std::make_shared<std::size_t>(0);
     world.watch([&world, events, complete](HostId, const Effects& effects) {
         for (const cluster::IncomingEvent& event : effects.user_events) {
-            Progress& progress = events->at(std::stoul(event.name));
-            if (++progress.receivers == world.size()) {
-                progress.delay = world.now() - progress.sent;
+            SentEvent& sent_event = events->at(std::stoul(event.name));
+            if (++sent_event.receivers == world.size()) {
+                sent_event.delay = world.now() - sent_event.sent;
                 ++*complete;
             }
         }
@@ -37,8 +37,8 @@ inline std::vector<Duration> event_delays(World& world, std::size_t count, Durat
     }
     world.run_until([&] { return *complete == count; }, timeout);
     std::vector<Duration> delays;
-    for (const Progress& progress : *events) {
-        delays.push_back(progress.delay);
+    for (const SentEvent& sent_event : *events) {
+        delays.push_back(sent_event.delay);
     }
     return delays;
 }
