@@ -40,6 +40,7 @@ add_library(muster_agent STATIC
     runtime/event_recorder.cpp
     runtime/gossip_transport.cpp
     runtime/health_monitor.cpp
+    runtime/heap_trimmer.cpp
     runtime/hook_context.cpp
     runtime/keyring_updater.cpp
     runtime/loss_reporter.cpp

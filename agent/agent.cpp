@@ -26,6 +26,7 @@
 #include "agent/runtime/event_recorder.h"
 #include "agent/runtime/gossip_transport.h"
 #include "agent/runtime/health_monitor.h"
+#include "agent/runtime/heap_trimmer.h"
 #include "agent/runtime/hook_context.h"
 #include "agent/runtime/keyring_updater.h"
 #include "agent/runtime/loss_reporter.h"
@@ -102,6 +103,7 @@ struct Agent::Impl {
     EventLoop loop{[this] { return next_deadline(); }, [this] { on_timer(); }};
     NoticeLog notices{log, loop.clock()};
     events::EventBus bus;
+    HeapTrimmer heap;
     NodeDriver driver{loop, [this](Effects effects) { perform(std::move(effects)); }};
     swim::Seal seal{config.label, config.verify};
     KeyringUpdater keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file};
@@ -210,6 +212,9 @@ std::optional<Error> Agent::Impl::create_node() {
     losses.note_keys(has_own_keyring, config.keyring_was_lost ? config.keyring_file : "");
     if (std::optional<Error> error = journal.open(snapshotter.directory(), config.retention))
         return error;
+    journal.defer_unless([this](const history::Change& change) {
+        return dispatcher.awaits(change) || bus.awaits(change);
+    });
     if (!snapshot->empty() && snapshot->name != config.node.swim.name)
         journal.assign_new_id();
     else
@@ -345,6 +350,7 @@ void Agent::Impl::tick() {
     discovery.tick(now);
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
+    heap.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
     checks.tick(now);
@@ -356,7 +362,7 @@ void Agent::Impl::tick() {
 
 TimePoint Agent::Impl::next_deadline() const {
     return std::min({driver.node().next_deadline(), transport.next_deadline(),
-                     discovery.next_deadline(), shutdown.next_deadline(),
+                     discovery.next_deadline(), shutdown.next_deadline(), heap.next_deadline(),
                      snapshotter.next_deadline(), journal.next_deadline(),
                      dispatcher.next_deadline(), checks.next_deadline()});
 }
@@ -394,11 +400,17 @@ void Agent::Impl::perform(Effects effects) {
         recorder.record(change);
         rings.on_change(change);
     }
-    journal.flush(loop.now());
+    if (!effects.done.empty())  // no peer may be able to repeat what a client did here
+        journal.expedite();
+    const TimePoint now = loop.now();
+    journal.flush(now);
+    heap.on_output(now, effects.wire);
 
     driver.deliver_replies(effects);
-    if (effects.snapshot_dirty && !snapshotter.is_scheduled())
-        snapshotter.mark_dirty(loop.now());
+    if (effects.snapshot_dirty && effects.snapshot_can_wait)
+        snapshotter.defer(now);
+    else if (effects.snapshot_dirty)
+        snapshotter.mark_dirty(now);
 
     // The remaining steps may give the node new input, so it gets its buffers back first.
     const std::vector<cluster::KeyRequest> key_requests = std::move(effects.key_requests);
@@ -434,10 +446,10 @@ void Agent::Impl::on_journal_written() {
 
 void Agent::Impl::stop(int code) {
     exit_code = code;
+    dispatcher.finish();
+    journal.finish();  // first, because the snapshot covers only the events that it has written
     if (driver.has_node())
         snapshotter.finish(driver.node_for_snapshot());
-    dispatcher.finish();
-    journal.finish();
     leader.finish();
     transport.close();
     http.stop();

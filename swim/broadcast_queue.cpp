@@ -12,6 +12,8 @@ namespace {
 // The number of items that take() skips before it gives up on filling a packet. This is reached
 // only when members share an endpoint.
 constexpr unsigned max_skipped_items = 1000;
+// An empty queue frees an index with more buckets than this, which a join has left behind.
+constexpr std::size_t max_idle_buckets = 256;
 
 }  // namespace
 
@@ -19,18 +21,18 @@ bool BroadcastQueue::Rank::operator()(const Item& a, const Item& b) const {
     if (a.transmits != b.transmits) {
         return a.transmits < b.transmits;
     }
-    if (a.message.size() != b.message.size()) {
-        return a.message.size() > b.message.size();
+    if (a.message_size != b.message_size) {
+        return a.message_size > b.message_size;
     }
     return a.number > b.number;
 }
 
 bool BroadcastQueue::Rank::operator()(const Item& a, const RankKey& b) const {
-    return a.transmits != b.transmits ? a.transmits < b.transmits : a.message.size() > b.size;
+    return a.transmits != b.transmits ? a.transmits < b.transmits : a.message_size > b.size;
 }
 
 bool BroadcastQueue::Rank::operator()(const RankKey& a, const Item& b) const {
-    return a.transmits != b.transmits ? a.transmits < b.transmits : a.size > b.message.size();
+    return a.transmits != b.transmits ? a.transmits < b.transmits : a.size > b.message_size;
 }
 
 void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ticket,
@@ -41,13 +43,14 @@ void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ti
         finish(std::prev(by_rank_.end()), finished);
     }
     Item item;
-    item.subject = subject;
-    item.message = message;
+    item.bytes.reserve(message.size() + subject.size());
+    item.bytes.append(message).append(subject);
+    item.message_size = message.size();
     item.ticket = ticket;
     item.number = next_number_++;
     const auto inserted = by_rank_.insert(std::move(item)).first;
     if (!subject.empty()) {
-        by_subject_.emplace(inserted->subject, inserted);
+        by_subject_.insert(inserted);
     }
     bytes_ += message.size();
     ++new_items_;
@@ -56,7 +59,7 @@ void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ti
 void BroadcastQueue::drop(BytesView subject, std::vector<std::uint64_t>& finished) {
     // Items without a subject are not indexed, so an empty subject matches nothing.
     if (const auto old = by_subject_.find(subject); old != by_subject_.end()) {
-        finish(old->second, finished);
+        finish(*old, finished);
     }
 }
 
@@ -72,7 +75,7 @@ std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsig
     while (item != by_rank_.end() && used + overhead < budget && out.size() < max_messages &&
            skipped < max_skipped_items) {
         const std::size_t space = budget - used - overhead;
-        if (item->message.size() > space) {
+        if (item->message_size > space) {
             // Skip the items that are too long. The result may have a higher transmit count.
             item = by_rank_.lower_bound(RankKey{item->transmits, space});
             continue;
@@ -82,8 +85,8 @@ std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsig
         if (!item->taken && !spent && !prefers_other_recipient(*item, recipient)) {
             item->taken = true;
             taken_.push_back(item);
-            out.push_back(item->message);
-            used += overhead + item->message.size();
+            out.push_back(item->message());
+            used += overhead + item->message_size;
         } else {
             ++skipped;
         }
@@ -144,14 +147,17 @@ void BroadcastQueue::finish(Items::iterator item, std::vector<std::uint64_t>& fi
     if (item->ticket != 0) {
         finished.push_back(item->ticket);
     }
-    if (!item->subject.empty()) {
-        by_subject_.erase(item->subject);
+    if (!item->subject().empty()) {
+        by_subject_.erase(item->subject());
     }
-    bytes_ -= item->message.size();
+    bytes_ -= item->message_size;
     if (is_new(*item)) {
         --new_items_;
     }
     by_rank_.erase(item);
+    if (by_rank_.empty() && by_subject_.bucket_count() > max_idle_buckets) {
+        by_subject_ = Index();
+    }
 }
 
 void BroadcastQueue::check() const {
@@ -159,9 +165,9 @@ void BroadcastQueue::check() const {
     std::size_t new_items = 0;
     std::size_t subjects = 0;
     for (const Item& item : by_rank_) {
-        bytes += item.message.size();
+        bytes += item.message_size;
         new_items += is_new(item) ? 1U : 0U;
-        subjects += item.subject.empty() ? 0U : 1U;
+        subjects += item.subject().empty() ? 0U : 1U;
         MUSTER_ASSERT(!item.taken);
     }
     MUSTER_ASSERT(bytes == bytes_ && new_items == new_items_ && subjects == by_subject_.size());

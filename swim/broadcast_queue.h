@@ -71,8 +71,11 @@ public:
 
 private:
     struct Item {
-        Bytes subject;
-        Bytes message;
+        BytesView message() const { return BytesView(bytes).substr(0, message_size); }
+        BytesView subject() const { return BytesView(bytes).substr(message_size); }
+
+        Bytes bytes;  // one allocation for both, because a join queues an item for every member
+        std::size_t message_size = 0;
         std::uint64_t ticket = 0;
         std::uint64_t number = 0;  // insertion order
         unsigned transmits = 0;
@@ -94,6 +97,10 @@ private:
         bool operator()(const RankKey& a, const Item& b) const;
     };
     using Items = std::set<Item, Rank>;
+    struct SubjectOf {
+        BytesView operator()(Items::iterator item) const { return item->subject(); }
+    };
+    using Index = NameIndex<Items::iterator, SubjectOf>;
 
     void finish(Items::iterator item, std::vector<std::uint64_t>& finished);
     static bool prefers_other_recipient(const Item& item, Recipient recipient);
@@ -102,7 +109,7 @@ private:
 
     std::size_t capacity_;
     Items by_rank_;
-    NameIndex<Items::iterator> by_subject_;
+    Index by_subject_;
     std::vector<Items::iterator> taken_;
     std::uint64_t next_number_ = 0;
     std::size_t bytes_ = 0;

@@ -6,12 +6,12 @@ namespace muster::swim {
 
 Member* MemberTable::find(BytesView name) {
     const auto found = by_name_.find(name);
-    return found == by_name_.end() ? nullptr : found->second;
+    return found == by_name_.end() ? nullptr : *found;
 }
 
 const Member* MemberTable::find(BytesView name) const {
     const auto found = by_name_.find(name);
-    return found == by_name_.end() ? nullptr : found->second;
+    return found == by_name_.end() ? nullptr : *found;
 }
 
 const Member* MemberTable::find_by_address(const Endpoint& peer, BytesView self) const {
@@ -47,7 +47,7 @@ Member& MemberTable::insert(BytesView name, const Endpoint& endpoint, Random& ra
     member->name = name;
     member->endpoint = endpoint;
     Member& result = *member;
-    const bool inserted = by_name_.emplace(result.name, &result).second;
+    const bool inserted = by_name_.insert(&result).second;
     MUSTER_ASSERT(inserted);
     order_.push_back(std::move(member));
     std::swap(order_.back(), order_[static_cast<std::size_t>(random.below(order_.size()))]);
@@ -132,7 +132,7 @@ void MemberTable::check() const {
         suspects += member->state == State::Suspect ? 1U : 0U;
         MUSTER_ASSERT((member->state == State::Suspect) == (member->suspicion != nullptr));
         const auto found = by_name_.find(member->name);
-        MUSTER_ASSERT(found != by_name_.end() && found->second == member.get());
+        MUSTER_ASSERT(found != by_name_.end() && *found == member.get());
     }
     MUSTER_ASSERT(live == live_ && suspects == suspects_.size());
     MUSTER_ASSERT(by_name_.size() == order_.size());

@@ -110,6 +110,9 @@ public:
     void check() const;
 
 private:
+    struct NameOf {
+        BytesView operator()(const Member* member) const { return member->name; }
+    };
     struct Earliest {
         Deadlines deadlines;
         std::array<const Member*, 3> owners{};  // the member that holds each deadline
@@ -118,7 +121,7 @@ private:
     Earliest find_earliest() const;
 
     std::vector<std::unique_ptr<Member>> order_;
-    NameIndex<Member*> by_name_;
+    NameIndex<Member*, NameOf> by_name_;
     std::vector<Member*> suspects_;
     mutable std::optional<Earliest> earliest_;
     std::vector<std::size_t> draw_;  // reused by choose()

@@ -285,12 +285,12 @@ std::size_t Members::count_reported(Status status) const {
 
 const Member* Members::find(BytesView name) const {
     const auto found = by_name_.find(name);
-    return found == by_name_.end() ? nullptr : &found->second->second;
+    return found == by_name_.end() ? nullptr : &(*found)->second;
 }
 
 Members::Table::iterator Members::locate(BytesView name) {
     const auto found = by_name_.find(name);
-    return found == by_name_.end() ? table_.end() : found->second;
+    return found == by_name_.end() ? table_.end() : *found;
 }
 
 Members::Table::iterator Members::insert(BytesView name, Events& events) {
@@ -299,7 +299,7 @@ Members::Table::iterator Members::insert(BytesView name, Events& events) {
     }
     ++counts_[static_cast<std::size_t>(Status::None)];
     const auto position = table_.emplace(Bytes(name), Member{}).first;
-    by_name_.emplace(position->first, position);
+    by_name_.insert(position);
     return position;
 }
 

@@ -141,6 +141,9 @@ public:
 private:
     using Entry = Table::value_type;
     using Schedule = std::set<std::pair<TimePoint, BytesView>>;  // views into the table's keys
+    struct NameOf {
+        BytesView operator()(Table::iterator entry) const { return entry->first; }
+    };
 
     Table::iterator locate(BytesView name);  // returns table_.end() if not found
     Table::iterator insert(BytesView name, Events& events);
@@ -155,7 +158,7 @@ private:
                 Events& events);
 
     Table table_;
-    swim::NameIndex<Table::iterator> by_name_;
+    swim::NameIndex<Table::iterator, NameOf> by_name_;
     Schedule departures_;  // failed and left members, by departure time
     Schedule prunes_;      // pending prunes, by due time
     std::array<std::size_t, 5> counts_{};

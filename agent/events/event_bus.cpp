@@ -44,4 +44,10 @@ bool EventBus::wants_ring_changes() const {
     });
 }
 
+bool EventBus::awaits(const history::Change& change) const {
+    return std::any_of(subscribers_.begin(), subscribers_.end(), [&](const Subscriber* subscriber) {
+        return subscriber != nullptr && subscriber->awaits(change);
+    });
+}
+
 }  // namespace muster::events

@@ -23,6 +23,8 @@ public:
     void publish_view(std::uint64_t index);
 
     bool wants_ring_changes() const;
+    // Returns true if any subscriber awaits `change`.
+    bool awaits(const history::Change& change) const;
 
 private:
     // A subscriber that leaves during publish() is set to null, and erased afterwards.

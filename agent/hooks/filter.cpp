@@ -107,6 +107,10 @@ bool Filter::matches(const Change& change) const {
             rules.matches_tags(*change.tags_before));
 }
 
+bool Filter::may_match(const Change& change) const {
+    return expressions_->on.contains(change.kind, change.subject);
+}
+
 bool Filter::matches_query(BytesView name) const {
     return expressions_->on.contains_query(name);
 }

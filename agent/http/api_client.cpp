@@ -58,11 +58,19 @@ void ApiClient::watch(const api::WatchRequest& request, Callback<api::WatchReply
     on_record_ = decoding<api::WatchRecord>("watch record", std::move(on_record));
     watch_seq_ = last_seq_ + 1;
     call(api::commands::watch, request,
-         [this, started = std::move(on_started)](const Result<api::WatchReply>& reply) {
+         [this, seq = watch_seq_,
+          started = std::move(on_started)](const Result<api::WatchReply>& reply) {
+             if (seq != watch_seq_)  // it was stopped
+                 return;
              if (!reply)
                  watch_seq_ = 0;
              started(reply);
          });
+}
+
+void ApiClient::stop_watch() {
+    if (const std::uint64_t seq = std::exchange(watch_seq_, 0); seq != 0)
+        call(api::commands::stop, {.stop = seq}, [](const auto&) {});
 }
 
 void ApiClient::send(const api::CommandInfo& command, const std::string& body,

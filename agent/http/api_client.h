@@ -56,6 +56,8 @@ public:
     // including the first error. Only one watch may be active at a time.
     void watch(const api::WatchRequest& request, Callback<api::WatchReply> on_started,
                Callback<api::WatchRecord> on_record);
+    // Stops the watch, if there is one. Its callbacks are not called again.
+    void stop_watch();
 
     // Returns true if the connection has closed. All later requests fail.
     bool is_closed() const { return closed_; }

@@ -112,7 +112,6 @@ Routes::Routes(os::Clock& clock, const Connections& connections, std::function<v
       on_changes_(std::move(on_changes)),
       dns_counters_(dns_counters) {
     add_routes();
-    start_watch();
 }
 
 bool Routes::handle(const std::string& path, const QueryParams& parameters, const Done& done) {
@@ -310,7 +309,7 @@ std::list<Routes::LongPoll> Routes::take_long_polls(
 }
 
 void Routes::tick(TimePoint now) {
-    if (!watching_ && now >= retry_watch_at_ && !connections_.changes.is_closed())
+    if (watch_needed_ && !watching_ && now >= retry_watch_at_ && !connections_.changes.is_closed())
         start_watch();
     const auto is_due = [this, now](const LongPoll& poll) {
         return poll.index < seen_index_ || poll.deadline <= now;
@@ -356,6 +355,19 @@ void Routes::changes_from(std::uint64_t seq, ApiClient::Callback<api::HistoryRep
     connections_.past.call(commands::history, {.from = seq, .limit = page}, std::move(done));
 }
 
+void Routes::set_watch_needed(bool needed) {
+    if (std::exchange(watch_needed_, needed) == needed)
+        return;
+    watch_starting_ = needed;
+    if (needed)
+        return start_watch();
+    connections_.changes.stop_watch();
+    watching_ = false;
+    change_buffer_.clear();
+    journal_.clear();
+    next_change_ = 0;
+}
+
 // Starts a watch for all future changes, which fills the change buffer.
 void Routes::start_watch() {
     watching_ = true;
@@ -364,8 +376,9 @@ void Routes::start_watch() {
         {},
         [this](const Result<api::WatchReply>& started) {
             watching_ = started.has_value();
+            watch_starting_ = false;
             if (!started)
-                return;
+                return on_changes_();
             if (journal_ != started->journal)
                 change_buffer_.clear();
             change_buffer_.resume_at(started->from);

@@ -59,6 +59,11 @@ public:
 
     // ---- watching the history ----
 
+    // Starts or stops the watch. It should run only while there are clients for it, because it
+    // makes the agent write every change at once.
+    void set_watch_needed(bool needed);
+    // Returns true until the first attempt to start the watch has succeeded or failed.
+    bool is_watch_starting() const { return watch_starting_; }
     const ChangeBuffer& change_buffer() const { return change_buffer_; }
     // Returns the journal's ID, or an empty string if it is not known yet.
     const Bytes& journal() const { return journal_; }
@@ -155,6 +160,8 @@ private:
     Bytes journal_;
     std::uint64_t journal_oldest_ = 1;
     std::uint64_t next_change_ = 0;
+    bool watch_needed_ = false;
+    bool watch_starting_ = false;
     bool watching_ = false;
     TimePoint retry_watch_at_{};
     bool started_ = false;  // the startup check has passed once

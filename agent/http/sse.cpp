@@ -33,6 +33,7 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
     // Whether `next` has been checked against the range of existing changes.
     bool positioned = false;
     bool from_oldest = false;  // start at the oldest change, without reporting a gap
+    bool has_begun = false;    // the response's head has been sent
     bool sending = false;
     bool catching_up = false;  // a journal read is in flight
     bool has_sent_id = false;
@@ -91,8 +92,8 @@ void SseStreams::add(evhttp_request* request, WatchQuery query) {
                 self->owner->streams_.erase(self);
         },
         stream.get());
-    evhttp_send_reply_start(request, 200, "OK");
-    send(stream, ": muster\n\n");
+    routes_.set_watch_needed(true);
+    advance(stream);
 }
 
 void SseStreams::on_changes() {
@@ -102,12 +103,13 @@ void SseStreams::on_changes() {
 }
 
 void SseStreams::tick(TimePoint now) {
+    routes_.set_watch_needed(!streams_.empty());
     for (const auto& stream : std::set(streams_)) {
         if (now >= stream->retry_at) {
             stream->retry_at = never;
             advance(stream);
         }
-        if (stream->request == nullptr || stream->sending ||
+        if (stream->request == nullptr || !stream->has_begun || stream->sending ||
             now - stream->sent_at < keepalive_interval)
             continue;
         std::string text = ": still here\n\n";
@@ -120,8 +122,14 @@ void SseStreams::tick(TimePoint now) {
 }
 
 void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
-    if (stream->request == nullptr || stream->sending || stream->catching_up ||
-        routes_.journal().empty())
+    // The response waits for the watch, so that a client gets every change that follows its head.
+    if (stream->request == nullptr || routes_.is_watch_starting())
+        return;
+    if (!std::exchange(stream->has_begun, true)) {
+        evhttp_send_reply_start(stream->request, 200, "OK");
+        return send(stream, ": muster\n\n");
+    }
+    if (stream->sending || stream->catching_up || routes_.journal().empty())
         return;
     if (stream->journal.empty())
         stream->journal = routes_.journal();

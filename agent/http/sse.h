@@ -34,8 +34,8 @@ public:
     void add(evhttp_request* request, WatchQuery query);
     // Sends new changes to all streams. Call when the change buffer has been updated.
     void on_changes();
-    // Retries failed journal reads, and sends a keep-alive comment to idle streams. Call
-    // periodically.
+    // Retries failed journal reads, and sends a keep-alive comment to idle streams. Stops the
+    // agent's watch if no stream is left. Call periodically.
     void tick(TimePoint now);
     std::size_t size() const { return streams_.size(); }
 

@@ -128,13 +128,31 @@ void Journal::record(history::Change change) {
     const TimePoint now = clock_.now();
     change.clock_ns = now.time_since_epoch().count();
     change.wall_ns = clock_.wall(now);
+    if (!can_defer(change))
+        expedite();
+    else if (pending_changes_.empty())
+        deferred_until_ = now + max_deferral;
     pending_changes_.push_back(std::move(change));
     ++recorded_;
 }
 
+// A restarted agent learns these two kinds from its peers again. A pending read may be the start of
+// a watch, which `is_awaited_` does not know yet.
+bool Journal::can_defer(const history::Change& change) const {
+    const bool is_routine =
+        change.kind == history::Kind::UserEvent || change.kind == history::Kind::MemberUpdate;
+    return is_routine && pending_changes_.size() < max_deferred_changes && pending_reads_.empty() &&
+           is_awaited_ && !is_awaited_(change);
+}
+
+void Journal::expedite() {
+    deferred_until_ = never;
+}
+
 bool Journal::has_work() const {
-    return !pending_changes_.empty() || lost_ > 0 || reconcile_ || has_new_routes_ ||
-           !outcomes_.empty() || !resync_.empty() || !next_waiters_.empty() ||
+    const bool has_due_changes = !pending_changes_.empty() && deferred_until_ == never;
+    return has_due_changes || lost_ > 0 || reconcile_ || has_new_routes_ || !outcomes_.empty() ||
+           !resync_.empty() || !next_waiters_.empty() ||
            (!forced_resync_.empty() && reconcile_at_ == never);
 }
 
@@ -144,6 +162,7 @@ std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
     batch.wall_ns = clock_.wall(now);
     batch.clock_ns = now.time_since_epoch().count();
     batch.changes = std::exchange(pending_changes_, {});
+    deferred_until_ = never;
     batch.routes = routes_;
     batch.prune_hooks = std::exchange(has_new_routes_, false);
     batch.removed_hooks = std::exchange(removed_hooks_, {});
@@ -198,10 +217,17 @@ void Journal::flush(TimePoint now) {
     write_deadline_ = now + write_timeout;
 }
 
+// Like flush(), but includes the deferred changes and does not wait for `batch_interval`.
+void Journal::flush_now() {
+    expedite();
+    next_write_at_ = {};
+    flush(clock_.now());
+}
+
 TimePoint Journal::next_deadline() const {
     const bool is_batching = worker_ && !writing_ && retry_at_ == never && !write_ && has_work();
-    return std::min(
-        {reconcile_at_, retry_at_, write_deadline_, is_batching ? next_write_at_ : never});
+    return std::min({reconcile_at_, retry_at_, write_deadline_, deferred_until_,
+                     is_batching ? next_write_at_ : never});
 }
 
 void Journal::tick(TimePoint now) {
@@ -209,6 +235,8 @@ void Journal::tick(TimePoint now) {
         reconcile_at_ = never;
         reconcile_ = {history::cause_restart};
     }
+    if (now >= deferred_until_)
+        expedite();
     if (now >= retry_at_)
         retry_at_ = never;
     if (now >= write_deadline_)
@@ -322,6 +350,7 @@ void Journal::finish() {
         remaining.push_back(write_);
     reconcile_.reset();     // nothing would act on the differences
     reconcile_at_ = never;  // store the resyncs that wait for it
+    expedite();
     if (has_work()) {
         remaining.push_back(make_write(clock_.now()));
         remaining.back()->batch.full_view.reset();
@@ -345,6 +374,9 @@ void Journal::finish() {
 // ---- the outbox ----
 
 void Journal::set_routes(std::shared_ptr<const history::HookRoutes> routes) {
+    // Deferred changes predate the new filters, and must not be matched against them.
+    if (deferred_until_ != never)
+        flush_now();
     // A hook that is removed and added again before the next batch still loses its outbox rows.
     for (const history::HookRoute& before : routes_ ? *routes_ : history::HookRoutes()) {
         if (!routes || !history::has_route(*routes, before.hook))
@@ -408,10 +440,8 @@ void Journal::submit_read(Reader reader, Callback<T> done,
         return done(too_many_reads());
     if (stalled_ && reader != Reader::Hooks)
         return done(Error{last_error_});
-    if (reader == Reader::General) {  // flush first, so the read sees all recorded changes
-        next_write_at_ = {};
-        flush(clock_.now());
-    }
+    if (reader == Reader::General)  // flush first, so the read sees all recorded changes
+        flush_now();
     const auto found = std::make_shared<std::optional<Result<T>>>();
     pending_reads_.emplace(++last_ticket_,
                            PendingRead{reader, [found, done] { done(**found); },

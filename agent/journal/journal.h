@@ -4,6 +4,10 @@
 // Each change is written together with a delivery for every matching hook. Outcomes of earlier
 // deliveries go into the next batch (agent/history/outbox.h). Hooks run only for written changes.
 //
+// A synced write costs several pages, however small its changes are. User events and member updates
+// that nothing awaits are therefore deferred, for at most `max_deferral`. Any other work is written
+// at once, together with the deferred changes before it.
+//
 // The event loop never waits for a write. If writes fail or stall, last_error() reports it and
 // changes collect in a bounded queue. Changes that do not fit are replaced by a `gap` with their
 // count, followed by the differences between the journal's member list and the current one.
@@ -74,8 +78,15 @@ public:
     // is none.
     cluster::LamportTime earliest_unwritten_ltime() const;
 
+    // Enables deferral. `is_awaited` must return true if a hook or a client may be waiting for the
+    // change. It is called from record().
+    void defer_unless(std::function<bool(const history::Change&)> is_awaited) {
+        is_awaited_ = std::move(is_awaited);
+    }
     // Timestamps `change` and queues it. Does not block.
     void record(history::Change change);
+    // Makes the next flush() write the deferred changes.
+    void expedite();
     // Starts writing the queued work unless a write is in progress. The first write after a quiet
     // period starts at once. During a burst, writes start at most once per `batch_interval`.
     void flush(TimePoint now);
@@ -84,7 +95,7 @@ public:
     void reconcile_at(TimePoint when) { reconcile_at_ = when; }
     TimePoint next_deadline() const;
     void tick(TimePoint now);
-    // Returns true if everything recorded is written, or is waiting for a retry.
+    // Returns true if everything recorded is written, deferred, or waiting for a retry.
     bool is_idle() const { return !writing_ && (!has_work() || retry_at_ != never); }
     // Writes the remaining work at shutdown, and waits for it with a timeout.
     void finish();
@@ -145,6 +156,9 @@ public:
     // A write that takes longer than this is reported as stalled.
     static constexpr Duration write_timeout = std::chrono::seconds(10);
     static constexpr Duration batch_interval = std::chrono::milliseconds(50);
+    // These limit what a crash can lose.
+    static constexpr Duration max_deferral = std::chrono::seconds(10);
+    static constexpr std::size_t max_deferred_changes = 128;
 
 private:
     struct Write;
@@ -159,7 +173,9 @@ private:
     void on_write_finished();
     void on_write_timeout();
     void fail_waiters();
-    bool has_work() const;
+    bool can_defer(const history::Change& change) const;
+    bool has_work() const;  // other than deferred changes
+    void flush_now();
     std::shared_ptr<Write> make_write(TimePoint now);
     [[nodiscard]] bool submit(std::uint64_t ticket, const std::shared_ptr<Write>& write);
     template <class T>
@@ -190,7 +206,9 @@ private:
     Waiters next_waiters_;     // wait for the next batch
     Waiters current_waiters_;  // wait for the batch in write_
     std::vector<history::Change> pending_changes_;
-    std::shared_ptr<Write> write_;  // in progress, or waiting for a retry
+    std::function<bool(const history::Change&)> is_awaited_;
+    TimePoint deferred_until_ = never;  // `never` unless all pending changes are deferred
+    std::shared_ptr<Write> write_;      // in progress, or waiting for a retry
     bool writing_ = false;
     struct Reconcile {
         std::string_view cause;  // cause to record for the differences

@@ -31,14 +31,25 @@ struct JournalDb::Connection {
 
 namespace {
 
+// A commit rewrites every page that it touches, and each member has its own page in the index of
+// subjects. Small pages keep that cheap. The setting has no effect on an existing file.
+constexpr char file_settings[] = "PRAGMA page_size = 1024;";
+constexpr std::int64_t checkpoint_bytes = 400L * 1024;  // of the write-ahead log
+
 constexpr char settings[] =
     "PRAGMA journal_mode = WAL;"
     "PRAGMA synchronous = NORMAL;"
-    "PRAGMA wal_autocheckpoint = 100;"
     "PRAGMA journal_size_limit = 1048576;"  // truncates the log after a large transaction
     "PRAGMA cache_size = -128;"
     "PRAGMA mmap_size = 0;"
     "PRAGMA trusted_schema = OFF;";
+
+bool set_checkpoint_size(Database& db) {
+    store::Statement page_size(db.get(), "PRAGMA page_size");
+    return page_size.step() &&
+           sqlite3_wal_autocheckpoint(
+               db.get(), static_cast<int>(checkpoint_bytes / page_size.number(0))) == SQLITE_OK;
+}
 
 std::optional<DbFault> open_database(Database& db, const std::string& path, bool is_checked) {
     if (auto fault = db.open(path.empty() ? ":memory:" : path, Database::Mode::Write))
@@ -50,7 +61,7 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, bool
     std::int64_t version = 0;
     if (auto fault = store::read_version(db, journal_version, version))
         return fault;
-    if (!db.run(settings))
+    if ((!path.empty() && !db.run(file_settings)) || !db.run(settings) || !set_checkpoint_size(db))
         return db.fault();
     // A damaged file may accept writes that can never be read back.
     if (auto fault = is_checked ? std::nullopt : store::check_pages(db))

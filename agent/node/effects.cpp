@@ -20,6 +20,7 @@ void Effects::clear() {
     notices.clear();
     resolve_seeds = false;
     snapshot_dirty = false;
+    snapshot_can_wait = false;
     left = false;
     name_lost = false;
 }

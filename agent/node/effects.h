@@ -38,10 +38,11 @@ struct [[nodiscard]] Effects {
     std::uint64_t missed_events = 0;  // at least this many user events will never be delivered
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    bool resolve_seeds = false;   // resolve the seeds, then call Node::seeds_resolved()
-    bool snapshot_dirty = false;  // Node::take_snapshot() has changes to save
-    bool left = false;            // the graceful leave is complete, so the process may exit
-    bool name_lost = false;       // a majority gives our name to another host; exit without leaving
+    bool resolve_seeds = false;      // resolve the seeds, then call Node::seeds_resolved()
+    bool snapshot_dirty = false;     // Node::take_snapshot() has changes to save
+    bool snapshot_can_wait = false;  // those changes are routine (see SnapshotTracker::can_wait())
+    bool left = false;               // the graceful leave is complete, so the process may exit
+    bool name_lost = false;  // a majority gives our name to another host; exit without leaving
 
     void clear();
 };

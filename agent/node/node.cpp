@@ -78,6 +78,10 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
     return view;
 }
 
+bool is_tag_change(const MemberEvent& event) {
+    return event.kind == MemberEvent::Kind::Update && event.tags != event.tags_before;
+}
+
 }  // namespace
 
 // Owns the layers and moves the output of each one to the others.
@@ -211,15 +215,29 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
     if (!effects.wire.opens.empty()) {
         metadata.quiet_period().on_join_started(now);
     }
-    for (const Bytes& name : cluster.take_touched()) {
-        snapshot_tracker.mark_member_dirty(name);
+    const std::vector<Bytes> touched = cluster.take_touched();
+    const bool only_tags = touched.size() == effects.events.size() &&
+                           std::all_of(effects.events.begin(), effects.events.end(), is_tag_change);
+    for (const Bytes& name : touched) {
+        if (only_tags) {
+            snapshot_tracker.mark_tags_dirty(name);
+        } else {
+            snapshot_tracker.mark_member_dirty(name);
+        }
         rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
         failure_peak.reset();
     }
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
-    effects.snapshot_dirty = snapshot_tracker.is_dirty(snapshot_counters());
+    const SnapshotTracker::Counters counters = snapshot_counters();
+    effects.snapshot_dirty = snapshot_tracker.is_dirty(counters);
+    // A client's own event does not wait. Nor does a coalesced one, because the journal lacks the
+    // events that it superseded.
+    effects.snapshot_can_wait =
+        snapshot_tracker.can_wait(counters) && effects.done.empty() &&
+        std::none_of(effects.user_events.begin(), effects.user_events.end(),
+                     [](const cluster::IncomingEvent& event) { return event.coalesce; });
 }
 
 // A pause does not explain a hold that began before it, so it must not end that hold.
@@ -495,7 +513,8 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
 }
 
 SnapshotTracker::Counters Node::Impl::snapshot_counters() const {
-    return {cluster.clocks(), swim.self().incarnation, cluster.events_revision()};
+    return {cluster.clocks(), swim.self().incarnation, cluster.events_revision(),
+            cluster.missed_events(), cluster.min_event_time()};
 }
 
 SnapshotDelta Node::Impl::take_snapshot(bool full) {

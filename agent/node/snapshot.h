@@ -9,7 +9,7 @@
 //     live tags    tags that were set at run time and differ from the configuration
 //
 // The snapshot is only a hint. Without one the agent starts as a new member, and its contents may
-// be half a second out of date. Pure.
+// be out of date (docs/state.md, "What a crash can lose"). Pure.
 #pragma once
 
 #include <cstdint>

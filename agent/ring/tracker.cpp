@@ -17,27 +17,30 @@ Tracker::Tracker(RingSettings settings, TimePoint start_time)
 
 void Tracker::update_member(TimePoint now, BytesView name, Eligibility eligibility,
                             const cluster::Tags& tags, bool drained) {
-    const auto position = eligible_.find(name);
     if (eligibility == Eligibility::Eligible && settings_.matches_filter(tags)) {
-        Member member = member_of(name, tags, settings_.tags, drained);
-        if (position == eligible_.end()) {
-            eligible_.emplace(Bytes(name), std::move(member));
-            record_change(now);
-        } else if (position->second != member) {
-            position->second = std::move(member);
-            record_change(now);
-        }
-        return;
+        return set_eligible(now, name, member_of(name, tags, settings_.tags, drained));
     }
-    if (position != eligible_.end()) {
-        eligible_.erase(position);
-        record_change(now);
-    }
+    set_eligible(now, name, std::nullopt);
     // This also covers a member that failed earlier and is still in use.
     if (eligibility == Eligibility::Left && in_use_->find(name) != no_rank) {
         left_.emplace(name);
         record_change(now);
     }
+}
+
+void Tracker::set_eligible(TimePoint now, BytesView name, std::optional<Member> member) {
+    const auto equals = [&member](const Member* other) {
+        return other == nullptr ? !member : member == *other;
+    };
+    if (equals(find_eligible(name))) {
+        return;
+    }
+    if (equals(find_in_use(name))) {
+        differences_.erase(Bytes(name));
+    } else {
+        differences_.insert_or_assign(Bytes(name), std::move(member));
+    }
+    record_change(now);
 }
 
 void Tracker::on_join_finished() {
@@ -74,6 +77,7 @@ TimePoint Tracker::next_deadline() const {
 void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
     if (settled_at() <= now) {
         apply(now, eligible_now(), ring_changes);
+        differences_.clear();
         first_change_ = last_change_ = never;
         left_.clear();
     } else if (since_ + min_change_interval <= now) {
@@ -84,27 +88,20 @@ void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
 
 // Removes the members that left from the set in use. Other pending changes keep waiting.
 void Tracker::drop_left(TimePoint now, std::vector<Change>& ring_changes) {
-    std::erase_if(left_, [this](const Bytes& name) { return eligible_.count(name) > 0; });
+    std::erase_if(left_, [this](const Bytes& name) { return find_eligible(name) != nullptr; });
     if (left_.empty()) {
         return;
     }
     std::vector<Member> members = in_use_->members();
     std::erase_if(members, [this](const Member& member) { return left_.count(member.name) > 0; });
-    left_.clear();
+    for (const Bytes& name : std::exchange(left_, {})) {
+        differences_.erase(name);
+    }
     apply(now, std::make_shared<const MemberSet>(in_use_->placement(), std::move(members)),
           ring_changes);
-    if (in_use_is_eligible()) {
+    if (differences_.empty()) {
         first_change_ = last_change_ = never;
     }
-}
-
-// Returns whether eligible_now() would equal the set in use, without building it.
-bool Tracker::in_use_is_eligible() const {
-    return in_use_->placement() == settings_.placement &&
-           std::equal(eligible_.begin(), eligible_.end(), in_use_->members().begin(),
-                      in_use_->members().end(), [](const auto& entry, const Member& member) {
-                          return entry.second == member;
-                      });
 }
 
 void Tracker::apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes) {
@@ -119,20 +116,54 @@ void Tracker::apply(TimePoint now, SharedMembers after, std::vector<Change>& rin
 
 // ---- Accessors ----
 
+const Member* Tracker::find_in_use(BytesView name) const {
+    const std::uint32_t rank = in_use_->find(name);
+    return rank == no_rank ? nullptr : &in_use_->members()[rank];
+}
+
+const Member* Tracker::find_eligible(BytesView name) const {
+    const auto found = differences_.find(name);
+    if (found == differences_.end()) {
+        return find_in_use(name);
+    }
+    const std::optional<Member>& member = found->second;
+    return member ? &*member : nullptr;
+}
+
+std::size_t Tracker::eligible() const {
+    std::size_t count = in_use_->members().size();
+    for (const auto& [name, member] : differences_) {
+        if (!member) {
+            --count;
+        } else if (find_in_use(name) == nullptr) {
+            ++count;
+        }
+    }
+    return count;
+}
+
+// Merges two sorted sequences, so MemberSet gets its members in order.
 SharedMembers Tracker::eligible_now() const {
     std::vector<Member> members;
-    members.reserve(eligible_.size());
-    for (const auto& [name, member] : eligible_) {
-        members.push_back(member);
+    members.reserve(eligible());
+    auto used = in_use_->members().begin();
+    const auto end = in_use_->members().end();
+    for (const auto& [name, member] : differences_) {
+        for (; used != end && used->name <= name; ++used) {
+            if (used->name != name) {
+                members.push_back(*used);
+            }
+        }
+        if (member) {
+            members.push_back(*member);
+        }
     }
+    members.insert(members.end(), used, end);
     return std::make_shared<const MemberSet>(settings_.placement, std::move(members));
 }
 
 SharedMembers Tracker::pending() const {
-    if (first_change_ == never || in_use_is_eligible()) {
-        return nullptr;
-    }
-    return eligible_now();
+    return differences_.empty() ? nullptr : eligible_now();
 }
 
 void Tracker::check(TimePoint now) const {
@@ -140,7 +171,7 @@ void Tracker::check(TimePoint now) const {
     MUSTER_ASSERT(!apply_immediately_);
     if (first_change_ == never) {
         MUSTER_ASSERT(left_.empty());
-        MUSTER_ASSERT(in_use_is_eligible());
+        MUSTER_ASSERT(differences_.empty());
     } else {
         MUSTER_ASSERT(next_deadline() > now);
         MUSTER_ASSERT(next_deadline() <=

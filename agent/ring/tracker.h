@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -74,7 +75,8 @@ public:
     TimePoint since() const { return since_; }
     // Returns how many times the set in use has changed.
     std::uint64_t changes() const { return changes_; }
-    std::size_t eligible() const { return eligible_.size(); }
+    // Returns the size of the eligible set.
+    std::size_t eligible() const;
     // Asserts the invariant. For tests, which must call it after tick().
     void check(TimePoint now) const;
 
@@ -86,11 +88,17 @@ private:
     void drop_left(TimePoint now, std::vector<Change>& ring_changes);
     void apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes);
     SharedMembers eligible_now() const;
-    bool in_use_is_eligible() const;
+    // These return the member called `name` in the set, or null.
+    const Member* find_in_use(BytesView name) const;
+    const Member* find_eligible(BytesView name) const;
+    // Adds a member to the eligible set, replaces it, or removes it if `member` is nullopt.
+    void set_eligible(TimePoint now, BytesView name, std::optional<Member> member);
 
     RingSettings settings_;
     TimePoint startup_end_;  // changes before this time are applied immediately
-    std::map<Bytes, Member, std::less<>> eligible_;
+    // The eligible set is stored as its differences from the set in use, so that a quiet ring holds
+    // each member once. nullopt stands for a member that is in use but not eligible.
+    std::map<Bytes, std::optional<Member>, std::less<>> differences_;
     std::set<Bytes, std::less<>> left_;  // members to drop from the set in use
     SharedMembers in_use_;
     TimePoint since_;

@@ -70,6 +70,11 @@ void Snapshotter::mark_dirty(TimePoint now) {
         throttle_.mark_dirty(now);
 }
 
+void Snapshotter::defer(TimePoint now) {
+    if (store_)
+        throttle_.defer(now);
+}
+
 void Snapshotter::when_stored(TimePoint now,
                               std::function<void(const std::string& error)> callback) {
     if (!store_)
@@ -112,7 +117,10 @@ void Snapshotter::write(TimePoint now, Node& node) {
     SnapshotDelta delta = node.take_snapshot(now, full);
     delta.wall_offset = offset;
     cluster::LamportTime& event_clock = delta.state.clocks.event;
-    event_clock = std::min(event_clock, cluster::before(earliest_unwritten_()));
+    if (const auto journaled = cluster::before(earliest_unwritten_()); journaled < event_clock) {
+        event_clock = journaled;
+        throttle_.defer(now);  // save the rest once the journal has it
+    }
     if (!store_->save(++last_ticket_, std::move(delta)))
         on_done(last_ticket_, Error{"cannot write " + directory_ + ": earlier writes are stalled"});
 }

@@ -56,8 +56,8 @@ public:
 
     // Schedules a write. Call when the node's restart state has changed.
     void mark_dirty(TimePoint now);
-    // Returns true if a write is scheduled and has not started yet.
-    bool is_scheduled() const { return throttle_.due() != never; }
+    // Like mark_dirty(), for a change that can wait for WriteThrottle::max_deferral.
+    void defer(TimePoint now);
     TimePoint next_deadline() const { return std::min(throttle_.due(), write_deadline_); }
     // Starts a write if one is due, and detects a stalled write.
     void tick(TimePoint now, Node& node);

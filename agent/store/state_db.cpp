@@ -1,5 +1,6 @@
 #include "agent/store/state_db.h"
 
+#include <sqlite3.h>
 #include <sys/stat.h>
 
 #include <system_error>
@@ -18,12 +19,15 @@ struct StateDb::Connection {
 
 namespace {
 
+// The page cache is released after a write of more members than this.
+constexpr std::size_t large_delta = 64;
+
 // The write-ahead log is checkpointed at about 400 KiB.
 constexpr char settings[] =
     "PRAGMA journal_mode = WAL;"
     "PRAGMA synchronous = NORMAL;"
     "PRAGMA wal_autocheckpoint = 100;"
-    "PRAGMA cache_size = -256;"
+    "PRAGMA cache_size = -64;"
     "PRAGMA trusted_schema = OFF;";
 
 // Opens and checks the file. Mode::Write also migrates it, while Mode::Read changes nothing.
@@ -103,6 +107,8 @@ std::optional<DbFault> StateDb::write(const SnapshotDelta& delta) {
     // The connection's state is unknown, so the next write opens a new one.
     if (fault)
         connection_.reset();
+    else if (delta.state.members.size() > large_delta)
+        sqlite3_db_release_memory(connection_->db.get());
     return fault;
 }
 

@@ -19,6 +19,10 @@ void WriteThrottle::mark_dirty(TimePoint now) {
     }
 }
 
+void WriteThrottle::defer(TimePoint now) {
+    deferred_until_ = std::min(deferred_until_, now + max_deferral);
+}
+
 void WriteThrottle::expedite(TimePoint now) {
     dirty_ = true;
     urgent_ = true;
@@ -34,6 +38,7 @@ void WriteThrottle::schedule(TimePoint now, Duration after) {
 void WriteThrottle::on_start(TimePoint now) {
     started_at_ = now;
     due_ = never;
+    deferred_until_ = never;
     dirty_ = false;
     urgent_ = false;
     in_progress_ = true;

@@ -78,7 +78,8 @@ def event_over_a_crash(run, seeds):
 
     agents[0].rpc.ask("event", {"Name": "before", "Payload": b"", "Coalesce": False})
     wait_until(lambda: heard("before") == 1, 10, "the event delivered")
-    wait_until(lambda: stored(restarted, "select event_time >= 1 from self") == [(1,)], 10, "its time stored")
+    # The snapshot may defer another member's event for 15 s.
+    wait_until(lambda: stored(restarted, "select event_time >= 1 from self") == [(1,)], 25, "its time stored")
     wait_until(lambda: all(kept(restarted, other.name, "alive") for other in agents if other is not restarted), 10,
                "the others stored")
     restarted.kill()

@@ -51,6 +51,11 @@ public:
         for (const std::shared_ptr<Watch>& watch : watches)
             read_page(watch);
     }
+    bool awaits(const history::Change& change) const override {
+        return std::any_of(watches_.begin(), watches_.end(), [&](const auto& watch) {
+            return watch->events.contains(change.kind, change.subject);
+        });
+    }
     void on_written(std::uint64_t newest) override {
         newest_ = newest;
         resume();

@@ -18,6 +18,7 @@
 #include "agent/api/server/config.h"
 #include "agent/api/server/pending_queries.h"
 #include "agent/api/server/reply_sink.h"
+#include "agent/history/change.h"
 
 namespace muster::api {
 
@@ -30,6 +31,8 @@ public:
     virtual bool is_active() const { return false; }
     // The connection may have room for more output.
     virtual void resume() {}
+    // Returns true if it sends `change` once the journal has written it.
+    virtual bool awaits(const history::Change& /*change*/) const { return false; }
     // The journal has been written up to the change `newest`.
     virtual void on_written(std::uint64_t /*newest*/) {}
     // The client has sent `stop` for this Seq.

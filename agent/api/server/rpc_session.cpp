@@ -160,6 +160,17 @@ void RpcSession::on_written(std::uint64_t newest) {
         states_[i]->on_written(newest);
 }
 
+// A stream gets its events before they are written. The journal's copy keeps a restarted agent from
+// delivering a user event again.
+bool RpcSession::awaits(const history::Change& change) const {
+    if (ended_)
+        return false;
+    if (change.kind == history::Kind::UserEvent && subscriptions_.wants_user_event(change.subject))
+        return true;
+    return std::any_of(states_.begin(), states_.end(),
+                       [&](const auto& state) { return state->awaits(change); });
+}
+
 void RpcSession::continue_later(std::function<void()> step) {
     next_step_ = std::move(step);
     sink_->call_again();

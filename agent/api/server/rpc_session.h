@@ -54,6 +54,8 @@ public:
     void on_view(std::uint64_t index);
     void on_written(std::uint64_t newest);
     bool wants_ring_changes() const { return !ended_ && subscriptions_.wants_ring_changes(); }
+    // Returns true if the journal must write `change` at once for this client.
+    bool awaits(const history::Change& change) const;
 
     // Returns true if the connection should read from the client now.
     bool wants_input() const;

@@ -58,6 +58,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     void on_view(std::uint64_t index) override;
     void on_written(std::uint64_t newest) override;
     bool wants_ring_changes() const override;
+    bool awaits(const history::Change& change) const override;
     void on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) override;
 
     asio::io_context& loop;
@@ -268,6 +269,12 @@ void Server::Impl::on_written(std::uint64_t newest) {
 bool Server::Impl::wants_ring_changes() const {
     return std::any_of(connections.begin(), connections.end(), [](const auto& connection) {
         return connection->session().wants_ring_changes();
+    });
+}
+
+bool Server::Impl::awaits(const history::Change& change) const {
+    return std::any_of(connections.begin(), connections.end(), [&](const auto& connection) {
+        return connection->session().awaits(change);
     });
 }
 

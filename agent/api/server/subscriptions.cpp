@@ -104,6 +104,12 @@ bool Subscriptions::wants_ring_changes() const {
     });
 }
 
+bool Subscriptions::wants_user_event(BytesView name) const {
+    return std::any_of(streams_.begin(), streams_.end(), [name](const auto& stream) {
+        return stream.second.filter.contains_user_event(name);
+    });
+}
+
 void Subscriptions::report_losses(format::Encoding encoding, ReplySink& sink) {
     for (auto& [seq, stream] : streams_)
         report_loss(seq, stream.lost, encoding, sink);

@@ -10,14 +10,7 @@ bool Coordinates::observe(BytesView peer, BytesView payload, Duration round_trip
     if (!coordinate) {
         return false;
     }
-    if (!vivaldi_.observe(peer, *coordinate, round_trip)) {
-        return true;
-    }
-    if (const auto found = peers_.find(peer); found != peers_.end()) {
-        found->second = *coordinate;
-    } else {
-        peers_.emplace(peer, *coordinate);
-    }
+    vivaldi_.observe(peer, *coordinate, round_trip);
     return true;
 }
 
@@ -29,30 +22,29 @@ void Coordinates::restore(const Coordinate& own) {
 
 void Coordinates::forget(BytesView peer) {
     vivaldi_.forget(peer);
-    if (const auto found = peers_.find(peer); found != peers_.end()) {
-        peers_.erase(found);
-    }
 }
 
 std::optional<Coordinate> Coordinates::find(BytesView name) const {
     if (name == name_) {
         return vivaldi_.own();
     }
-    const auto found = peers_.find(name);
-    return found != peers_.end() ? std::optional(found->second) : std::nullopt;
+    const Vivaldi::Peers& peers = vivaldi_.peers();
+    const auto found = peers.find(name);
+    return found != peers.end() ? std::optional(found->second.coordinate) : std::nullopt;
 }
 
 std::vector<NamedCoordinate> Coordinates::all() const {
+    const Vivaldi::Peers& peers = vivaldi_.peers();
     std::vector<NamedCoordinate> known;
-    known.reserve(peers_.size() + 1);
-    const auto ours = peers_.lower_bound(name_);
-    for (auto each = peers_.begin(); each != ours; ++each) {
-        known.push_back({each->first, each->second});
+    known.reserve(peers.size() + 1);
+    const auto ours = peers.lower_bound(name_);
+    for (auto each = peers.begin(); each != ours; ++each) {
+        known.push_back({each->first, each->second.coordinate});
     }
     known.push_back({name_, vivaldi_.own()});
-    for (auto each = ours; each != peers_.end(); ++each) {
+    for (auto each = ours; each != peers.end(); ++each) {
         if (each->first != name_) {
-            known.push_back({each->first, each->second});
+            known.push_back({each->first, each->second.coordinate});
         }
     }
     return known;

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -39,12 +38,11 @@ public:
     // Returns all coordinates, including the local one, sorted by name.
     std::vector<NamedCoordinate> all() const;
     std::uint64_t resets() const { return vivaldi_.resets(); }
-    std::size_t size() const { return peers_.size(); }
+    std::size_t size() const { return vivaldi_.peers().size(); }
 
 private:
     Bytes name_;
     Vivaldi vivaldi_;
-    std::map<Bytes, Coordinate, std::less<>> peers_;
 };
 
 }  // namespace muster::cluster

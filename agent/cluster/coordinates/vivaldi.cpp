@@ -26,7 +26,12 @@ bool Vivaldi::observe(BytesView peer, const Coordinate& other, Duration round_tr
     if (!other.is_valid() || round_trip < Duration::zero() || round_trip > max_round_trip) {
         return false;
     }
-    const double seconds = filter(peer, seconds_of(round_trip));
+    auto found = peers_.find(peer);
+    if (found == peers_.end()) {
+        found = peers_.emplace(peer, Peer{}).first;
+    }
+    found->second.coordinate = other;
+    const double seconds = filter(found->second.samples, seconds_of(round_trip));
     spring(other, seconds);
     adjust(other, seconds);
     pull_to_origin();
@@ -38,12 +43,7 @@ bool Vivaldi::observe(BytesView peer, const Coordinate& other, Duration round_tr
 }
 
 // Adds a sample and returns the median of the peer's last three, or the larger if there are two.
-double Vivaldi::filter(BytesView peer, double seconds) {
-    auto found = samples_.find(peer);
-    if (found == samples_.end()) {
-        found = samples_.emplace(peer, Samples{}).first;
-    }
-    Samples& samples = found->second;
+double Vivaldi::filter(Samples& samples, double seconds) {
     if (samples.count == filter_size) {
         std::rotate(samples.seconds.begin(), samples.seconds.begin() + 1, samples.seconds.end());
         --samples.count;
@@ -90,8 +90,8 @@ Direction Vivaldi::random_direction() {
 }
 
 void Vivaldi::forget(BytesView peer) {
-    if (const auto found = samples_.find(peer); found != samples_.end()) {
-        samples_.erase(found);
+    if (const auto found = peers_.find(peer); found != peers_.end()) {
+        peers_.erase(found);
     }
 }
 

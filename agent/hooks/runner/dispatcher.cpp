@@ -370,6 +370,11 @@ void Dispatcher::stop_batching() {
     tick(clock_.now());
 }
 
+bool Dispatcher::awaits(const history::Change& change) const {
+    return std::any_of(hooks_.begin(), hooks_.end(),
+                       [&](const auto& hook) { return hook.second.filter.may_match(change); });
+}
+
 bool Dispatcher::is_busy() const {
     return !hooks_.empty() && (!journal_.is_idle() || processes_.count() > 0 ||
                                (journal_.last_error().empty() && scheduler_.is_busy()));

@@ -59,6 +59,8 @@ public:
     void on_readable();
     void tick(TimePoint now);
     TimePoint next_deadline() const;
+    // Returns true if a hook may run for `change` once the journal has written it.
+    bool awaits(const history::Change& change) const;
     // Returns true if a hook is running or about to run.
     bool is_busy() const;
     // Stops waiting for batches to fill. Call when the agent is shutting down.

@@ -11,7 +11,8 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-from . import outages, services, stragglers, traffic  # noqa: F401 (importing a module registers its experiments)
+from . import change_cost, member_cost, outages, services, stragglers  # noqa: F401 (they register their experiments)
+from . import traffic
 from .experiments import EXPERIMENTS, Scale
 from .plot import plot
 

@@ -114,6 +114,23 @@ Words operator+(Words a, const Words& b) {
 
 }  // namespace
 
+TEST_CASE("RpcSession: awaits the changes that a watch sends, and the user events of a stream") {
+    Watched watched;
+    const auto awaits = [&](Kind kind, const Bytes& subject) {
+        history::Change change;
+        change.kind = kind;
+        change.subject = subject;
+        return watched.talk.session->awaits(change);
+    };
+    CHECK_FALSE(awaits(Kind::UserEvent, "deploy"));
+    watched.watch({.from = {}, .on = "user:deploy"});
+    CHECK(awaits(Kind::UserEvent, "deploy"));
+    CHECK_FALSE(awaits(Kind::UserEvent, "restart"));
+    watched.talk.say(request("stream", 3, StreamRequest{.type = "user:restart,member-update"}));
+    CHECK(awaits(Kind::UserEvent, "restart"));
+    CHECK_FALSE(awaits(Kind::MemberUpdate, "web-1"));
+}
+
 TEST_CASE("a watch tells what is there from a number on, and then what comes") {
     Watched watched;
     watched.kept.newest = 5;

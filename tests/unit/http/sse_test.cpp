@@ -45,11 +45,10 @@ public:
             {.listen = *Endpoint::parse("127.0.0.1", 0), .names = {}, .files = {}}, descriptors));
         reply(past, "handshake", {}, "");
         reply(changes, "handshake", {}, "");
-        reply(changes, "watch", {},
-              api::encode(api::WatchReply{.journal = "j", .from = 8, .oldest = 1, .newest = 7}));
     }
 
-    os::Descriptor get(const std::string& target) const {
+    // Opens the only stream, and answers the watch that it causes.
+    os::Descriptor get(const std::string& target, std::uint64_t newest = 7) {
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_port = htons(server_.bound().port());
@@ -58,8 +57,12 @@ public:
         REQUIRE(::connect(client.get(), reinterpret_cast<const sockaddr*>(&address),
                           sizeof address) == 0);
         REQUIRE(os::write_all(client.get(), "GET " + target + " HTTP/1.0\r\n\r\n"));
+        reply(changes, "watch", {},
+              api::encode(api::WatchReply{
+                  .journal = "j", .from = newest + 1, .oldest = 1, .newest = newest}));
         return client;
     }
+    void reply_to_stop() { reply(changes, "stop", {}, ""); }
     // Answers the next journal read with an empty page, or with `error`.
     void reply_to_read(const std::string& error = "") {
         reply(past, "history", {.error = error},
@@ -96,6 +99,12 @@ TEST_CASE_METHOD(SseFixture, "SseStreams: a failed journal read is retried befor
     reply_to_read("disk I/O error");
     reply_to_read();
     CHECK_THAT(read_until(client, "id: j:7\n\n"), !Catch::Contains("still here"));
+}
+
+TEST_CASE_METHOD(SseFixture, "SseStreams: the agent's watch runs only while there is a stream") {
+    read_until(get("/v1/watch"), "id: j:7\n\n");
+    reply_to_stop();
+    CHECK_THAT(read_until(get("/v1/watch", 9), "id: j:9\n\n"), !Catch::Contains("id: j:7"));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 muster_test(journal_tests
     crash_test.cpp
     data_loss_test.cpp
+    deferral_test.cpp
     journal_db_test.cpp
     journal_outbox_test.cpp
     journal_test.cpp

@@ -345,7 +345,7 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
     SECTION("the first of them is overwritten") {
         // Of the second page, which is theirs, the end.
         std::fstream file(path, std::ios::in | std::ios::out);
-        REQUIRE(file.seekp(2 * 4096 - 100).write(std::string(100, 'a').data(), 100).good());
+        REQUIRE(file.seekp(2 * 1024 - 100).write(std::string(100, 'a').data(), 100).good());
         reason = "is damaged";
     }
     const Result<JournalDb::Opened> opened = JournalDb::open(path, {});

@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 #include <limits>
 
+#include "agent/cluster/user_event.h"
 #include "agent/cluster/wire/messages.h"
 #include "agent/node/node.h"
 #include "swim/wire/codec.h"
@@ -148,6 +149,7 @@ struct Life {
 
     void keep(Effects effects) {
         wants = effects.snapshot_dirty;
+        can_wait = effects.snapshot_can_wait;
         for (const swim::Datagram& one : effects.wire.datagrams) {
             packets.emplace_back(one.to, effects.wire.view(one));
         }
@@ -206,6 +208,7 @@ struct Life {
     std::vector<MemberEvent> events;
     std::vector<Notice> notices;
     bool wants = false;
+    bool can_wait = false;
 };
 
 NodeConfig config(Snapshot memory = {}) {
@@ -586,4 +589,52 @@ TEST_CASE("a leave of before is not told to others as if it were news") {
     CHECK(told->status_ltimes.size() == 2);
     CHECK(told->left_members.empty());
     life.keep(std::move(effects));
+}
+
+TEST_CASE("Node: only other members' tags and user events can wait for the snapshot") {
+    Life life(config());
+    const auto receive_event = [&](cluster::LamportTime ltime, bool coalesce) {
+        const Result<Bytes> event =
+            cluster::encode_user_event({coalesce, ltime, "deploy", std::nullopt}, 512);
+        const Bytes packet = static_cast<char>(swim::MessageType::User) + *event;
+        life.keep(life.node.receive(life.at, endpoint(2), packet));
+    };
+    const auto receive_tag = [&](std::uint32_t incarnation) {
+        const Bytes tags = *cluster::encode_tags({{"version", std::to_string(incarnation)}});
+        life.hear(swim::Alive{incarnation, "n2", endpoint(2).ip(), 7946, tags, Life::vsn}, 2);
+    };
+    life.hear_alive("n2", 2);
+    (void)life.node.take_snapshot(life.at, false);
+    receive_event(1, false);
+    CHECK((life.wants && life.can_wait));
+    receive_tag(2);
+    CHECK((life.wants && life.can_wait));
+
+    SECTION("a member joins, and later tags do not postpone that") {
+        life.hear_alive("n3", 3);
+        receive_tag(3);
+        CHECK((life.wants && !life.can_wait));
+    }
+    SECTION("a client sends an event") {
+        life.keep(*life.node.user_event(life.at, 1, "own", "", false));
+        CHECK((life.wants && !life.can_wait));
+    }
+    SECTION("a coalesced event is delivered") {
+        receive_event(2, true);
+        life.at += 1s;
+        life.keep(life.node.tick(life.at));
+        CHECK((life.wants && !life.can_wait));
+    }
+    SECTION("many events arrive") {
+        for (cluster::LamportTime ltime = 2; ltime < 300; ++ltime) {
+            receive_event(ltime, false);
+        }
+        CHECK((life.wants && !life.can_wait));
+    }
+    SECTION("many tags change") {
+        for (std::uint32_t incarnation = 3; incarnation < 300; ++incarnation) {
+            receive_tag(incarnation);
+        }
+        CHECK((life.wants && !life.can_wait));
+    }
 }

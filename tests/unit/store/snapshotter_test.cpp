@@ -85,6 +85,19 @@ TEST_CASE("an event that the journal has not written down yet does not count as 
     CHECK(next.memory.clocks.event == (is_written ? 5U : 3U));
 }
 
+TEST_CASE("Snapshotter: a write that leaves out unjournaled events is repeated") {
+    const store::Directory directory;
+    KeptNode kept(directory.path);
+    REQUIRE(kept.node.user_event(kept.clock.now(), 1, "deploy", "", false));
+    const bool is_journaled = GENERATE(true, false);
+    if (!is_journaled)
+        kept.unwritten = 1;
+    kept.keeping.mark_dirty(kept.clock.now());
+    kept.keeping.tick(kept.clock.now(), kept.node);
+    kept.posts.run_one();
+    CHECK((kept.keeping.next_deadline() == never) == is_journaled);
+}
+
 TEST_CASE("what was written before the clock was set is written anew") {
     const store::Directory directory;
     {

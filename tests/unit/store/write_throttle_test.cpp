@@ -75,3 +75,23 @@ TEST_CASE("a write that failed is tried again, at a falling rate, with everythin
     pace.on_failure(now + 1s);
     CHECK(pace.due() == now + 2s);
 }
+
+TEST_CASE("WriteThrottle: a deferred change is written after the limit, or with the next write") {
+    store::WriteThrottle throttle;
+    throttle.defer(t);
+    throttle.defer(t + 3s);
+    CHECK(throttle.due() == t + 15s);
+    throttle.mark_dirty(t + 4s);
+    CHECK(throttle.due() == t + 4s);
+    throttle.on_start(t + 4s);
+    SECTION("nothing remains after that write") {
+        throttle.on_success(t + 5s);
+        CHECK(throttle.due() == never);
+    }
+    SECTION("a change during that write waits for its end") {
+        throttle.defer(t + 5s);
+        CHECK(throttle.due() == never);
+        throttle.on_success(t + 6s);
+        CHECK(throttle.due() == t + 20s);
+    }
+}
