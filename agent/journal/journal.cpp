@@ -361,6 +361,10 @@ void Journal::finish() {
             done && !failure && submit(++last_ticket_, write) && worker_->flush(shutdown_timeout);
         if (done && !*write->outcome)
             failure = write->outcome->error();
+        // earliest_unwritten_ltime() keeps these out of the final snapshot, so that the next run
+        // accepts their user events from its peers.
+        if ((failure || !done) && write != write_)
+            pending_changes_ = write->batch.changes;
     }
     if (failure)
         log_(Notice::Level::Error,

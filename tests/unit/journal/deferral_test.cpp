@@ -87,6 +87,16 @@ TEST_CASE("Journal: a deferrable change does not postpone an awaited one") {
     CHECK(world.journaling->newest() == 3);
 }
 
+TEST_CASE("Journal: a user event that the final write fails to save remains unwritten") {
+    const store::Directory directory;
+    const bool is_writable = GENERATE(true, false);
+    DeferringWorld world(is_writable ? directory.path : directory.file("missing"));
+    world.add("a");
+    world.journaling->finish();
+    CHECK((world.journaling->earliest_unwritten_ltime() == cluster::max_lamport_time) ==
+          is_writable);
+}
+
 TEST_CASE("Journal: a read sees the deferred changes") {
     DeferringWorld world;
     world.add("a");
