@@ -123,6 +123,7 @@ def a_long_poll_returns_when_an_instance_changes(run):
             check(reply["index"] > index, f"an index above {index}: {reply}")
         return reply
 
+    wait_until(lambda: json.loads(get(url(agent, "/v1/services")))["instances"], 20, "the first announcement")
     first = json.loads(get(url(agent, "/v1/services?healthy=true")))
     check_equal(first["instances"], [], "the healthy instances before the first report")
     with concurrent.futures.ThreadPoolExecutor() as threads:

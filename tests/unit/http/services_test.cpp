@@ -32,7 +32,7 @@ api::ServicesReply three_instances() {
 
 TEST_CASE("filter_services: applies the query's filters and keeps the index") {
     const auto [parameters, expected] = GENERATE(table<QueryParams, std::string>({
-        {{}, "n1n2n3"},
+        {QueryParams(), "n1n2n3"},
         {{{"name", "web"}}, "n2n3"},
         {{{"name", "web"}, {"healthy", "true"}}, "n2"},
         {{{"healthy", "false"}}, "n3"},
