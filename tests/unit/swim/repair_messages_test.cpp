@@ -5,13 +5,14 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "tests/support/vectors.h"
 #include "tests/unit/swim/vectors.h"
 
 namespace muster::swim::test {
 namespace {
 
 Bytes repair_vector(const char* name) {
-    std::ifstream file(MUSTER_TEST_VECTORS "/repair.json");
+    std::ifstream file(muster::test::vectors_file("repair.json"));
     return from_hex(nlohmann::json::parse(file).at(name).get<std::string>());
 }
 
