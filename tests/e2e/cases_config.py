@@ -79,7 +79,7 @@ def a_reload_takes_over_tags_and_the_level_of_the_log(run):
     agent.cli("tags", "set", f"live={'x' * 100}")
     write(agent.config, f"[tag]\nrole = 'cache'\nbig = '{'x' * 400}'\n")
     agent.send_signal(signal.SIGHUP)
-    wait_until(lambda: "nothing was applied: the configured tags do not fit" in agent.log(), 20, "the log of a reload that was refused")
+    wait_until(lambda: "nothing was applied: the configured tags and services do not fit" in agent.log(), 20, "the log of a reload that was refused")
 
 
 @case(budget=60)

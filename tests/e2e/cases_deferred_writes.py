@@ -2,6 +2,7 @@
 from harness.cases import case
 from harness.firing import fire
 from harness.journal import history
+from harness.state import kept
 from harness.waiting import check_equal, wait_until
 
 
@@ -13,6 +14,8 @@ def user_events(agent) -> list:
 def deferred_changes_are_recovered_after_a_kill(run):
     cluster = run.cluster()
     sender, agent = cluster.form("muster", "muster", data=True)
+    # An agent that does not remember its first join starts as a new member, which skips earlier events.
+    wait_until(lambda: kept(agent, sender.name, "alive"), 20, "the join in the snapshot")
 
     def send(*names):
         """Waits until the agent has the events. Reading its history would make it write them."""

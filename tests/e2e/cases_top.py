@@ -76,7 +76,8 @@ def started(run, agent, **options):
     shell = run.closing(Shell(agent.directory, **options))
     before = shell.terminal()
     shell.run("clear; echo what stood here")
-    shell.shows("what stood here")
+    # The typed command contains these words too, and keys typed before the prompt is back would garble the line.
+    wait_until(lambda: shell.lines()[:2] == ["what stood here", "$"], 20, lambda: f"the prompt:\n{shell.text()}")
     shell.run(f"{MUSTER} --api {agent.socket} top")
     shell.shows(f"{agent.name} sees ", "q quit")
     return shell, before
