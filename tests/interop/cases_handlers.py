@@ -88,7 +88,7 @@ def a_handler_of_member_events_is_given_the_same_by_both_kinds(run):
     check_equal(first[0]["SERF_TAG_DATA_CENTER"], b"a,b=c", "a tag among them")
 
 
-@case(budget=60, provoking=["Error invoking script"])
+@case(budget=60, needs="muster", provoking=["Error invoking script"])
 def a_handler_is_given_its_agents_own_leave_before_that_ends(run):
     cluster = run.cluster()
     both = [with_handlers(cluster, kind, "member-leave=RECORD; exit 1", data=kind == "muster") for kind in ("serf", "muster")]
@@ -97,6 +97,8 @@ def a_handler_is_given_its_agents_own_leave_before_that_ends(run):
     cluster.converge()
     for agent in both:
         agent.leave()
+    # Serf exits without waiting for this handler, so whether it runs there is a race.
+    for agent in cluster.of("muster"):
         told = [call.input.split(b"\t")[0] for call in agent.recorder.calls()]
         check_equal(told[-1:], [agent.name.encode()], f"the last that the handler of {agent} was told")
 

@@ -359,7 +359,8 @@ def a_flood_of_names_is_survived_with_debians_socket_buffers(run):
     a_flood_of_names_is_bounded_and_pushes_nobody_out(run, under=debian_buffers(run.directory))
 
 
-@case(budget=60, needs="muster")
+# The kernel may drop Serf's ping along with the flood. Serf then falls back to TCP, and says so.
+@case(budget=60, needs="muster", provoking=["Was able to connect to .* but other probes failed"])
 def a_flood_of_packets_is_survived_with_debians_socket_buffers(run):
     a_flood_of_packets_makes_nobody_fail(run, under=debian_buffers(run.directory))
 

@@ -34,14 +34,14 @@ def serf_skips_the_repair_keys_in_pings_and_acks(run):
     peer.expect(serf, ACK, SeqNo=100)
 
 
-@case(budget=60)
+@case(budget=60, needs="muster")
 def offers_cause_no_complaint_from_serf(run):
     """The harness fails a case in which a Serf agent logs a warning or an error."""
     cluster = run.cluster()
     serf, muster = cluster.form("serf", "muster")
 
     def counts():
-        return {name: int(value) for name, value in muster.rpc.stats()["repair"].items()}
+        return muster.json("info")["repair"]
 
     def has_offered():
         serf.rpc.ask("event", {"Name": "deploy", "Payload": b"", "Coalesce": False})

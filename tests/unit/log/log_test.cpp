@@ -246,6 +246,7 @@ TEST_CASE("the words of levels are read as they are written") {
     for (const LogLevel level :
          {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err})
         CHECK(parse_log_level(to_string(level)) == level);
-    CHECK_FALSE(parse_log_level("warning"));
+    CHECK(parse_log_level(" Warning") == LogLevel::Warn);
+    CHECK_FALSE(parse_log_level("loud"));
     CHECK_FALSE(parse_log_level(""));
 }

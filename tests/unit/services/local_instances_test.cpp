@@ -87,15 +87,15 @@ TEST_CASE("LocalInstances: a reload ends an attachment unless its target and use
     instances.configure(now, {app});
     CHECK(instances.is_attached(*ticket));
 
-    SECTION("a new port") {
+    const std::string change =
+        GENERATE(as<std::string>{}, "a new port", "a new user", "removed and declared again");
+    CAPTURE(change);
+    if (change == "a new port")
         app.port = 2;
-    }
-    SECTION("a new user") {
+    else if (change == "a new user")
         app.uid = 34;
-    }
-    SECTION("removed and declared again") {
+    else
         instances.configure(now, {});
-    }
     instances.configure(now, {app});
     CHECK_FALSE(instances.is_attached(*ticket));
     CHECK_FALSE(instances.tags().front().up);
