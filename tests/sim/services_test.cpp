@@ -152,8 +152,7 @@ TEST_CASE("services: when all checks fail at once, all agree and no member is re
             stale += one_if(web_seen_by(sim, observer, subject) != "80/down");
         }
     }
-    // So few updates do not count as a flood, so a missed one may wait for a push/pull.
-    CHECK(stale <= members * members / 100);
+    CHECK(stale == 0);
     sim.settle(repair);
     CHECK(sim.count(Status::Failed) == 0);
 }
