@@ -115,7 +115,7 @@ Result<Target> read_target(evhttp_request* request) {
         const std::size_t equals = pair.find('=');
         const std::string name = percent_decode(pair.substr(0, equals), /*plus_is_space=*/false);
         if (equals == std::string_view::npos)
-            return Error{"parameter '" + name + "' has no value (write " + name + "=VALUE)"};
+            return Error{"parameter '" + name + "' has no value (add =VALUE)"};
         std::string value = percent_decode(pair.substr(equals + 1), /*plus_is_space=*/true);
         if (!target.parameters.emplace(name, std::move(value)).second)
             return Error{"parameter '" + name + "' is given more than once"};

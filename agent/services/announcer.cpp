@@ -18,6 +18,12 @@ bool has_up(const std::vector<ServiceTag>& instances, const InstanceName& name) 
                        [&name](const ServiceTag& each) { return each.up && each.name == name; });
 }
 
+std::vector<ServiceTag> sorted_by_name(std::vector<ServiceTag> instances) {
+    std::sort(instances.begin(), instances.end(),
+              [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; });
+    return instances;
+}
+
 }  // namespace
 
 cluster::Tags reserved_tags(const std::vector<ServiceTag>& instances) {
@@ -47,16 +53,13 @@ std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<Ser
                  (instances.empty() ? "" : " (this includes the tags of this agent's services)")};
 }
 
-Announcer::Announcer(std::vector<ServiceTag> instances, std::uint8_t counter) : counter_(counter) {
-    set(std::move(instances));
-    announced_ = wanted_;
+Announcer::Announcer(std::vector<ServiceTag> instances, std::uint8_t counter)
+    : wanted_(sorted_by_name(std::move(instances))), announced_(wanted_), counter_(counter) {
     plan();
 }
 
 void Announcer::set(std::vector<ServiceTag> instances) {
-    wanted_ = std::move(instances);
-    std::sort(wanted_.begin(), wanted_.end(),
-              [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; });
+    wanted_ = sorted_by_name(std::move(instances));
     plan();
 }
 

@@ -48,7 +48,7 @@ std::optional<Error> declaration_conflict(const api::ServiceAttachRequest& reque
         return std::nullopt;
     if (declared->check->kind != "attached")
         return Error{label + " is declared with check = \"" + declared->check->kind +
-                     "\": change it to \"attached\", or use another ID"};
+                     R"(": change it to "attached", or use another ID)"};
     if (request.port != 0 && request.port != declared->port)
         return Error{label + " is declared with port " + std::to_string(declared->port) +
                      ": omit --port, or use another ID"};

@@ -541,7 +541,7 @@ TEST_CASE("load: a key with too many dotted parts is refused before it is parsed
         key += part;
     key += "a";
     for (const std::string& line :
-         {key + " = 1", "[" + key + "]", "x = {y = \"\"\"\\\"\"\"\"\", " + key + " = 1}"})
+         {key + " = 1", "[" + key + "]", R"(x = {y = """\""""", )" + key + " = 1}"})
         CHECK_THAT(with_file("# it's\n" + line).errors(),
                    Catch::StartsWith("m.toml:2: a key must have at most 8"));
     CHECK(with_file("# ..........\nlabel = '''\n'..........''''\nnode = \"\\\"..........\"")

@@ -30,7 +30,8 @@ provide = [
   {name="job", port=83, check="ttl", ttl="1m", user="www-data"},
   {name="app", port=84, check="attached", user="1000"}]
 )");
-    REQUIRE(config.errors == std::vector<std::string>{});
+    CAPTURE(config.errors);
+    REQUIRE(config.errors.empty());
     using enum services::CheckKind;
     const std::vector<services::Spec> expected{
         {.name = {"web"}, .port = 80},
