@@ -77,7 +77,7 @@ def idle_figures(kind, scale, prepare=lambda agents: None):
         prepare(fleet.agents)
         fleet.gather()
         fleet.settle()
-        time.sleep(5)
+        time.sleep(15)  # probes offer the joins for repair until 9 s after the last one has spread
         # Counted by themselves: counting costs CPU.
         length = scale(15, 10)
         datagrams, size = traffic.datagrams(length)
