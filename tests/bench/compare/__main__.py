@@ -100,7 +100,7 @@ def measure_all(chosen, scale, rounds):
             yield each, done[each.name]
 
     yield from in_turn(each for each in chosen if not each.waits)
-    with ProcessPoolExecutor(2, multiprocessing.get_context("fork")) as process:
+    with ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as process:
         beside = [(each, process.submit(measured, each, scale, rounds)) for each in chosen if each.beside]
         yield from in_turn(each for each in chosen if each.waits and not each.beside)
         for each, running in beside:

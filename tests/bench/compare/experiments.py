@@ -42,7 +42,7 @@ class Experiment:
     rounds: int = 3
     kinds: tuple = ("muster", "serf")
     waits: bool = False     # for what takes its time whatever the machine does: both kinds may run at once
-    beside: bool = False    # and for long, measuring seconds: two of these run beside the others that wait
+    beside: bool = False    # and for long, with few agents: it runs beside the others that wait
     theirs_as: str = None   # the experiment in which they do the same: if that has run, they need not again
     on_demand: bool = False  # it runs only when it is named
 
@@ -324,6 +324,33 @@ def half_broken_rows(trouble):
             Row("apart", "the same, observers disagree for", "s"))
 
 
+@experiment(*half_broken_rows("lose 80% of what they send"), rounds=1, waits=True)
+def lossy_out(kind, scale):
+    def trouble(_, numbers):
+        traffic.lose_from(numbers, 80)
+        yield 1000
+    return half_broken(kind, scale, trouble)
+
+
+@experiment(*half_broken_rows("lose 80% of what they are sent"), rounds=1, waits=True)
+def lossy_in(kind, scale):
+    def trouble(fleet, numbers):
+        traffic.lose_to(numbers, 80, lambda number: fleet.agents[number].ip)
+        yield 1000
+    return half_broken(kind, scale, trouble)
+
+
+@experiment(*half_broken_rows("hear nothing every other 20 s"), rounds=1, waits=True)
+def flip_flop(kind, scale):
+    def trouble(fleet, numbers):
+        while True:
+            traffic.lose_to(numbers, 100, lambda number: fleet.agents[number].ip)
+            yield 20
+            traffic.heal()
+            yield 20
+    return half_broken(kind, scale, trouble)
+
+
 @experiment(Row("heal", "25 and 25 cut apart for 60 s: from the heal until all list all", "s", 0.5), rounds=1, waits=True, beside=True)
 def heal(kind, scale):
     half = scale(25, 8)
@@ -344,33 +371,6 @@ def heal(kind, scale):
             fleet.look()
             samples.append(fleet.until_none_is_missed(cut, 300) - began)
         return {"heal": samples}
-
-
-@experiment(*half_broken_rows("lose 80% of what they send"), rounds=1, waits=True, beside=True)
-def lossy_out(kind, scale):
-    def trouble(_, numbers):
-        traffic.lose_from(numbers, 80)
-        yield 1000
-    return half_broken(kind, scale, trouble)
-
-
-@experiment(*half_broken_rows("lose 80% of what they are sent"), rounds=1, waits=True, beside=True)
-def lossy_in(kind, scale):
-    def trouble(fleet, numbers):
-        traffic.lose_to(numbers, 80, lambda number: fleet.agents[number].ip)
-        yield 1000
-    return half_broken(kind, scale, trouble)
-
-
-@experiment(*half_broken_rows("hear nothing every other 20 s"), rounds=1, waits=True, beside=True)
-def flip_flop(kind, scale):
-    def trouble(fleet, numbers):
-        while True:
-            traffic.lose_to(numbers, 100, lambda number: fleet.agents[number].ip)
-            yield 20
-            traffic.heal()
-            yield 20
-    return half_broken(kind, scale, trouble)
 
 
 # ---- as many as there is room for; a leader ----

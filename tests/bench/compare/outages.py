@@ -10,7 +10,7 @@ SILENT = "one of 128 goes silent"
 
 
 @experiment(Row("first", f"{SILENT}, until the first knows", "s", 1.0), Row("all", f"{SILENT}, until all know", "s"),
-            Row("wrong", "false failures meanwhile", "", most=0), rounds=1, waits=True, beside=True)
+            Row("wrong", "false failures meanwhile", "", most=0), rounds=1, waits=True)
 def detection_silent(kind, scale):
     """A killed process's host refuses packets at once. A crashed host drops them, so every probe must time out."""
     with Fleet(kind, scale(128, 30)) as fleet:
@@ -31,8 +31,7 @@ def detection_silent(kind, scale):
         return {"first": first, "all": all_know, "wrong": wrong}
 
 
-@experiment(Row("back", "one of 50 resumes after it was declared failed, until all list it", "s"),
-            rounds=1, waits=True, beside=True)
+@experiment(Row("back", "one of 50 resumes after it was declared failed, until all list it", "s"), rounds=1, waits=True)
 def pause(kind, scale):
     with Fleet(kind, scale(50, 20)) as fleet:
         fleet.gather()
