@@ -44,12 +44,14 @@ struct WorkerThread::Shared {
             if (idle())
                 drained.notify_all();
         }
+        // Release what the callback holds first, so that nothing outlives the owner's destructor.
+        done = nullptr;
         exited = true;
         drained.notify_all();
     }
 
     const std::size_t max_jobs;
-    const Done done;
+    Done done;
     std::mutex mutex;
     std::condition_variable wake;     // a job was queued, or `stopping` was set
     std::condition_variable drained;  // all jobs have finished, or the thread has exited

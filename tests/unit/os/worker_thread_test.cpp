@@ -78,5 +78,15 @@ TEST_CASE("after its end a worker tells nobody anything") {
     gate->open();
 }
 
+TEST_CASE("a destroyed worker has released what its callback holds") {
+    for (int i = 0; i < 200; ++i) {
+        const auto held = std::make_shared<int>();
+        {
+            const WorkerThread worker(1, [held](std::uint64_t, const std::optional<Error>&) {});
+        }
+        REQUIRE(held.use_count() == 1);
+    }
+}
+
 }  // namespace
 }  // namespace muster::os
