@@ -1,5 +1,6 @@
 """Held-out members with real processes: pauses, readiness, `muster doctor` and `muster release`."""
 import signal
+import time
 
 from cases_http import get, serving
 from harness.cases import case
@@ -23,6 +24,9 @@ def a_member_that_keeps_pausing_is_held_out_until_it_is_released(run):
         paused.send_signal(signal.SIGSTOP)
         try:
             wait_for("failed")
+            # The agent measures a pause from its next timer, which a raised health score puts seconds away. What is
+            # left must still reach the 3 s that allow a release.
+            time.sleep(4)
         finally:
             paused.send_signal(signal.SIGCONT)
 
