@@ -26,7 +26,7 @@ struct SrvRecord {
 
 inline constexpr std::size_t max_srv_records = 64;
 
-// Returns the SRV records of `name`, as parse_srv_response() does. A name without any is no error.
+// Returns the SRV records of `name`, as parse_srv_response() does. The list may be empty.
 Result<std::vector<SrvRecord>> look_up_srv(const std::string& name);
 
 // Returns the first max_srv_records SRV records of a DNS response, in order of priority. Skips

@@ -41,7 +41,7 @@ private:
 };
 
 // Returns an error if `request` can never be attached, so that the command should not be started.
-// An agent that is not running is no error, because the service must not depend on it.
+// An agent that is not running is not an error, because the service must not depend on it.
 std::optional<Error> check_attachable(const Context& context,
                                       const api::ServiceAttachRequest& request);
 

@@ -206,7 +206,7 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: services give 503 until the agent has j
     CHECK(response().status == unavailable);
 }
 
-TEST_CASE_METHOD(RoutesFixture, "Routes: a long poll of services returns a list fetched anew") {
+TEST_CASE_METHOD(RoutesFixture, "Routes: a long poll of services returns a fresh list") {
     get("/v1/services", {{"index", "41"}});
     receive<api::ServicesRequest>(Current, "services");
     reply(Current, {}, api::encode(api::ServicesReply{.index = 41}));
