@@ -484,6 +484,22 @@ def upgraded(w):
     same(w.m2.show("musterd", "ActiveState"), "active", "the unit")
 
 
+@case("a container that bind-mounts /run/muster reaches the agent after every kind of restart")
+def bind_mount(w):
+    w.m2.run("systemd-run", "--unit=container", "--service-type=exec", "-pBindReadOnlyPaths=/run/muster:/mnt",
+             "sleep", "infinity")
+    in_container = ("nsenter", "--mount", "--target", w.m2.show("container", "MainPID"))
+    for restart in ("systemctl restart musterd", "systemctl stop musterd && systemctl start musterd",
+                    "systemctl kill --signal=KILL musterd", "dpkg -i /root/muster.deb"):
+        before = pid_of(w.m2)
+        w.m2.run("sh", "-c", restart)
+        wait_until(f"a new agent after `{restart}`", lambda old=before: pid_of(w.m2) not in (0, old))
+        w.m2.run(*in_container, "muster", "--api", "/mnt/muster.sock", "wait", "--members", "3", "--timeout", "30s")
+    w.m2.run("systemctl", "stop", "container")
+    for each in (w.m1, w.m3):
+        wait_until(f"{each.name} sees m2 alive", lambda m=each: seen(m, "m2") == "alive")
+
+
 @case("a removal leaves the cluster, and a purge takes the state with it")
 def purged(w):
     w.m2.run("dpkg", "-r", "muster")
@@ -509,7 +525,7 @@ def main():
             base_root(world.folder, world.deb)
             return 0
     except Failed as error:
-        print(f"not so: a package, and a Debian 12 to install it in (is a mirror reachable?)\n  {error}")
+        print(f"not so: a package, and a Debian to install it in (is a mirror reachable?)\n  {error}")
         print("0 passed, 1 failed")
         return 1
     try:
