@@ -14,7 +14,8 @@ endif()
 
 option(MUSTER_TESTS "Build the tests" ON)
 option(MUSTER_FUZZ "Build the fuzz targets (clang only)" OFF)
-option(MUSTER_WERROR "Treat warnings as errors" ON)
+option(MUSTER_WERROR "Treat warnings as errors" OFF)
+option(MUSTER_RECORD_WARNINGS "Save each object's warnings beside it, for tests/support/build.sh" OFF)
 option(MUSTER_UNITY "Compile sources and tests in batches, which halves the time of a first build" OFF)
 set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 
@@ -30,6 +31,11 @@ find_program(MUSTER_CCACHE ccache)
 if(MUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER
         env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${MUSTER_CCACHE})
+endif()
+# Users and tests share the release build. A warning must not stop a user's build, so the tests look
+# for warnings afterwards.
+if(MUSTER_RECORD_WARNINGS)
+    list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER bash ${PROJECT_SOURCE_DIR}/tests/support/record_warnings.sh)
 endif()
 
 # -O2 instead of CMake's -O3: the agent runs on every host, so its size matters more than unrolled loops.
@@ -123,10 +129,11 @@ target_compile_definitions(muster_asio INTERFACE
     $<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT=1 ASIO_HAS_STD_COROUTINE=1>)
 target_link_libraries(muster_asio INTERFACE Threads::Threads)
 
-find_package(msgpack CONFIG REQUIRED)
+# The name of its CMake package differs between versions, so look for the header.
+find_path(MUSTER_MSGPACK_INCLUDE msgpack.hpp REQUIRED)
 add_library(muster_msgpack INTERFACE)
 target_compile_definitions(muster_msgpack INTERFACE MSGPACK_NO_BOOST)
-target_link_libraries(muster_msgpack INTERFACE msgpackc-cxx)
+target_include_directories(muster_msgpack SYSTEM INTERFACE ${MUSTER_MSGPACK_INCLUDE})
 
 # Debian's CMake targets for spdlog would link libfmt and libspdlog as shared libraries.
 add_library(muster_spdlog INTERFACE)
@@ -158,6 +165,25 @@ target_compile_definitions(muster_toml INTERFACE TOML_HEADER_ONLY=1)
 find_package(nlohmann_json CONFIG REQUIRED)
 add_library(muster_json INTERFACE)
 target_link_libraries(muster_json INTERFACE nlohmann_json::nlohmann_json)
+
+# RE2 is static where possible, because the shared library costs an agent more memory.
+find_library(MUSTER_RE2_LIBRARY libre2.a)
+add_library(muster_re2 INTERFACE)
+if(MUSTER_RE2_LIBRARY)
+    target_link_libraries(muster_re2 INTERFACE ${MUSTER_RE2_LIBRARY})
+    # Debian 13's RE2 needs Abseil, whose CMake targets are shared libraries. The linker takes only
+    # what RE2 uses from these archives.
+    cmake_path(GET MUSTER_RE2_LIBRARY PARENT_PATH folder)
+    file(GLOB abseil ${folder}/libabsl_*.a)
+    if(abseil)
+        list(JOIN abseil "," abseil)
+        target_link_libraries(muster_re2 INTERFACE "-Wl,--start-group,${abseil},--end-group")
+    endif()
+else()
+    find_package(PkgConfig REQUIRED)
+    pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
+    target_link_libraries(muster_re2 INTERFACE PkgConfig::re2)
+endif()
 
 find_package(SQLite3 REQUIRED)
 add_library(muster_sqlite INTERFACE)

@@ -1,4 +1,4 @@
-find_package(Catch2 2 REQUIRED)
+find_package(Catch2 REQUIRED)
 
 # mold links the three dozen test programs several times faster than the default linker. The
 # installed programs do not use it.
@@ -17,6 +17,9 @@ add_library(muster_test_main STATIC support/main.cpp)
 target_link_libraries(muster_test_main PUBLIC muster_options Catch2::Catch2 PRIVATE muster_test_options)
 target_compile_definitions(muster_test_main PRIVATE
     MUSTER_TEST_VECTORS="${CMAKE_CURRENT_SOURCE_DIR}/vectors")
+if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
+    target_include_directories(muster_test_main SYSTEM PUBLIC support/catch2_v3)
+endif()
 
 # A sanitizer finding fails the test and prints a stack trace.
 set(MUSTER_TEST_ENVIRONMENT

@@ -1,6 +1,4 @@
 # Escaping, durations, timestamps, regular expressions and the JSON and msgpack encoders. Pure.
-# RE2 is linked statically because the shared library costs an agent more memory.
-find_library(MUSTER_RE2_LIBRARY libre2.a REQUIRED)
 add_library(muster_format STATIC
     duration.cpp
     encoder.cpp
@@ -11,6 +9,6 @@ add_library(muster_format STATIC
     suggest.cpp
     timestamp.cpp
     utf8_regex.cpp)
-target_link_libraries(muster_format PUBLIC muster_swim PRIVATE muster_msgpack ${MUSTER_RE2_LIBRARY})
+target_link_libraries(muster_format PUBLIC muster_swim PRIVATE muster_msgpack muster_re2)
 # The purity lint allows RE2 only in this object.
 set_source_files_properties(regex.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

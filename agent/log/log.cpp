@@ -6,7 +6,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <spdlog/details/log_msg.h>
 #include <spdlog/pattern_formatter.h>
 #include <time.h>
 #include <unistd.h>

@@ -5,7 +5,7 @@ source "$(dirname "$0")/lint.sh"
 source tests/support/packages.sh
 
 page=docs/dependencies.md
-mapfile -t wanted < <(packages_in "${!package_sets[@]}")
+mapfile -t wanted < <(xargs -n 1 <<<"${package_sets[*]} ${debian_13_packages[*]}" | sort -u)
 mapfile -t told < <(grep -oP '^\| \K.*?(?= \|)' "$page" | grep -oP '`\K[a-z0-9.+-]+(?=`)' | sort -u)
 for name in $(comm -23 <(printf '%s\n' "${wanted[@]}") <(printf '%s\n' "${told[@]}")); do
     complain dependency "$page" 1 "$name is not there" "say what it is for"

@@ -101,7 +101,7 @@ def prepare_host(steps: Sequence[Step], has_namespaces: bool) -> dict[str, str]:
         return unavailable
     for step in runnable:
         if missing := host.missing_packages(step.packages):
-            unavailable[step.name] = f"run as root: apt-get install {' '.join(missing)}"
+            unavailable[step.name] = host.how_to_install(missing)
     return unavailable
 
 

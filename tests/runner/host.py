@@ -35,7 +35,8 @@ def _packages_command(function: str, arguments: Iterable[str]) -> list[str]:
 
 
 def can_install_packages() -> bool:
-    return subprocess.run(_packages_command("root_prefix", []), cwd=ROOT, stdout=subprocess.DEVNULL).returncode == 0
+    command = _packages_command("debian_version && root_prefix", [])
+    return subprocess.run(command, cwd=ROOT, stdout=subprocess.DEVNULL).returncode == 0
 
 
 def install_packages(sets: Iterable[str]) -> bool:
@@ -46,3 +47,8 @@ def install_packages(sets: Iterable[str]) -> bool:
 def missing_packages(sets: Iterable[str]) -> list[str]:
     command = _packages_command("missing_packages", sets)
     return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout.split()
+
+
+def how_to_install(packages: Iterable[str]) -> str:
+    command = _packages_command("how_to_install", packages)
+    return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()

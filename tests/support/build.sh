@@ -1,6 +1,6 @@
 #!/bin/bash
-# build.sh PRESET TARGET...: configures a CMake preset and builds these targets.
-set -eu
+# build.sh PRESET TARGET...: configures a CMake preset and builds these targets. Fails on a warning.
+set -euo pipefail
 cd "$(dirname "$0")/../.."
 preset=$1
 shift
@@ -9,3 +9,16 @@ tests=ON
 [ -d /usr/include/catch2 ] || tests=OFF
 cmake --preset "$preset" -DMUSTER_TESTS=$tests
 cmake --build --preset "$preset" --parallel "$(nproc)" --target "$@"
+
+# The release preset has no -Werror. It saves the compiler's output instead (record_warnings.sh).
+cd "build/$preset"
+objects=$(ninja -t inputs "$@" | grep '\.o$')
+warned=0
+for object in $objects; do
+    if grep -qs ': warning: ' "$object.log"; then
+        echo "FAILED: the compiler warned about $object"
+        cat "$object.log"
+        warned=1
+    fi
+done
+exit "$warned"

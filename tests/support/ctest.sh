@@ -61,7 +61,7 @@ run_cases() {
     filter="*$(sed 's/[][,\\]/\\&/g' <<<"$pattern")*"
     for program in $(ctest "${selection[@]}" --show-only=json-v1 | grep -o '/[^"]*/[a-z_]*_tests"' | tr -d '"' |
         sed "s|^$PWD/||" | sort -u); do
-        [ -n "$("$program" --list-test-names-only "$filter" 2>/dev/null)" ] || continue
+        "$program" --list-tests "$filter" 2>/dev/null | grep -q '^[1-9][0-9]* matching test case' || continue
         outcome=run
         output=$("$program" --durations yes "$filter" 2>&1) || outcome=fail
         printf '%s\n%s\n' "$program" "$output"

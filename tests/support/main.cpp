@@ -1,7 +1,15 @@
-// Catch2's main, for every test program: one that finds no case to run fails, and so does a case
-// without an assertion. (The command line takes only one of the two warnings.)
+// Catch2's main, for every test program. A program that finds no case to run fails, and so does a
+// case without an assertion.
+#if __has_include(<catch2/catch_session.hpp>)
+#include <catch2/catch_session.hpp>
+// Version 3 always fails if no case runs.
+constexpr int fatal_warnings = Catch::WarnAbout::NoAssertions;
+#else
 #define CATCH_CONFIG_RUNNER
 #include <catch2/catch.hpp>
+// The command line accepts only one of the two.
+constexpr int fatal_warnings = Catch::WarnAbout::NoAssertions | Catch::WarnAbout::NoTests;
+#endif
 
 #include "tests/support/vectors.h"
 
@@ -14,7 +22,6 @@ int main(int argc, char** argv) {
     if (const int error = session.applyCommandLine(argc, argv); error != 0)
         return error;
     auto& warnings = session.configData().warnings;
-    warnings = static_cast<Catch::WarnAbout::What>(warnings | Catch::WarnAbout::NoTests |
-                                                   Catch::WarnAbout::NoAssertions);
+    warnings = static_cast<Catch::WarnAbout::What>(warnings | fatal_warnings);
     return session.run();
 }

@@ -3,7 +3,8 @@
 #   install_packages build unit     # installs what is missing of these sets
 #   missing_packages build unit     # prints what is missing
 #
-# Installing needs root or sudo. If nothing is missing, no privilege is requested.
+# Installing needs root or sudo. If nothing is missing, no privilege is requested. Packages are
+# installed only on Debian 12 and 13. Elsewhere, the functions list what is missing.
 # docs/dependencies.md gives the reason for each package.
 
 declare -gA package_sets=(
@@ -11,11 +12,12 @@ declare -gA package_sets=(
              libasio-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
              libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev"
     [runner]="python3"
+    [ccache]="ccache"
     [speed]="ccache mold iproute2"
     [unit]="binutils catch2"
     [git]="git"
     [lint]="git mandoc shellcheck"
-    [clang]="clang libclang-rt-14-dev"
+    [clang]="clang libclang-rt-dev"
     [format]="clang-format"
     [tidy]="clang-tidy"
     [python]="flake8 mypy"
@@ -27,29 +29,104 @@ declare -gA package_sets=(
     [services]="bind9-dnsutils"
     [docs]="bind9-dnsutils curl jq socat sqlite3"
     [install]="pkgconf"
-    [package]="debootstrap dpkg-dev file fish lintian man-db zsh"
-    [systemd]="debootstrap dpkg-dev file systemd-container"
+    [pip]="python3-pip python3-setuptools python3-venv python3-wheel"
+    [deb]="dpkg-dev file"
+    [bootstrap]="debootstrap"
+    [package]="fish lintian man-db zsh"
+    [systemd]="systemd-container"
     [page]="chromium chromium-driver fonts-dejavu-core python3-selenium"
     [javascript]="nodejs npm"
     [bench]="libbenchmark-dev valgrind"
+    [grpc]="python3-grpcio"
 )
+
+# The sets use Debian 12's names. These packages replace them on Debian 13.
+declare -gA debian_13_packages=(
+    [catch2]="libcatch2-dev"
+    [liblua5.3-0]="liblua5.4-0 libjemalloc2"
+    [libopentracing-c-wrapper0]="libopentracing-c-wrapper0t64"
+    [libssl3]="libssl3t64"
+)
+
+# How to recognise a package on another distribution. By default, it is a command of the same name.
+declare -gA package_probes=(
+    [libasio-dev]="header asio.hpp"
+    [libmsgpack-cxx-dev]="header msgpack.hpp"
+    [libcli11-dev]="header CLI/CLI.hpp"
+    [libspdlog-dev]="header spdlog/spdlog.h"
+    [libtomlplusplus-dev]="header toml++/toml.h"
+    [nlohmann-json3-dev]="header nlohmann/json.hpp"
+    [libre2-dev]="header re2/re2.h"
+    [libsqlite3-dev]="header sqlite3.h"
+    [nettle-dev]="header nettle/gcm.h"
+    [libxxhash-dev]="header xxhash.h"
+    [libtsl-hopscotch-map-dev]="header tsl/bhopscotch_set.h"
+    [libevent-dev]="header event2/http.h"
+    [catch2]="header catch2"
+    [ninja-build]="command ninja"
+    [binutils]="command nm"
+    [procps]="command pgrep"
+    [util-linux]="command unshare"
+    [iproute2]="command ip"
+    [nftables]="command nft"
+    [bind9-dnsutils]="command dig"
+    [python3-jsonschema]="module jsonschema"
+    [python3-yaml]="module yaml"
+)
+
+os_release=/etc/os-release
+include_folders=(/usr/include /usr/local/include)
+
+# Prints 12 or 13. Fails on any other release or distribution.
+debian_version() {
+    grep -qsx ID=debian "$os_release" && grep -oP '^VERSION_ID="\K1[23](?=")' "$os_release"
+}
 
 # packages_in SET...: prints the packages of these sets, each once.
 packages_in() {
-    local set
+    local set name version
+    version=$(debian_version) || true
     for set in "$@"; do
-        xargs -n 1 <<<"${package_sets[$set]:?there is no package set $set}"
+        for name in ${package_sets[$set]:?there is no package set $set}; do
+            [ "$version" != 13 ] || name=${debian_13_packages[$name]:-$name}
+            xargs -n 1 <<<"$name"
+        done
     done | sort -u
+}
+
+# has_package NAME: succeeds if the package, or its equivalent on another distribution, is installed.
+has_package() {
+    local kind item folder
+    [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" != installed ] || return 0
+    ! debian_version >/dev/null || return 1
+    read -r kind item <<<"${package_probes[$1]:-command $1}"
+    case $kind in
+        command) PATH=$PATH:/usr/sbin:/sbin command -v "$item" >/dev/null ;;
+        module) python3 -c "import $item" 2>/dev/null ;;
+        header)
+            for folder in "${include_folders[@]}"; do
+                [ ! -e "$folder/$item" ] || return 0
+            done
+            return 1
+            ;;
+    esac
 }
 
 # missing_packages SET...: prints the packages of these sets that are not installed.
 missing_packages() {
     local name
     for name in $(packages_in "$@"); do
-        if [ "$(dpkg-query -W -f '${db:Status-Status}' "$name" 2>/dev/null)" != installed ]; then
-            echo "$name"
-        fi
+        has_package "$name" || echo "$name"
     done
+}
+
+# how_to_install PACKAGE...: prints what the user must do to get these packages.
+how_to_install() {
+    if debian_version >/dev/null; then
+        echo "run as root: apt-get update && apt-get install $*"
+    else
+        echo "install your distribution's equivalents of Debian's $*"
+    fi
 }
 
 # Prints the command prefix that gives root: nothing, or sudo. Fails if there is none.
@@ -84,19 +161,21 @@ apt_get() {
 
 # install_packages SET...
 install_packages() {
-    local missing prefix as_root=() apt_log started=$SECONDS
-    if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
-        packages_fail "this is not Debian (no dpkg-query, or no apt-get)" "unknown" \
-            "install the equivalents of: $(packages_in "$@" | xargs); then build with cmake --preset release"
-        return 1
-    fi
+    local missing name prefix as_root=() apt_log started=$SECONDS
     mapfile -t missing < <(missing_packages "$@")
     if [ "${#missing[@]}" = 0 ]; then
         return 0
     fi
+    if ! debian_version >/dev/null; then
+        echo "muster installs its dependencies only on Debian 12 and 13. These are missing here:" >&2
+        for name in "${missing[@]}"; do
+            printf '  %-26s %s\n' "$name" "${package_probes[$name]:-command $name}" >&2
+        done
+        echo "Install your distribution's equivalents of these Debian packages, then try again." >&2
+        return 1
+    fi
     if ! prefix=$(root_prefix); then
-        packages_fail "neither root, nor sudo without a password" "${missing[*]}" \
-            "run as root: apt-get update && apt-get install ${missing[*]}"
+        packages_fail "neither root, nor sudo without a password" "${missing[*]}" "$(how_to_install "${missing[@]}")"
         return 1
     fi
     [ -z "$prefix" ] || as_root=("$prefix")
@@ -105,7 +184,7 @@ install_packages() {
     if ! apt_get update || ! apt_get install --no-install-recommends "${missing[@]}"; then
         tail -n 15 "$apt_log" >&2
         packages_fail "apt-get failed (its output is in $apt_log)" "${missing[*]}" \
-            "is a Debian 12 mirror reachable? then try again"
+            "is a Debian mirror reachable? then try again"
         return 1
     fi
     rm -f "$apt_log"

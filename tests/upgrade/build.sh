@@ -2,7 +2,7 @@
 # Builds the released version, unless it is already built, and prints the folder of its programs.
 # The file `previous` beside this script names the release's commit.
 #
-# Exits with 77 (skipped) if this clone does not have that commit.
+# Exits with 77 (skipped) if this clone lacks that commit, or this system cannot build it.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 commit=$(cat tests/upgrade/previous)
@@ -15,6 +15,10 @@ git() { command git -c safe.directory='*' "$@"; }
 if [[ ! -x $programs/musterd || ! -x $programs/muster ]]; then
     if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
         echo "this clone lacks the released commit ${commit:0:7}; run: git fetch --unshallow" >&2
+        exit 77
+    fi
+    if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+        echo "the released version builds only on Debian 12" >&2
         exit 77
     fi
     rm -rf "$source"

@@ -1,0 +1,92 @@
+"""Tests of the shell scripts in tests/support that install packages, build and copy the checkout."""
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from .step import ROOT
+
+
+class ScriptTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / "tests/support", self.folder / "tests/support")
+
+    def write(self, name: str, text: str) -> None:
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text)
+
+    def bash(self, script: str) -> tuple[int, str]:
+        done = subprocess.run(["bash", "-c", script], cwd=self.folder, env={"PATH": os.environ["PATH"]}, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=200)
+        return done.returncode, done.stdout
+
+
+class Packages(ScriptTest):
+    def on(self, distribution: str, version: str, command: str) -> tuple[int, str]:
+        """Runs a command of packages.sh as if on this system, where dpkg knows no package."""
+        self.write("os-release", f'ID={distribution}\nVERSION_ID="{version}"\n')
+        return self.bash(f"""source tests/support/packages.sh
+            os_release=os-release include_folders=(include)
+            package_sets[some]="bash libasio-dev libre2-dev"
+            dpkg-query() {{ false; }}
+            root_prefix() {{ true; }}
+            apt_get() {{ echo "apt-get $*"; }}
+            {command}""")
+
+    def test_each_debian_release_installs_its_own_packages(self) -> None:
+        self.assertIn("recommends binutils catch2\n", self.on("debian", "12", "install_packages unit")[1])
+        self.assertIn("recommends binutils libcatch2-dev\n", self.on("debian", "13", "install_packages unit")[1])
+
+    def test_other_systems_get_a_list_of_what_is_missing(self) -> None:
+        self.write("include/asio.hpp", "")
+        for distribution, version in (("fedora", "42"), ("ubuntu", "24.04"), ("debian", "11")):
+            status, output = self.on(distribution, version, "install_packages some")
+            self.assertEqual(status, 1)
+            self.assertRegex(output, r"missing here:\n  libre2-dev +header re2/re2.h\nInstall")
+            self.assertNotIn("apt-get", output)
+
+    def test_other_systems_proceed_if_nothing_is_missing(self) -> None:
+        self.write("include/asio.hpp", "")
+        self.write("include/re2/re2.h", "")
+        self.assertEqual(self.on("fedora", "42", "install_packages some"), (0, ""))
+
+
+class Warnings(ScriptTest):
+    def test_a_warning_fails_the_tests_build_but_not_the_users(self) -> None:
+        launcher = f"bash;{self.folder}/tests/support/record_warnings.sh"
+        self.write("CMakePresets.json", json.dumps({
+            "version": 6, "buildPresets": [{"name": "release", "configurePreset": "release"}],
+            "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release",
+                                  "cacheVariables": {"CMAKE_CXX_COMPILER_LAUNCHER": launcher}}]}))
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(a CXX)\nadd_library(a a.cpp)\n")
+        self.write("a.cpp", "#warning planted\n")
+        self.assertEqual(self.bash("cmake --preset release && cmake --build --preset release")[0], 0)
+        status, output = self.bash("bash tests/support/build.sh release a")
+        self.assertEqual(status, 1)
+        self.assertRegex(output, r"(?s)no work to do.*planted")
+        self.write("a.cpp", "")
+        self.assertEqual(self.bash("bash tests/support/build.sh release a")[0], 0)
+
+
+class Snapshot(ScriptTest):
+    def test_a_later_snapshot_writes_only_the_differences(self) -> None:
+        copy = self.folder / "build/copy"
+        for name in ("same", "changed", "deleted"):
+            self.write(name, "old")
+        self.write(".gitignore", "/build/\n")
+        self.assertEqual(self.bash("bash tests/support/snapshot.sh build/copy"), (0, ""))
+        written = (copy / "same").stat().st_mtime_ns
+        self.write("changed", "new")
+        (self.folder / "deleted").unlink()
+        self.assertEqual(self.bash("bash tests/support/snapshot.sh build/copy"), (0, ""))
+        self.assertEqual(sorted(os.listdir(copy)), [".git", ".gitignore", "changed", "same", "tests"])
+        self.assertEqual(((copy / "same").stat().st_mtime_ns, (copy / "changed").read_text()), (written, "new"))
+
+    def test_a_folder_with_other_files_is_refused(self) -> None:
+        self.write("other/file", "")
+        self.assertEqual(self.bash("bash tests/support/snapshot.sh other")[0], 1)
+        self.assertEqual(os.listdir(self.folder / "other"), ["file"])
