@@ -1,6 +1,7 @@
 #!/bin/bash
-# run.sh [BUILD]: installs a built tree (build/release) into an empty root, and checks what is there
-# and that it holds together. Last line: `N passed, N failed`.
+# run.sh [BUILD]: installs a built tree (build/release) into an empty root and checks the result. Then
+# installs from a fresh clone, deletes the clone and runs a cluster. The last line is
+# `N passed, N failed, N skipped`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 build=${1:-build/release}
@@ -8,6 +9,7 @@ target=$(mktemp -d "${TMPDIR:-/tmp}/muster-install.XXXXXX")
 trap 'rm -rf "$target"' EXIT
 passed=0
 failed=0
+skipped=0
 
 expect() { # expect WHAT COMMAND...
     local what=$1
@@ -70,73 +72,40 @@ expect "muster.py is found" env PYTHONPATH="$root/lib/python3/dist-packages" PYT
     python3 -c 'import muster; muster.members'
 expect "muster.sh is read by sh" sh -c ". '$root/share/muster/muster.sh' && type muster_watch"
 
-# Every entry has been looked for above: nothing else is installed.
-expect "nothing else" diff - <(cd "$target/root" && find . -type f | sort) <<LIST
-./usr/bin/muster
-./usr/bin/musterd
-./usr/include/muster/client.h
-./usr/lib/cmake/muster/muster-config-release.cmake
-./usr/lib/cmake/muster/muster-config-version.cmake
-./usr/lib/cmake/muster/muster-config.cmake
-./usr/lib/libmuster-client.so.$version
-./usr/lib/pkgconfig/muster-client.pc
-./usr/lib/python3/dist-packages/muster.py
-./usr/lib/systemd/system/musterd-hook@.service
-./usr/lib/systemd/system/musterd.service
-./usr/lib/sysusers.d/muster.conf
-./usr/share/bash-completion/completions/muster
-./usr/share/bash-completion/completions/musterd
-./usr/share/doc/muster/examples/clients/CMakeLists.txt
-./usr/share/doc/muster/examples/clients/worker.cpp
-./usr/share/doc/muster/examples/clients/worker.py
-./usr/share/doc/muster/examples/clients/worker.sh
-./usr/share/doc/muster/examples/cron/README.md
-./usr/share/doc/muster/examples/cron/hourly
-./usr/share/doc/muster/examples/cron/nightly
-./usr/share/doc/muster/examples/monitoring/README.md
-./usr/share/doc/muster/examples/monitoring/alerts.yaml
-./usr/share/doc/muster/examples/monitoring/alerts_test.yaml
-./usr/share/doc/muster/examples/monitoring/dashboard.json
-./usr/share/doc/muster/examples/musterd.toml
-./usr/share/doc/muster/examples/vip/README.md
-./usr/share/doc/muster/examples/vip/vip.py
-./usr/share/doc/muster/examples/vip/vip.service
-./usr/share/fish/vendor_completions.d/muster.fish
-./usr/share/fish/vendor_completions.d/musterd.fish
-./usr/share/man/man1/muster.1
-./usr/share/man/man5/muster.toml.5
-./usr/share/man/man7/muster-hooks.7
-./usr/share/man/man8/musterd.8
-./usr/share/muster/muster.sh
-./usr/share/muster/page/agent.js
-./usr/share/muster/page/cluster.js
-./usr/share/muster/page/details.js
-./usr/share/muster/page/dom.js
-./usr/share/muster/page/history.js
-./usr/share/muster/page/icon.svg
-./usr/share/muster/page/index.html
-./usr/share/muster/page/main.js
-./usr/share/muster/page/map.js
-./usr/share/muster/page/members.js
-./usr/share/muster/page/openapi.yaml
-./usr/share/muster/page/page.css
-./usr/share/muster/page/ring.js
-./usr/share/muster/page/state.js
-./usr/share/muster/page/tags.js
-./usr/share/muster/page/theme.js
-./usr/share/muster/page/trace.js
-./usr/share/muster/page/words.js
-./usr/share/zsh/vendor-completions/_muster
-./usr/share/zsh/vendor-completions/_musterd
-LIST
+# The package has the same files, except that it compresses the man pages and adds two documents.
+expect "exactly the expected files are installed" diff \
+    <(bash tests/install/files.sh | awk '!/\/(changelog.gz|copyright)$/ { sub(/\.gz$/, ""); print $3 }' | sort) \
+    <(cd "$target/root" && find . ! -type d | sort)
 if command -v systemd-analyze >/dev/null; then
     # Its complaints about a line begin with file and line. (The program is not where the unit says,
     # here: that complaint has no line.)
     expect "systemd understands every line of the unit" bash -c \
         "! systemd-analyze verify --man=no '$unit' 2>&1 | grep -E 'musterd.service:[0-9]+:'"
-    expect "systemd understands every line of the example's unit" bash -c \
-        "! systemd-analyze verify --man=no docs/examples/vip/vip.service 2>&1 | grep -E 'vip.service:[0-9]+:'"
+    for each in docs/examples/*/*.service docs/examples/*/*.timer; do
+        expect "systemd understands every line of $each" bash -c \
+            "! systemd-analyze verify --man=no '$each' 2>&1 | grep -E '${each##*/}:[0-9]+:'"
+    done
 fi
 
-echo "$passed passed, $failed failed"
+# Follows docs/guides/install.md in a clone, and then deletes the clone and its origin. The
+# installed copy of the page is deleted too, because musterd must not need it.
+install_from_clone() {
+    bash tests/support/snapshot.sh "$target/origin" &&
+        git clone --quiet "file://$target/origin" "$target/clone" &&
+        (cd "$target/clone" && cmake --preset release -DMUSTER_TESTS=OFF &&
+            nice cmake --build --preset release --target musterd muster &&
+            cmake --install build/release --prefix "$target/prefix") &&
+        rm -rf "$target/origin" "$target/clone" "$target/prefix/share/muster/page"
+}
+# The clone gets its objects from the compiler cache. Without one, this would be a second full build.
+if grep -q '^MUSTER_CCACHE:FILEPATH=/' "$build/CMakeCache.txt"; then
+    expect "a clone of a git URL builds and installs" install_from_clone
+    expect "without the clone, its agents form a cluster and serve the page" \
+        env PATH="$target/prefix/bin:$PATH" bash -c "test -x '$target/prefix/bin/musterd' && bash tests/install/cluster.sh"
+else
+    echo "skipped the installation from a clone: it needs a build that uses ccache"
+    skipped=2
+fi
+
+echo "$passed passed, $failed failed, $skipped skipped"
 [ "$failed" = 0 ]

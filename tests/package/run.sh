@@ -1,19 +1,20 @@
 #!/bin/bash
-# run.sh [BUILD]: makes the Debian package of a built tree (build/release), looks at it, and installs,
-# upgrades, removes and purges it in a fresh Debian 12 (debootstrap's smallest, kept in build/minbase
-# for the next time). Needs root and a Debian mirror. Last line: `N passed, N failed`.
+# run.sh [BUILD]: builds the Debian package and inspects it. Then installs, runs, upgrades, removes and
+# purges it in a bare system of this host's Debian release, which build/minbase-RELEASE keeps for the
+# next run. Needs root and a Debian mirror. The last line is `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 build=${1:-build/release}
-base=build/minbase
-mirror=${MUSTER_MIRROR:-http://deb.debian.org/debian}
+source tests/support/debian.sh
+release=$(debian_release)
+base=build/minbase-$release
 work=$(mktemp -d "${TMPDIR:-/tmp}/muster-package.XXXXXX")
 passed=0
 failed=0
 
 finish() {
     mountpoint -q "$work/host" && umount "$work/host"
-    rm -rf "$work"
+    rm -rf --one-file-system "$work"
 }
 trap finish EXIT
 
@@ -46,7 +47,17 @@ made() {
     (cd "$build" && cpack -G DEB -B "$work" -D CPACK_PACKAGE_VERSION="$1") &&
         test -s "$work/muster_$1_$architecture.deb"
 }
-expect "cpack -G DEB makes a package" made "$version"
+# The documented command, which prints the package's path last.
+built() {
+    bash systemd/debian/build.sh >"$work/build.log" && cp "$(tail -n 1 "$work/build.log")" "$deb" && return
+    tail -n 30 "$work/build.log"
+    return 1
+}
+if [ "$build" = build/release ]; then
+    expect "systemd/debian/build.sh makes a package" built
+else
+    expect "cpack -G DEB makes a package" made "$version"
+fi
 [ -s "$deb" ] || end
 expect "and one of a higher version" made "$next"
 
@@ -56,16 +67,16 @@ expect "the version is the project's" [ "$(field Version)" = "$version" ]
 expect "the changelog is about this version" \
     [ "$(dpkg-parsechangelog -l systemd/debian/changelog -S Version)" = "$version" ]
 for library in libc6 libnettle8 libsqlite3-0; do
-    expect "it depends on $library" grep -qw "$library" <<<"$(field Depends)"
+    expect "it depends on $library" grep -qE "\b$library(t64)? " <<<"$(field Depends)"
 done
 # The runtime is for the client library: the programs bring theirs (tests/install).
-expect "of C++ libraries it needs the runtime alone" bash -c '! grep -E "libfmt|libre2|libspdlog|libmsgpack"' <<<"$(field Depends)"
+expect "of C++ libraries it needs the runtime alone" bash -c '! grep -E "libabsl|libfmt|libre2|libspdlog|libmsgpack"' <<<"$(field Depends)"
 
 mkdir "$work/files" "$work/control"
 dpkg-deb -x "$deb" "$work/files"
 dpkg-deb -e "$deb" "$work/control"
-expect "its files, modes and owners" diff - <(dpkg-deb -c "$deb" | awk '{ print $1, $2, $6 }' |
-    grep -v '/$' | LC_ALL=C sort -k 3) <tests/package/contents
+expect "its files, modes and owners" diff <(bash tests/install/files.sh) <(dpkg-deb -c "$deb" | awk '{ print $1, $2, $6 }' |
+    grep -v '/$' | LC_ALL=C sort -k 3)
 expect "it has an empty folder for a configuration" \
     bash -c "test -d '$work/files/etc/muster/conf.d' && ! find '$work/files/etc' -type f | grep ."
 expect "nothing in /etc is a conffile" test ! -e "$work/control/conffiles"
@@ -86,6 +97,14 @@ for page in "$work"/files/usr/share/man/man*/*; do
     expect "${page##*/} is compressed without a time" bash -c "gzip -lv '$page' && [ \$(head -c 8 '$page' | tail -c 4 | od -An -tx4) = 00000000 ]"
     expect "man renders ${page##*/}" rendered "$page"
 done
+# Prints the files under /usr/share/doc that a man page names and the package lacks.
+missing_documents() {
+    local path
+    for path in $(zcat "$work"/files/usr/share/man/man*/* | grep -o '/usr/share/doc/muster/[A-Za-z0-9_./-]*[a-z]'); do
+        [ -e "$work/files$path" ] || echo "$path"
+    done
+}
+expect "it has every document that a man page names" diff /dev/null <(missing_documents)
 
 # What completes the command line, as each of the shells runs it: completed SHELL WORD... prints what
 # the last word may become.
@@ -118,27 +137,22 @@ for shell in bash zsh fish; do
     expect "$shell completes musterd's options" grep -qx -e --validate <<<"$(completed $shell musterd --val)"
 done
 
-# A Debian 12 with nothing in it.
+# A bare Debian, which cannot see this checkout.
 if [ ! -e "$base/.complete" ]; then
-    rm -rf "$base"
+    rm -rf --one-file-system "$base"
     mkdir -p "$base"
-    debootstrap --variant=minbase bookworm "$base" "$mirror" >"$work/debootstrap" 2>&1 &&
-        touch "$base/.complete"
+    make_debian "$release" "$base" >"$work/debootstrap" 2>&1 && touch "$base/.complete"
 fi
-expect "debootstrap made a Debian 12 (is a mirror reachable?)" test -e "$base/.complete"
+expect "debootstrap made a Debian (is a mirror reachable?)" test -e "$base/.complete"
 [ -e "$base/.complete" ] || { tail -n 5 "$work/debootstrap"; end; }
 mkdir "$work/upper" "$work/scratch" "$work/host"
 expect "a fresh copy of it" mount -t overlay overlay \
     -o "lowerdir=$base,upperdir=$work/upper,workdir=$work/scratch" "$work/host"
 host=$work/host
-cp "$deb" "$newer" "$host/root/"
-cp /etc/resolv.conf "$host/etc/resolv.conf"
+cp "$deb" "$newer" tests/install/cluster.sh "$host/root/"
 
-# on_host COMMAND...: in it, with processes and mounts of its own, that end with it.
 on_host() {
-    unshare --mount --pid --fork --kill-child --mount-proc="$host/proc" chroot "$host" \
-        env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive LC_ALL=C \
-        "$@" </dev/null
+    in_debian "$host" DEBIAN_FRONTEND=noninteractive "$@" </dev/null
 }
 apt() {
     on_host apt-get -y -q -o Acquire::Retries=3 -o Dpkg::Use-Pty=0 --no-install-recommends "$@"
@@ -150,6 +164,7 @@ expect "musterd runs" [ "$(on_host musterd --version)" = "musterd $version" ]
 expect "muster runs" grep -qF "$version" <<<"$(on_host muster --version)"
 expect "the example is a valid configuration" \
     on_host musterd --config /usr/share/doc/muster/examples/musterd.toml --validate
+expect "its agents form a cluster and serve the page" on_host bash /root/cluster.sh
 expect "nothing was enabled" bash -c "! find '$host/etc/systemd' -name 'muster*' | grep ."
 expect "there is no configuration" test ! -e "$host/etc/muster/musterd.toml"
 expect "its user was made" bash -c "grep -q ^muster: '$host/etc/passwd'"
@@ -170,8 +185,8 @@ expect "apt purges it" apt purge muster
 expect "the state is gone" test ! -e "$host/var/lib/muster"
 expect "what an administrator wrote is not" test -e "$host/etc/muster/musterd.toml"
 rm "$host/etc/muster/musterd.toml"
-expect "installed and purged once more" bash -c \
-    "$(declare -f apt on_host); host='$host'; apt install '/root/${deb##*/}' && apt purge muster"
+expect "apt installs it once more" apt install "/root/${deb##*/}"
+expect "apt purges it without a configuration" apt purge muster
 expect "nothing of it is left" bash -c \
     "! find '$host/etc' '$host/usr' '$host/var/lib' -path '*/dpkg/*' -prune -o -name '*muster*' -print | grep ."
 end

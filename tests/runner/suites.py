@@ -67,11 +67,12 @@ STEPS = (
            paths=(*PROTOCOL, "agent/api/*", "agent/controllers/*", "agent/net/*", "agent/runtime/*", "daemon/*serf*",
                   "tests/interop/*", "tests/vectors/*")),
     Step("systemd", "the package under a real systemd, in three containers", bash("tests/systemd/run.sh"),
-         Load.WAITING, 20, needs=("release",), packages=("harness", "faults", "systemd"), counts_cases=True,
-         needs_root=True, online=True, paths=("systemd/*", "daemon/*", "tests/systemd/*")),
-    Step("package", "the Debian package, installed in a fresh Debian 12", bash("tests/package/run.sh"), Load.WAITING,
-         20, needs=("release",), packages=("harness", "package"), counts_cases=True, needs_root=True, online=True,
-         paths=(*INSTALLED, "tests/package/*")),
+         Load.WAITING, 20, needs=("release",), packages=("harness", "faults", "bootstrap", "deb", "systemd"),
+         counts_cases=True, needs_root=True, online=True, paths=("systemd/*", "daemon/*", "tests/systemd/*")),
+    Step("package", "the Debian package, installed in a bare Debian", bash("tests/package/run.sh"), Load.WAITING,
+         20, needs=("release",), packages=("harness", "bootstrap", "deb", "package"), counts_cases=True,
+         needs_root=True, online=True, builds_release=True,
+         paths=(*INSTALLED, "tests/package/*", "tests/install/*", "tests/support/debian.sh")),
     agents("upgrade", "clusters that include the released version", "tests/upgrade/run.sh", 15, needs=("previous",),
            packages=("faults",), paths=("tests/upgrade/*",)),
     agents("page", "the web page in Chromium", "tests/page/run.sh", 15, packages=("faults", "page"),
@@ -89,9 +90,12 @@ STEPS = (
          15, needs=("release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True, needs_root=True,
          builds_release=True, pattern="a page, or PAGE:LINE",
          paths=("README.md", "docs/*", "cli/*", "daemon/*", *HARNESS, "tests/docs/*")),
-    Step("install", "the files that cmake --install creates", bash("tests/install/run.sh"), Load.WAITING, 5,
-         needs=("release",), packages=("install",), counts_cases=True,
+    Step("install", "cmake --install, also from a clone that is then deleted", bash("tests/install/run.sh"),
+         Load.WAITING, 20, needs=("release",), packages=("git", "install"), counts_cases=True,
          paths=(*INSTALLED, "agent/client/*", "agent/http/page/*", "docs/examples/*", "tests/install/*")),
+    Step("pip", "the Python client installs with pip", bash("tests/install/python.sh"), Load.WAITING, 5,
+         packages=("build", "git", "pip"), counts_cases=True,
+         paths=("agent/client/*", "CMakeLists.txt", "tests/install/python.sh")),
 
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "release -LE lint", "release-tests"),
@@ -149,5 +153,6 @@ QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
 LINTERS = ("format", "python", "javascript", "tidy")
 # `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
 FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
-        "install", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript", "bench")
+        "install", "pip", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript",
+        "bench")
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants", "fuzz", "tidy-all")

@@ -1,9 +1,8 @@
-"""Machines: Debian 12 containers that systemd has booted, on one bridge. All that is started here ends with this
+"""Machines: Debian containers that systemd has booted, on one bridge. All that is started here ends with this
 process (run.sh gives it namespaces of its own)."""
 
 import hashlib
 import json
-import os
 import shutil
 import subprocess
 import time
@@ -41,17 +40,10 @@ def wait_until(what, condition, seconds=30):
         time.sleep(0.1)
 
 
-def mirror():
-    """Where this host's apt takes Debian 12 from."""
-    if os.environ.get("MUSTER_MIRROR"):
-        return os.environ["MUSTER_MIRROR"]
-    said = output_of("apt-get", "indextargets", "--format", "$(REPO_URI) $(CODENAME) $(COMPONENT)",
-                     "Created-By: Packages")
-    for line in said.splitlines():
-        uri, codename, component = line.split()
-        if (codename, component) == ("bookworm", "main"):
-            return uri
-    return "http://deb.debian.org/debian"
+def debian(function):
+    """Returns the words that a function of tests/support/debian.sh prints."""
+    script = Path(__file__).parents[1] / "support/debian.sh"
+    return output_of("bash", "-c", f'source "$0" && {function}', script).split()
 
 
 def depends_of(deb):
@@ -66,16 +58,18 @@ def depends_of(deb):
 
 
 def base_root(folder, deb):
-    """A tarball of a Debian 12 with all that the package depends on; made once for each list of packages."""
+    """A tarball of this host's Debian release with all that the package depends on; made once for each list of packages."""
+    release = debian("debian_release")[0]
     wanted = sorted(set(BASE) | depends_of(deb))
-    key = hashlib.sha256("\n".join(wanted + MASKED).encode()).hexdigest()[:12]
+    key = hashlib.sha256("\n".join(wanted + MASKED + [release]).encode()).hexdigest()[:12]
     tarball = folder / f"root-{key}.tar"
     if tarball.exists():
         return tarball
     root = folder / "debootstrap"
     shutil.rmtree(root, ignore_errors=True)
     print(f"debootstrap, into {tarball}", flush=True)
-    output_of("debootstrap", "--variant=minbase", f"--include={','.join(wanted)}", "bookworm", root, mirror())
+    output_of("debootstrap", "--variant=minbase", f"--include={','.join(wanted)}", release, root,
+              *debian("debian_mirror"))
     for pattern in ("var/cache/apt/archives/*.deb", "var/cache/apt/*.bin", "var/lib/apt/lists/*_*"):
         for file in root.glob(pattern):
             file.unlink()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The package under a real systemd: three Debian 12 containers on a bridge, booted by systemd-nspawn. Needs root, a
+# The package under a real systemd: three Debian containers on a bridge, booted by systemd-nspawn. Needs root, a
 # built tree and a Debian mirror (the one of this host's apt, or MUSTER_MIRROR).
 #
 #     tests/systemd/run.sh [--build build/release] [--keep]

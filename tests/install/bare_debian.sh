@@ -1,0 +1,106 @@
+#!/bin/bash
+# Runs the README's two commands on a copy of this checkout, in a bare Debian made with debootstrap.
+# It needs root and a Debian mirror. It builds everything, so no suite of tests/run.sh includes it.
+set -euo pipefail
+
+usage() {
+    cat >&2 <<'END'
+usage: tests/install/bare_debian.sh 12|13 [--keep FOLDER] [--ccache FOLDER] [-- COMMAND...]
+
+  --keep FOLDER     Keep the system in FOLDER, and reuse its packages and build in the next run.
+                    FOLDER must be new, empty or from an earlier run with the same release.
+  --ccache FOLDER   Install ccache first, and let it use this existing cache of the host.
+  -- COMMAND...     Run this command in the copy instead of the README's commands.
+
+MUSTER_MIRROR overrides the mirror, which is otherwise the one that this host's apt uses.
+END
+    exit 2
+}
+
+fail() {
+    echo "bare_debian.sh: $*" >&2
+    exit 1
+}
+
+case ${1:-} in
+    12) release=bookworm ;;
+    13) release=trixie ;;
+    *) usage ;;
+esac
+shift
+folder=
+cache=
+while [ "$#" != 0 ]; do
+    [ -n "${2:-}" ] || usage
+    case $1 in
+        --keep) folder=$(realpath -m -- "$2") ;;
+        --ccache) cache=$(realpath -m -- "$2") ;;
+        --) shift; break ;;
+        *) usage ;;
+    esac
+    shift 2
+done
+[ -z "$cache" ] || [ -d "$cache" ] || fail "--ccache: $cache is not a folder"
+[ "$(id -u)" = 0 ] || fail "run this script as root"
+
+cd "$(dirname "$0")/../.."
+umask 022
+if [[ $folder/ == "$(pwd -P)"/* && $folder/ != "$(pwd -P)"/build/?* ]]; then
+    fail "--keep: choose a folder under build/ or outside the checkout"
+fi
+source tests/support/packages.sh
+source tests/support/debian.sh
+install_packages git bootstrap
+
+# The script deletes only inside a folder that it has marked. Nothing is ever mounted there in this
+# mount namespace, so a deletion cannot reach the cache or any other file of the host.
+if [ -z "$folder" ]; then
+    mkdir -p build
+    folder=$(mktemp -d "$PWD/build/bare-$release.XXXXXX")
+    trap 'rm -rf --one-file-system "$folder"' EXIT
+fi
+mkdir -p "$folder"
+marker=$folder/muster-bare-$release
+[ -e "$marker" ] || [ -z "$(ls -A "$folder")" ] ||
+    fail "--keep: $folder is not empty, and is not from an earlier run with $release"
+exec 9>>"$marker"
+flock --nonblock 9 || fail "--keep: another run is using $folder"
+
+root=$folder/root
+if [ -d "$root" ]; then
+    echo "# Reusing the system in $root, with the packages that earlier runs installed"
+else
+    echo "# Installing Debian $release in $root"
+    rm -rf --one-file-system "$root.new"
+    if ! make_debian "$release" "$root.new" >"$folder/debootstrap.log" 2>&1; then
+        tail "$folder/debootstrap.log" >&2
+        fail "debootstrap failed. Is a mirror reachable?"
+    fi
+    mv "$root.new" "$root"
+fi
+bash tests/support/snapshot.sh "$root/root/muster"
+
+inside() {
+    in_debian ${cache:+--share "$cache"} "$root" env --chdir=/root/muster ${cache:+CCACHE_DIR=/mnt} \
+        ${MUSTER_PATIENCE:+"MUSTER_PATIENCE=$MUSTER_PATIENCE"} "$@" 9>&-
+}
+
+[ -z "$cache" ] || inside bash -c 'source tests/support/packages.sh && install_packages ccache'
+if [ "$#" != 0 ]; then
+    inside "$@"
+    exit
+fi
+
+passed=0
+failed=0
+for script in daemon/demo.sh tests/run.sh; do
+    echo "# bash $script"
+    if inside bash "$script" </dev/null; then
+        passed=$((passed + 1))
+    else
+        failed=$((failed + 1))
+    fi
+done
+echo "# The README's commands on Debian $release:"
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ]
