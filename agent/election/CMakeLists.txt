@@ -15,6 +15,7 @@ add_library(muster_election STATIC
     once.cpp
     reconfigurator.cpp
     record.cpp
+    short_name.cpp
     standbys.cpp
     voter_change.cpp
     write_gate.cpp)

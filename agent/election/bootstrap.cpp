@@ -356,6 +356,9 @@ Record Bootstrap::decide(const Lock& lock) const {
     if (!lock.recover || !newest_record_) {
         Record record = lock.plan;
         record.key = {term_floor_ + 1, 1};
+        if (term_floor_ > 0) {
+            record.after_reset = true;
+        }
         return record;
     }
     Record record = *newest_record_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/election/short_name.h"
 #include "swim/base/assert.h"
 
 namespace muster::election {
@@ -69,7 +70,7 @@ Election::Election(Config config, const LoadedState& loaded, TimePoint start, Ra
       random_(random),
       ballot_(initial_state(config_, loaded, random_), start),
       write_gate_(loaded),
-      mailbox_(config_.name),
+      mailbox_(short_name(config_.name)),
       campaign_(spread(), start) {
     if (config_.candidate) {
         return;
@@ -592,6 +593,7 @@ void Election::update_priority_delay() {
 // the same contents in its own term (F4, F5).
 void Election::become_leader(TimePoint now) {
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
+    inherited_term_ = state().record->key.term;
     lease_.emplace(state().term, now);
     handover_.begin_term();
     reconfigurator_.begin_term();
@@ -602,7 +604,7 @@ void Election::become_leader(TimePoint now) {
 
 // Makes `record` this node's record. It is committed once a majority has stored it.
 void Election::propose(Record record) {
-    MUSTER_ASSERT(!write_gate_.busy() && fits(record));
+    MUSTER_ASSERT(!write_gate_.busy() && can_inherit(record));
     HardState& hard_state = ballot_.state;
     hard_state.longest_promise_ms =
         std::max(hard_state.longest_promise_ms, record.requested_promise_ms());
@@ -832,6 +834,34 @@ std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& 
     return error;
 }
 
+bool Election::can_extend(TimePoint now) const {
+    return is_leader(now) && !write_gate_.busy() && write_gate_.is_durable(state()) &&
+           lease_->committed == state().record->key && !state().record->in_flight();
+}
+
+void Election::extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out) {
+    Record record = *state().record;
+    ++record.key.index;
+    record.unknown = entries;
+    record.unknown_entries = count;
+    MUSTER_ASSERT(can_extend(now));
+    propose_and_send(now, std::move(record), out);
+    persist(now, out);
+}
+
+std::vector<std::uint64_t> Election::wall_clocks(TimePoint now) const {
+    const Record& record = *state().record;
+    std::vector<std::uint64_t> walls;
+    for (const Voter& voter : record.voters) {
+        if (voter.id == state().id) {
+            walls.push_back(wall_clock_);
+        } else if (lease_->responded_within(voter.id, now, milliseconds(record.lease_ms))) {
+            walls.push_back(lease_->peer(voter.id)->wall);
+        }
+    }
+    return walls;
+}
+
 // Proposes the next record, if there is one. The current record must be stored and committed first,
 // so that only one change is in flight at a time (F3).
 void Election::consider_changes(TimePoint now, Output& out) {
@@ -939,7 +969,7 @@ void Election::handle(TimePoint now, const Message& message, const LockAnswer& b
 void Election::decide_attempt(TimePoint now, Output& out) {
     const Lock lock = *state().lock;
     const Record record = bootstrap_.decide(lock);
-    if (!validate(record).empty() || !fits(record)) {
+    if (!validate(record).empty() || !can_inherit(record)) {
         return cancel_attempt(now, out);
     }
     adopt_decision(now, lock, record);
@@ -1199,6 +1229,9 @@ void Election::handle(TimePoint now, const Message& message, const LeaderAsk& bo
         response.self = status.self;
         response.age_ms = status.age_ms;
     }
+    if (response.self) {
+        response.locks = true;
+    }
     for (const LeaderStatus::VoterStatus& voter : status.voters) {
         response.voters.push_back(voter.name);
         if (voter.reachable) {
@@ -1224,6 +1257,10 @@ TokenVerdict Election::check_token(TimePoint now, Term token) const {
     }
     return lookup_.newest_leader_term(config_, state()) > token ? TokenVerdict::Old
                                                                 : TokenVerdict::Unknown;
+}
+
+Term Election::newest_term() const {
+    return std::max(state().term, lookup_.newest_leader_term(config_, state()));
 }
 
 Bytes Election::digest(TimePoint now) const {

@@ -87,6 +87,10 @@ public:
     // Requests a --once key. If Output::done reports success, the key is used up and the command
     // may start. Leader only.
     std::string use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out);
+    // Replaces the record's extension (Record::unknown). The change is committed when
+    // lease()->committed reaches the key of the record after this call.
+    // REQUIRES: can_extend(now), and the new record fits() or is no larger.
+    void extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out);
     // Begins to recover a cluster that has lost its majority, with the named voters.
     std::string recover(TimePoint now, const std::vector<Bytes>& names, Output& out);
     // Leaves the cluster and takes a new voter id. The reset is complete when writing() is false.
@@ -105,7 +109,7 @@ public:
     void remove_member(TimePoint now, BytesView name, bool forced_out, Output& out);
     // Reports that this node has joined its seeds, or has none.
     void set_joined(TimePoint now, Output& out);
-    // Sets the wall clock, in Unix seconds. It is used only to expire --once keys.
+    // Sets the wall clock, in Unix seconds. It is used only for --once keys and jobs.
     void set_wall_clock(std::uint64_t seconds) { wall_clock_ = seconds; }
     // Sets whether a local client is waiting to lead.
     void set_wants_to_lead(bool wants) { wants_to_lead_ = wants; }
@@ -128,6 +132,16 @@ public:
 
     // Returns true if this node may act as the leader at `now`. Never cache the result.
     bool is_leader(TimePoint now) const;
+    // Returns true if this node is the leader and its record is committed and complete.
+    bool can_extend(TimePoint now) const;
+    // Returns the term of the record that this node had when it was last elected. No leader can
+    // have acted between that term and its own.
+    Term inherited_term() const { return inherited_term_; }
+    // Returns the highest term that this node has taken part in or knows a leader of.
+    Term newest_term() const;
+    // Returns the wall clocks of this node and of the voters that have responded within one lease.
+    // REQUIRES: lease() is set.
+    std::vector<std::uint64_t> wall_clocks(TimePoint now) const;
     // Returns a voter that could take over from this leader, or nullopt.
     std::optional<VoterId> transfer_target(TimePoint now) const;
     // Returns the term that this node was elected in, or 0 if it has stepped down or was never
@@ -248,6 +262,7 @@ private:
     bool resetting_ = false;
     bool quorum_reachable_ = true;
     std::uint64_t wall_clock_ = 0;
+    Term inherited_term_ = 0;
     Term greatest_foreign_term_ = 0;  // becomes part of the term floor on a reset
 };
 

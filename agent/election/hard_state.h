@@ -50,7 +50,7 @@ struct HardState {
 
 inline constexpr std::size_t slot_size = 4096;
 
-// Returns exactly slot_size bytes. REQUIRES: the record and the plan satisfy fits().
+// Returns exactly slot_size bytes. REQUIRES: the record and the plan satisfy can_inherit().
 Bytes encode_slot(const HardState& state, std::uint64_t counter);
 
 struct Slot {

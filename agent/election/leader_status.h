@@ -25,6 +25,8 @@ enum class QueryScope : std::uint8_t { Three, All };
 struct LeaderConfirmation {
     std::uint64_t query_seq = 0;
     Term term = 0;
+    Bytes leader = {};
+    bool locks = false;  // the leader serves locks (agent/locks)
 };
 
 // What a node has learned about one cluster and its leader from that cluster's voters.

@@ -130,6 +130,7 @@ struct LeaderAnswer {
     std::uint32_t age_ms = 0;
     std::vector<Bytes> voters;
     std::vector<Bytes> answering;
+    std::optional<bool> locks = {};  // with `self`: the sender serves locks (agent/locks)
 };
 
 using Body = std::variant<PreVote, PreVoteAnswer, Vote, VoteAnswer, Append, AppendAnswer, Release,
@@ -139,7 +140,7 @@ using Body = std::variant<PreVote, PreVoteAnswer, Vote, VoteAnswer, Append, Appe
 struct Header {
     ClusterId cluster = no_cluster;
     VoterId from = no_voter;
-    Bytes from_name;
+    Bytes from_name;  // see short_name.h
     VoterId to = no_voter;
     Term term = 0;
 };

@@ -35,6 +35,13 @@ std::vector<std::uint64_t> known_wall_clocks(const LeaderContext& context, std::
     return walls;
 }
 
+// An extension and a full table of keys together could leave no room to replace a voter.
+bool has_room_for_once_key(const Record& record, const Record& next) {
+    return fits(next) &&
+           (next.unknown_entries == 0 ||
+            greatest_size(next) <= std::max(max_extended_size, greatest_size(record)));
+}
+
 }  // namespace
 
 void Reconfigurator::end_term(Output& out) {
@@ -123,10 +130,10 @@ std::optional<Record> Reconfigurator::next_once_record(const LeaderContext& cont
         const std::uint64_t lifetime = key.expiry - std::min(key.expiry, own_wall);
         key.expiry = median + std::min(lifetime, UINT64_MAX - median);
         std::optional<Error> error = add_once_key(key, wall, next.once);
-        if (!error && !fits(next)) {
+        if (!error && !has_room_for_once_key(context.record, next)) {
             error = Error{
-                "the election record would be too large: use fewer --once keys or shorter voter "
-                "names"};
+                "the election record would be too large: use fewer --once keys, jobs or kept "
+                "holds, or shorter voter names"};
         }
         if (!error) {
             pending_once_.front().proposed = next.key;

@@ -11,6 +11,11 @@ static_assert(max_voters <= max_list_size && max_once <= max_list_size);
 
 namespace {
 
+// A key is an array of two integers, each of 1 to 9 bytes.
+constexpr std::size_t min_key_size = 3;
+constexpr std::size_t max_key_size = 19;
+constexpr std::size_t max_inherited_size = max_record_size + max_key_size - min_key_size;
+
 bool read_tuple(swim::MsgpackReader& reader, std::size_t elements) {
     std::size_t count = 0;
     return reader.read_array(count) && count == elements;
@@ -35,6 +40,7 @@ void describe_record(Fields& field, Rec& rec) {
     field("r", rec.removed);
     field("b", rec.lease_before);
     field("o", rec.once);
+    field("f", rec.after_reset);
     field.rest(rec.unknown, rec.unknown_entries);
 }
 
@@ -179,15 +185,28 @@ void encode(const Record& record, Bytes& out) {
     writer.finish(out);
 }
 
-bool fits(const Record& record) {
+std::size_t greatest_size(const Record& record) {
     Bytes bytes;
     encode(record, bytes);
-    return bytes.size() <= max_record_size;
+    Bytes key;
+    encode_value(record.key, key);
+    return bytes.size() - key.size() + max_key_size;
+}
+
+bool fits(const Record& record) {
+    return greatest_size(record) <= max_record_size;
+}
+
+bool can_inherit(const Record& record) {
+    return greatest_size(record) <= max_inherited_size;
 }
 
 Result<Record> decode_record(BytesView bytes) {
-    if (bytes.size() > max_record_size) {
+    const auto too_large = [&bytes] {
         return Error{"record: too large (" + std::to_string(bytes.size()) + " bytes)"};
+    };
+    if (bytes.size() > max_inherited_size) {
+        return too_large();
     }
     FieldReader reader(bytes);
     Record record;
@@ -196,6 +215,9 @@ Result<Record> decode_record(BytesView bytes) {
     }
     if (!reader.error().empty()) {
         return Error{"record: " + reader.error()};
+    }
+    if (!can_inherit(record)) {
+        return too_large();
     }
     if (std::string error = validate(record); !error.empty()) {
         return Error{"record: " + error};

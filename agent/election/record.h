@@ -8,7 +8,8 @@
 // rules.
 //
 // A record is encoded as msgpack in at most max_record_size bytes, so that a message that carries
-// one fits in a single datagram.
+// one fits in a single datagram. Every new leader rewrites the record with a greater key, which may
+// need more bytes, so a change must leave room for the longest key.
 #pragma once
 
 #include <algorithm>
@@ -31,6 +32,8 @@ inline constexpr std::size_t max_voters = 9;
 inline constexpr std::size_t max_name = 64;
 inline constexpr std::size_t max_once = 16;
 inline constexpr std::size_t max_record_size = 1100;
+// Locks, jobs and the --once keys next to them stop here, so that a voter can still be replaced.
+inline constexpr std::size_t max_extended_size = 900;
 
 struct Voter {
     Bytes name;
@@ -58,10 +61,12 @@ struct Record {
     std::optional<Voter> removed;    // in the previous set, but not in `voters`
     std::uint32_t lease_before = 0;  // the previous lease while a change of it is in flight, else 0
     std::vector<OnceKey> once;
-    // The encoded entries that a newer version added, and their number. They are passed on
-    // unchanged.
+    // The extension: the encoded entries that the election does not interpret, and their number.
+    // They belong to agent/locks or to a newer version, and are passed on unchanged.
     Bytes unknown;
     std::uint8_t unknown_entries = 0;
+    // Set if one of the first voters had been reset out of an earlier cluster.
+    std::optional<bool> after_reset;
 
     bool operator==(const Record&) const = default;
 
@@ -101,11 +106,15 @@ bool majority(const Record& record, Has has) {
 // Returns why the record is invalid, or an empty string if it is valid.
 std::string validate(const Record& record);
 
-// REQUIRES: fits(record)
 void encode(const Record& record, Bytes& out);
-// Returns true if the encoded record has at most max_record_size bytes.
+// Returns the size that the encoded record has with the longest key.
+std::size_t greatest_size(const Record& record);
+// Returns true if the record has at most max_record_size bytes with any key. A change must fit.
 bool fits(const Record& record);
-// Decodes all of `bytes`. Never returns a record that fails validate().
+// Returns true if the record has at most max_record_size bytes with the shortest key. Older
+// versions fill a record that far, and a new leader must be able to rewrite it.
+bool can_inherit(const Record& record);
+// Decodes all of `bytes`. Never returns a record that fails validate() or can_inherit().
 Result<Record> decode_record(BytesView bytes);
 
 // These let the types be used as fields (field_codec.h).

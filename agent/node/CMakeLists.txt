@@ -10,6 +10,7 @@ add_library(muster_node STATIC
     joins.cpp
     leader_requests.cpp
     local_metadata.cpp
+    lock_driver.cpp
     node.cpp
     node_rename.cpp
     reconnects.cpp
@@ -18,4 +19,4 @@ add_library(muster_node STATIC
     ring_updater.cpp
     snapshot.cpp
     snapshot_tracker.cpp)
-target_link_libraries(muster_node PUBLIC muster_cluster muster_election muster_ring muster_services muster_swim)
+target_link_libraries(muster_node PUBLIC muster_cluster muster_election muster_locks muster_ring muster_services muster_swim)

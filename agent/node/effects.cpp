@@ -16,6 +16,7 @@ void Effects::clear() {
     election_write.reset();
     leadership.clear();
     leader_replies.clear();
+    lock_replies.clear();
     done.clear();
     notices.clear();
     resolve_seeds = false;

@@ -14,6 +14,7 @@
 #include "agent/cluster/status.h"
 #include "agent/election/event.h"
 #include "agent/election/request.h"
+#include "agent/locks/request.h"
 #include "agent/ring/change.h"
 #include "swim/base/notice.h"
 #include "swim/output.h"
@@ -35,6 +36,7 @@ struct [[nodiscard]] Effects {
     std::optional<election::Write> election_write;
     std::vector<election::Event> leadership;      // for clients and hooks
     std::vector<election::Reply> leader_replies;  // replies to Node::leader_request()
+    std::vector<locks::Reply> lock_replies;       // replies to Node::lock_request()
     std::uint64_t missed_events = 0;  // at least this many user events will never be delivered
     std::vector<RequestDone> done;
     std::vector<Notice> notices;

@@ -7,6 +7,7 @@
 #include "agent/cluster/tags.h"
 #include "agent/election/election.h"
 #include "agent/election/messages.h"
+#include "agent/election/short_name.h"
 
 namespace muster {
 
@@ -32,6 +33,25 @@ std::optional<CandidateTag> candidate_tag_of(const cluster::Tags& tags) {
 }
 
 }  // namespace
+
+const cluster::Members::Table::value_type* find_by_short_name(const cluster::Members& members,
+                                                              BytesView name) {
+    const cluster::Members::Table& table = members.table();
+    if (const auto found = table.find(name); found != table.end()) {
+        return &*found;
+    }
+    const BytesView prefix = election::shortened_prefix(name);
+    if (prefix.empty()) {
+        return nullptr;
+    }
+    for (auto each = table.lower_bound(prefix);
+         each != table.end() && each->first.starts_with(prefix); ++each) {
+        if (election::short_name(each->first) == name) {
+            return &*each;
+        }
+    }
+    return nullptr;
+}
 
 ElectionDriver::ElectionDriver(std::optional<election::Setup> setup, const Bytes& name,
                                swim::Swim& swim, cluster::Cluster& cluster, Random random)
@@ -292,7 +312,8 @@ void ElectionDriver::send(const election::Outgoing& message, Effects& effects) {
     if (message.address) {
         swim_.send(*message.address, message.bytes, effects.wire);
     }
-    const cluster::Member* member = cluster_.members().find(message.to_name);
+    const auto* found = find_by_short_name(cluster_.members(), message.to_name);
+    const cluster::Member* member = found == nullptr ? nullptr : &found->second;
     if (member != nullptr &&
         (!message.address || member->endpoint.plain() != message.address->plain())) {
         swim_.send(member->endpoint, message.bytes, effects.wire);
@@ -329,6 +350,24 @@ void ElectionDriver::send_announcement(TimePoint now, cluster::Output& cluster_o
                               cluster_out);
     std::erase_if(cluster_out.done,
                   [](const RequestDone& done) { return done.request == no_request; });
+}
+
+// ---- for the locks ----
+
+void ElectionDriver::confirm_leader(TimePoint now, Effects& effects) {
+    (void)election_->query_leader(now, election::QueryScope::All, out_);
+    flush(now, effects);
+}
+
+void ElectionDriver::extend_record(TimePoint now, const Bytes& entries, std::uint8_t count,
+                                   Effects& effects) {
+    election_->extend(now, entries, count, out_);
+    flush(now, effects);
+}
+
+void ElectionDriver::resign(TimePoint now, Effects& effects) {
+    (void)election_->resign(now, {}, out_);
+    flush(now, effects);
 }
 
 // ---- leaving and draining ----
@@ -389,6 +428,10 @@ LeaderStatus ElectionDriver::leader(TimePoint now) const {
     off.mode = Mode::Off;
     off.reason = "leader election is disabled on this agent (mode = \"off\")";
     return off;
+}
+
+bool ElectionDriver::may_use_voters() const {
+    return setup_ && (setup_->config.mode == Mode::Auto || setup_->config.mode == Mode::Quorum);
 }
 
 const LeaderStatus& ElectionDriver::view_mode_leader() const {

@@ -32,6 +32,10 @@ namespace muster {
 // name, separated by spaces.
 inline constexpr BytesView new_leader_event = "muster:new-leader";
 
+// Returns the member whose name or short name (agent/election/short_name.h) is `name`, or null.
+const cluster::Members::Table::value_type* find_by_short_name(const cluster::Members& members,
+                                                              BytesView name);
+
 class ElectionDriver {
 public:
     // If `setup` is nullopt, the election is off.
@@ -68,6 +72,15 @@ public:
     void send_announcement(TimePoint now, cluster::Output& cluster_out);
     bool has_announcement() const { return announcement_.has_value(); }
 
+    // ---- for the locks ----
+    // REQUIRES: the election exists.
+
+    // Asks all voters who leads. The leader's own response shows up in Election::confirmed().
+    void confirm_leader(TimePoint now, Effects& effects);
+    // See Election::extend() and Election::resign().
+    void extend_record(TimePoint now, const Bytes& entries, std::uint8_t count, Effects& effects);
+    void resign(TimePoint now, Effects& effects);
+
     // ---- leaving and draining ----
 
     // Resigns if this node is the leader. With `for_good`, a voter also asks to be replaced.
@@ -81,6 +94,8 @@ public:
     // ---- accessors ----
 
     election::LeaderStatus leader(TimePoint now) const;
+    // Returns false if this agent is configured to ignore voters.
+    bool may_use_voters() const;
     // Returns null if no election has been created.
     const election::Election* election() const { return election_.get(); }
 

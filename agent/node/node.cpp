@@ -13,6 +13,7 @@
 #include "agent/node/internal_responder.h"
 #include "agent/node/join_coordinator.h"
 #include "agent/node/local_metadata.h"
+#include "agent/node/lock_driver.h"
 #include "agent/node/repaired_events.h"
 #include "agent/node/ring_updater.h"
 #include "agent/node/snapshot_tracker.h"
@@ -29,6 +30,8 @@ namespace {
 constexpr std::uint64_t leave_ticket = std::uint64_t{1} << 62U;
 // Gives InternalResponder an RNG of its own, so that its delays do not affect any other draw.
 constexpr std::uint64_t responder_salt = 0x72696E67;
+// Does the same for LockDriver.
+constexpr std::uint64_t lock_salt = 0x6C6F636B;
 
 swim::Config make_swim_config(const NodeConfig& config) {
     swim::Config result = config.swim;
@@ -131,6 +134,8 @@ struct Node::Impl final : swim::Delegate {
     cluster::Cluster cluster;
     cluster::Coordinates coordinates;
     ElectionDriver election;
+    LockDriver lock_driver{config.swim.name, swim, cluster.members(), election,
+                           config.seed ^ lock_salt};
     SnapshotTracker snapshot_tracker;
     LocalMetadata metadata;
     JoinCoordinator joins;
@@ -212,6 +217,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         const bool services_changed = metadata.announce_services(now, effects);
         again = feeds_swim || tag_changed || services_changed || election.has_announcement();
     }
+    lock_driver.poll(now, effects);
     if (!effects.wire.opens.empty()) {
         metadata.quiet_period().on_join_started(now);
     }
@@ -304,7 +310,11 @@ void Node::Impl::deliver_user_messages(TimePoint now, Effects& effects) {
         if (has_unknown_election_version(message.payload)) {
             ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::UnknownType)];
         }
-        if (!election.receive(now, message, effects)) {
+        if (LockDriver::is_lock_message(message.payload)) {
+            if (!lock_driver.receive(now, message)) {
+                ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::Body)];
+            }
+        } else if (!election.receive(now, message, effects)) {
             cluster.user_message(now, message.from, message.payload, cluster_out);
         }
     }
@@ -698,10 +708,11 @@ Effects Node::tick(TimePoint now) {
 }
 
 TimePoint Node::next_deadline() const {
-    TimePoint next = std::min({impl_->swim.next_deadline(), impl_->cluster.next_deadline(),
-                               impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
-                               impl_->rings.next_deadline(), impl_->election.next_deadline(),
-                               impl_->deferred_events.next_deadline()});
+    TimePoint next =
+        std::min({impl_->swim.next_deadline(), impl_->cluster.next_deadline(),
+                  impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
+                  impl_->rings.next_deadline(), impl_->election.next_deadline(),
+                  impl_->deferred_events.next_deadline(), impl_->lock_driver.next_deadline()});
     if (impl_->leave_request) {
         next = std::min(next, impl_->election.leave_deadline());
     }
@@ -889,6 +900,19 @@ void Node::set_wall(TimePoint now, Duration wall) {
         impl_->note_pause(now);
     }
     impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
+}
+
+// ---- locks ----
+
+Effects Node::lock_request(TimePoint now, RequestId request, const locks::Request& action) {
+    Effects effects = impl_->acquire_effects();
+    impl_->lock_driver.submit(now, request, action, has_joined());
+    impl_->run_to_quiescence(now, effects);
+    return effects;
+}
+
+locks::Stats Node::lock_stats(TimePoint now) const {
+    return impl_->lock_driver.stats(now);
 }
 
 // ---- durable state ----

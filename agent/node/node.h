@@ -1,5 +1,6 @@
-// Node is one cluster member: SWIM, the cluster layer that Serf adds to it, the leader election and
-// the hash rings. The agent runs one Node and performs its effects. The simulator runs thousands.
+// Node is one cluster member: SWIM, the cluster layer that Serf adds to it, the leader election,
+// the locks and the hash rings. The agent runs one Node and performs its effects. The simulator
+// runs thousands.
 //
 // Node is pure and deterministic. Each input takes the current time and returns Effects, and the
 // same seed and inputs give the same effects. No call blocks. Call tick() when next_deadline() has
@@ -230,6 +231,13 @@ public:
     // Sets the wall time since 1970, which drives calendar expiry and the probe slots. Call it
     // periodically.
     void set_wall(TimePoint now, Duration wall);
+
+    // ---- locks ----
+
+    // Starts a request (agent/locks/request.h). Exactly one entry of Effects::lock_replies
+    // completes it, now or later.
+    Effects lock_request(TimePoint now, RequestId request, const locks::Request& action);
+    locks::Stats lock_stats(TimePoint now) const;
 
     // ---- durable state ----
 

@@ -2,6 +2,7 @@ muster_test(election_tests
     codec_test.cpp
     leading_test.cpp
     missing_test.cpp
+    record_limits_test.cpp
     rules_test.cpp
     schedules_more_test.cpp
     schedules_test.cpp

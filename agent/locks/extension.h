@@ -1,0 +1,62 @@
+// Extension is what the locks store in the voters' record: covers, kept holds and jobs. The
+// election passes it on without reading it, and so do voters that run a version without locks.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "agent/election/record.h"
+#include "agent/locks/request.h"
+
+namespace muster::locks {
+
+inline constexpr std::size_t bucket_count = 32;
+// Returns the bucket of a lock. Covers are stored, so this function must never change.
+std::size_t bucket_of(BytesView name);
+
+// For each bucket, the longest TTL in seconds that a lease in it may have.
+using Covers = std::array<std::uint8_t, bucket_count>;
+
+struct KeptHold {
+    Bytes name;
+    Bytes member;  // see agent/election/short_name.h
+    std::uint32_t slot = 0;
+    std::uint32_t limit = 1;
+    Token token = 0;
+    bool operator==(const KeptHold&) const = default;
+};
+Entry to_entry(const KeptHold& hold);
+
+// The last period that was claimed for one job.
+struct Job {
+    std::uint64_t hash = 0;   // 48 bits of the name's hash
+    std::uint32_t start = 0;  // Unix seconds
+    std::uint32_t end = 0;
+    std::uint32_t claimant = 0;  // 32 bits derived from the claim's ID
+    bool operator==(const Job&) const = default;
+};
+
+struct Extension {
+    Covers covers{};
+    std::vector<KeptHold> kept;
+    std::vector<Job> jobs;
+    // The encoded entries that a newer version added, and their number.
+    Bytes unknown;
+    std::uint8_t unknown_entries = 0;
+    bool operator==(const Extension&) const = default;
+};
+
+struct StoredExtension {
+    Extension extension;
+    bool present = false;  // false if no leader has written one yet
+};
+
+// Reads the extension of `record`. Every cover is the longest TTL if the stored covers may be
+// incomplete: after a recovery or a reset, or if they cannot be decoded (rule 12).
+StoredExtension read_extension(const election::Record& record);
+// Returns `record` with its extension replaced.
+election::Record with_extension(election::Record record, const Extension& extension);
+
+}  // namespace muster::locks

@@ -1,0 +1,66 @@
+#include "agent/locks/jobs.h"
+
+#include <algorithm>
+
+#include "agent/election/once.h"
+#include "swim/base/hash.h"
+
+namespace muster::locks {
+
+namespace {
+
+template <class Predicate>
+bool majority_of(const VoterClocks& clocks, Predicate predicate) {
+    const auto count = std::count_if(clocks.walls.begin(), clocks.walls.end(), predicate);
+    return 2 * static_cast<std::size_t>(count) > clocks.voters;
+}
+
+bool has_begun(const Job& job, std::uint64_t wall) {
+    return job.start <= wall + max_clock_skew_s;
+}
+
+}  // namespace
+
+Job make_job(const ClaimJob& claim) {
+    return {xxh3_64(claim.name) >> 16U, static_cast<std::uint32_t>(claim.start),
+            static_cast<std::uint32_t>(claim.start + claim.period),
+            static_cast<std::uint32_t>(xxh3_64(hex16(claim.id)))};
+}
+
+const Job* find_job(const std::vector<Job>& jobs, const Job& job) {
+    const auto found = std::find_if(jobs.begin(), jobs.end(),
+                                    [&job](const Job& each) { return each.hash == job.hash; });
+    return found == jobs.end() ? nullptr : &*found;
+}
+
+JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const VoterClocks& clocks) {
+    const Job* last = find_job(jobs, job);
+    if (last != nullptr && *last == job) {
+        return JobVerdict::Yours;
+    }
+    const auto is_current = [&job](std::uint64_t wall) {
+        return has_begun(job, wall) && wall < job.end + max_clock_skew_s;
+    };
+    if (!majority_of(clocks, is_current)) {
+        return JobVerdict::Implausible;
+    }
+    if (last == nullptr || last->start < job.start) {
+        return JobVerdict::Free;
+    }
+    // If the voters' clocks were set back, "taken" would hide that no member runs the job.
+    return majority_of(clocks, [last](std::uint64_t wall) { return has_begun(*last, wall); })
+               ? JobVerdict::Taken
+               : JobVerdict::Implausible;
+}
+
+void store_job(const Job& job, std::vector<Job>& jobs) {
+    std::erase_if(jobs, [&job](const Job& each) { return each.hash == job.hash; });
+    jobs.push_back(job);
+}
+
+void remove_ended_jobs(const VoterClocks& clocks, std::vector<Job>& jobs) {
+    const std::uint64_t wall = election::majority_wall(clocks.walls, clocks.voters);
+    std::erase_if(jobs, [wall](const Job& each) { return each.end + job_retention_s <= wall; });
+}
+
+}  // namespace muster::locks

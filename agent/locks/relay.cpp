@@ -1,0 +1,289 @@
+#include "agent/locks/relay.h"
+
+#include <algorithm>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+namespace muster::locks {
+
+namespace {
+
+constexpr Duration min_lookup_interval = std::chrono::milliseconds(10);
+// Bounds a listing even if its pages are forged.
+constexpr std::size_t max_listed = 8 * max_entries;
+
+Hold* hold_in(Body& body) {
+    auto* keep = std::get_if<Keep>(&body);
+    return keep != nullptr ? &keep->hold : std::get_if<Hold>(&body);
+}
+
+std::string clock_error(const ClaimJob& claim, std::uint64_t wall) {
+    const std::uint64_t end = claim.start + claim.period;
+    std::string problem = "the voters' clocks disagree, or were set back after this job last ran";
+    if (wall < claim.start) {
+        problem = "by the voters' clocks, the period starts in " +
+                  std::to_string(claim.start - wall) + " s";
+    } else if (wall >= end) {
+        problem =
+            "by the voters' clocks, the period ended " + std::to_string(wall - end) + " s ago";
+    }
+    return problem + ": synchronize the clocks of this host and of the voters";
+}
+
+std::string error_text(const Body& request, const Answer& answer) {
+    switch (answer.reason) {
+        case Reason::Commit:
+            return "the voters have not stored the change yet: try again, and run `muster doctor` "
+                   "on the leader if this persists";
+        case Reason::Busy:
+            return "this agent already has 4096 unanswered lock requests: try again later";
+        case Reason::TableFull:
+            return "the cluster has reached its limit of 2048 lock holders and waiters (see "
+                   "`muster locks`)";
+        case Reason::TooManyKept:
+            return "the cluster has reached its limit of 8 kept holds: end one with `muster "
+                   "unlock` (see `muster locks`)";
+        case Reason::TooManyJobs:
+            return "the cluster has reached its limit of 32 jobs: combine jobs, or wait until the "
+                   "last period of one has been over for 5 minutes";
+        case Reason::RecordFull:
+            return "the voters' record is full: use fewer kept holds, jobs or --once keys, or "
+                   "shorter lock and member names";
+        case Reason::Clock: {
+            const auto* claim = std::get_if<ClaimJob>(&request);
+            return claim != nullptr ? clock_error(*claim, answer.wall) : "";
+        }
+        default:
+            return "";
+    }
+}
+
+}  // namespace
+
+void Relay::submit(TimePoint now, RequestId id, const Request& request) {
+    Pending pending{id, NotLeader{}, now + request_timeout};
+    if (std::string error = std::visit([](const auto& each) { return validate(each); }, request);
+        !error.empty()) {
+        finish(pending, {State::Refused, Reason::Invalid});
+        replies_.back().error = std::move(error);
+        return;
+    }
+    std::visit(
+        [&]<class T>(const T& each) {
+            if constexpr (std::is_same_v<T, Cancel>) {
+                cancel(each.request);
+            } else if constexpr (std::is_same_v<T, List>) {
+                pending.body = ListPage{each.name, {}};
+            } else {
+                pending.body = each;
+            }
+        },
+        request);
+    if (std::holds_alternative<Cancel>(request)) {
+        finish(pending, {State::Released});
+    } else if (pending_.size() >= max_pending) {
+        finish(pending, {State::Unavailable, Reason::Busy});
+    } else {
+        start(now, std::move(pending));
+    }
+}
+
+// The sequence number is random, so that an answer to an earlier run of the agent matches nothing.
+void Relay::start(TimePoint now, Pending pending) {
+    std::uint64_t seq = 0;
+    while (seq == 0 || pending_.count(seq) != 0) {
+        seq = random_.next();
+    }
+    if (pending_.empty()) {
+        next_due_ = never;
+    }
+    send(now, seq, pending_.emplace(seq, std::move(pending)).first->second);
+}
+
+void Relay::send(TimePoint now, std::uint64_t seq, Pending& pending) {
+    pending.answered = false;
+    pending.resend_at = now + retry_interval;
+    next_due_ = std::min({next_due_, pending.resend_at, pending.deadline});
+    if (leader_.empty()) {
+        search(now);
+    } else {
+        out_.push_back({{leader_}, seq, pending.body});
+    }
+}
+
+void Relay::cancel(RequestId id) {
+    const auto found = std::find_if(pending_.begin(), pending_.end(),
+                                    [id](const auto& each) { return each.second.id == id; });
+    if (found != pending_.end()) {
+        finish(found->second, {State::Unavailable});
+        replies_.back().error = "the request was cancelled";
+        pending_.erase(found);
+    }
+}
+
+// ---- Responses ----
+
+void Relay::on_answer(TimePoint now, std::uint64_t seq, const Answer& answer) {
+    const auto found = pending_.find(seq);
+    if (found == pending_.end()) {
+        return;
+    }
+    searching_since_ = lookup_at_ = never;
+    found->second.answered = true;
+    if (withhold(now, found->second, answer)) {
+        return;
+    }
+    Pending pending = std::move(found->second);
+    pending_.erase(found);
+    if (advance(now, pending, answer)) {
+        start(now, std::move(pending));
+    } else {
+        finish(pending, answer);
+    }
+}
+
+// Returns true if the request should wait for a better answer than this one.
+bool Relay::withhold(TimePoint now, Pending& pending, const Answer& answer) {
+    Hold* hold = hold_in(pending.body);
+    if (answer.state == State::Waiting) {
+        if (hold != nullptr && answer.place != 0) {
+            hold->place = answer.place;
+            hold->cluster = answer.cluster;
+        }
+        if (hold != nullptr && !hold->wait && answer.reason != Reason::Commit) {
+            return false;
+        }
+    } else if (answer.state == State::Held && std::holds_alternative<Keep>(pending.body)) {
+        // The lease is running, so the client must soon get its renewal.
+        pending.deadline = std::min(pending.deadline, now + retry_interval);
+        next_due_ = std::min(next_due_, pending.deadline);
+    } else {
+        return false;
+    }
+    pending.last = answer;
+    return true;
+}
+
+// Handles the requests that take several steps. Returns true if `pending` now has the next one.
+bool Relay::advance(TimePoint now, Pending& pending, const Answer& answer) {
+    auto* unkeep = std::get_if<Unkeep>(&pending.body);
+    if (unkeep != nullptr && unkeep->token == 0 && answer.state == State::Kept) {
+        unkeep->token = answer.token;
+        pending.last = answer;
+        return true;
+    }
+    auto* list = std::get_if<ListPage>(&pending.body);
+    if (list == nullptr || answer.state != State::Listed) {
+        return false;
+    }
+    pending.entries.insert(pending.entries.end(), answer.entries.begin(), answer.entries.end());
+    if (!answer.more || answer.entries.empty() || pending.entries.size() >= max_listed) {
+        return false;
+    }
+    list->after = cursor_of(answer.entries.back());
+    pending.deadline = now + request_timeout;
+    return true;
+}
+
+void Relay::finish(Pending& pending, const Answer& answer) {
+    const bool failed = answer.state == State::Unavailable || answer.state == State::Refused;
+    // The last answer to an Unkeep no longer knows the hold that was ended.
+    const Answer& about = answer.state == State::Released && pending.last ? *pending.last : answer;
+    replies_.push_back({pending.id, answer.state, answer.reason,
+                        failed ? error_text(pending.body, answer) : "", answer.place, about.token,
+                        about.slot, answer.cluster, answer.ttl_ms, answer.grace_ms,
+                        failed ? std::vector<Entry>() : std::move(pending.entries)});
+}
+
+void Relay::time_out(Pending& pending) {
+    if (pending.last && hold_in(pending.body) != nullptr) {
+        finish(pending, *pending.last);
+    } else {
+        const bool committing = pending.last && searching_since_ == never;
+        finish(pending, {State::Unavailable, committing ? Reason::Commit : Reason::NoLeader});
+    }
+}
+
+void Relay::on_not_leader(TimePoint now, std::uint64_t seq) {
+    if (pending_.count(seq) != 0) {
+        search(now);
+    }
+}
+
+void Relay::on_turn(TimePoint now, std::uint64_t seq, const Turn& turn) {
+    on_term(now, turn.term);
+    for (auto& [own_seq, pending] : pending_) {
+        const Hold* hold = hold_in(pending.body);
+        if (own_seq == seq || (hold != nullptr && hold->id == turn.id)) {
+            send(now, own_seq, pending);
+        }
+    }
+}
+
+// ---- Finding the leader ----
+
+void Relay::set_leader(TimePoint now, const Bytes& name, election::Term term) {
+    if (name == leader_ && term == term_) {
+        return;
+    }
+    leader_ = name;
+    term_ = newest_term_ = term;
+    searching_since_ = lookup_at_ = never;
+    for (auto& [seq, pending] : pending_) {
+        send(now, seq, pending);
+    }
+}
+
+void Relay::on_term(TimePoint now, election::Term term) {
+    if (term > newest_term_) {
+        newest_term_ = term;
+        search(now);
+    }
+}
+
+// Begins to ask the voters who leads, unless that is under way. A search pauses while the relay is
+// idle, and starts over after a long pause.
+void Relay::search(TimePoint now) {
+    if (lookup_at_ == never || now - lookup_at_ > request_timeout) {
+        searching_since_ = lookup_at_ = now;
+    }
+}
+
+bool Relay::tick(TimePoint now) {
+    if (pending_.empty()) {
+        return false;
+    }
+    if (now >= next_due_) {
+        next_due_ = never;
+        for (auto each = pending_.begin(); each != pending_.end();) {
+            Pending& pending = each->second;
+            if (now >= pending.deadline) {
+                time_out(pending);
+                each = pending_.erase(each);
+                continue;
+            }
+            if (now >= pending.resend_at) {
+                if (!pending.answered) {
+                    search(now);
+                }
+                send(now, each->first, pending);
+            }
+            next_due_ = std::min({next_due_, pending.resend_at, pending.deadline});
+            ++each;
+        }
+    }
+    if (now < lookup_at_) {
+        return false;
+    }
+    // A planned change of leader takes milliseconds, but an outage must not flood the voters.
+    lookup_at_ =
+        now + std::clamp((now - searching_since_) / 4, min_lookup_interval, retry_interval);
+    return true;
+}
+
+TimePoint Relay::next_deadline() const {
+    return pending_.empty() ? never : std::min(next_due_, lookup_at_);
+}
+
+}  // namespace muster::locks

@@ -1,0 +1,55 @@
+// Replicated tracks the record's extension on the leader, in three versions: the committed one, the
+// one in the latest proposal, and the one that the leader wants next. Requests change the wanted
+// version, so all that arrive during one commit share the next.
+//
+// The next leader may start from any of the three. The leader therefore relies only on what is in
+// all of them, and treats a slot as taken if any of them says so (rule 8, L2, L3, L12).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "agent/election/record.h"
+#include "agent/locks/extension.h"
+
+namespace muster::locks {
+
+class Replicated {
+public:
+    explicit Replicated(const Extension& committed)
+        : committed_(committed), proposed_(committed), wanted_(committed) {}
+
+    const Extension& committed() const { return committed_; }
+    const Extension& wanted() const { return wanted_; }
+    std::array<const Extension*, 3> versions() const { return {&committed_, &proposed_, &wanted_}; }
+
+    // Returns the cover that every version has for a bucket, in milliseconds.
+    std::uint32_t cover_ms(std::size_t bucket) const;
+    // Returns true if every version has this kept hold.
+    bool is_settled(const KeptHold& hold) const;
+    // Returns true if all versions have the same entry for this job, or none has one.
+    bool is_settled(const Job& job) const;
+    // Returns the kept holds of a lock in all versions, so a hold may be listed three times.
+    std::vector<KeptHold> kept_anywhere(BytesView name) const;
+
+    // Makes `next` the wanted version. Returns false, and changes nothing, if that would grow
+    // `record` beyond `max_size`.
+    bool want(Extension next, const election::Record& record, std::size_t max_size);
+    bool has_changes() const { return wanted_ != proposed_; }
+    // Returns `record` with the wanted extension, which the caller must propose under the next key.
+    // Drops the changes and returns nullopt if the record has lost the room for them.
+    // REQUIRES: `record` is committed, and on_committed() has been told so.
+    std::optional<election::Record> propose(const election::Record& record);
+    // Reports the key of the newest committed record. Returns true if it commits a proposal.
+    bool on_committed(election::Key key);
+
+private:
+    Extension committed_;
+    Extension proposed_;
+    Extension wanted_;
+    std::optional<election::Key> in_flight_;  // of the record that has proposed_
+};
+
+}  // namespace muster::locks

@@ -1,0 +1,597 @@
+#include "agent/locks/server.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "agent/election/once.h"
+#include "agent/election/short_name.h"
+#include "agent/election/timing.h"
+
+namespace muster::locks {
+
+namespace {
+
+constexpr Duration lowering_interval = std::chrono::seconds(10);
+// Reclaims may exceed max_entries. This bounds the table even if they are forged.
+constexpr std::size_t max_entries_with_reclaims = 4 * max_entries;
+
+election::Term term_of(Token token) {
+    return token >> 32U;
+}
+
+std::uint32_t default_ttl_ms(const election::Record& record) {
+    const std::uint32_t four_leases = (4 * record.requested_lease_ms() + 999) / 1000 * 1000;
+    return std::clamp(four_leases, 10000U, max_ttl_ms);
+}
+
+bool any_cover(const Covers& covers) {
+    return covers != Covers{};
+}
+
+// Returns the hold with the greatest token among those that match, or nullopt.
+template <class Predicate>
+std::optional<KeptHold> newest_kept(const std::vector<KeptHold>& holds, Predicate matches) {
+    std::optional<KeptHold> newest;
+    for (const KeptHold& hold : holds) {
+        if (matches(hold) && (!newest || hold.token > newest->token)) {
+            newest = hold;
+        }
+    }
+    return newest;
+}
+
+}  // namespace
+
+Server::Server(TimePoint now, const election::Record& record, std::vector<Outgoing>& out,
+               Stats& counters)
+    : Server(now, record, read_extension(record), out, counters) {}
+
+Server::Server(TimePoint now, const election::Record& record, const StoredExtension& stored,
+               std::vector<Outgoing>& out, Stats& counters)
+    : term_(record.key.term),
+      cluster_(record.cluster),
+      drift_ppm_(record.drift_ppm),
+      default_ttl_ms_(default_ttl_ms(record)),
+      out_(out),
+      counters_(counters),
+      replicated_(stored.extension),
+      grace_(now, stored.extension.covers, record.drift_ppm),
+      grace_ends_at_(grace_.next_end(now)),
+      in_use_(stored.present && any_cover(stored.extension.covers)),
+      lower_at_(now + lowering_interval) {}
+
+void Server::serve(const Context& context, const Body& request) {
+    tick(context.now, context.record);
+    std::visit(
+        [&](const auto& body) {
+            if constexpr (requires { this->answer(context, body); }) {
+                Answer response = this->answer(context, body);
+                response.cluster = cluster_;
+                if (response.reason == Reason::Commit && awaiting_commit_.size() < max_entries) {
+                    awaiting_commit_[context.seq] = context.from;
+                }
+                out_.push_back({context.from, context.seq, std::move(response)});
+            }
+        },
+        request);
+}
+
+void Server::tick(TimePoint now, const election::Record& record) {
+    const std::size_t size_before = table_.size();
+    if (now >= table_.next_expiry()) {
+        counters_.expirations += table_.expire(now);
+    }
+    if (table_.size() != size_before || now >= grace_ends_at_) {
+        grace_ends_at_ = grace_.next_end(now);
+        notify_all(now);
+    }
+    if (in_use_ && now >= lower_at_) {
+        lower_covers(now, record);
+    }
+}
+
+TimePoint Server::next_deadline() const {
+    if (!in_use_) {
+        return never;
+    }
+    return std::min({table_.next_expiry(), grace_ends_at_,
+                     any_cover(replicated_.wanted().covers) ? lower_at_ : never});
+}
+
+// ---- Leases ----
+
+Answer Server::answer(const Context& context, const Hold& request) {
+    in_use_ = true;
+    Client* client = table_.find(request.name, request.id);
+    const bool holds = client != nullptr && client->token != 0;
+    if (request.token != 0) {
+        if (request.cluster != cluster_ || (holds && client->token != request.token)) {
+            return {State::Lost};
+        }
+        const auto kept = newest_kept(replicated_.wanted().kept, [&](const KeptHold& hold) {
+            return hold.token == request.token && hold.name == request.name;
+        });
+        if (kept && !holds) {
+            return kept_answer(*kept);
+        }
+    }
+    if (holds) {
+        return renew(context, *client);
+    }
+    if (released_.contains(request.id)) {
+        return {State::Lost};
+    }
+    return request.token != 0 ? reclaim(context, request) : acquire(context, request);
+}
+
+// The entry outlasts the client's lease on any two clocks within the drift bound (rule 5).
+Answer Server::renew(const Context& context, Client& holder) const {
+    const std::chrono::milliseconds promise(election::promise_ms(holder.ttl_ms, drift_ppm_));
+    holder.expires = std::max(holder.expires, context.now + promise);
+    holder.peer = context.from;
+    return {.state = State::Held,
+            .place = holder.place,
+            .token = holder.token,
+            .slot = holder.slot,
+            .ttl_ms = holder.ttl_ms};
+}
+
+// Rule 11. Nothing has been granted in the bucket yet, so the claim cannot overlap a newer lease.
+Answer Server::reclaim(const Context& context, const Hold& request) {
+    const std::size_t bucket = bucket_of(request.name);
+    const std::uint32_t cover_ms = replicated_.cover_ms(bucket);
+    const std::uint32_t ttl_ms =
+        request.ttl_ms != 0 ? request.ttl_ms : std::min(default_ttl_ms_, cover_ms);
+    if (!grace_.running(context.now, bucket) || term_of(request.token) >= term_ ||
+        ttl_ms > cover_ms) {
+        return {State::Lost};
+    }
+    if (table_.size() >= max_entries_with_reclaims) {
+        return {State::Refused, Reason::TableFull};
+    }
+    Client* holder =
+        install(request.name, {request.id, context.from, request.limit, ttl_ms, request.place,
+                               request.token, request.slot, context.now});
+    if (holder == nullptr) {
+        return {State::Lost};
+    }
+    ++counters_.reclaims;
+    return renew(context, *holder);
+}
+
+// Adds a holder from an earlier term. Returns null if its slot is kept or has a greater token. That
+// token was granted only after this lease had ended (L7).
+Client* Server::install(const Bytes& name, Client holder) {
+    const std::vector<KeptHold> kept = replicated_.kept_anywhere(name);
+    if (std::any_of(kept.begin(), kept.end(),
+                    [&holder](const KeptHold& hold) { return hold.slot == holder.slot; })) {
+        return nullptr;
+    }
+    if (const Client* rival = table_.in_slot(name, holder.slot)) {
+        if (rival->token >= holder.token) {
+            return nullptr;
+        }
+        table_.remove(name, rival->id);
+    }
+    table_.remove(name, holder.id);
+    note_ttl(bucket_of(name), holder.ttl_ms);
+    return &table_.add(name, std::move(holder));
+}
+
+// Queues the client, and grants it a slot if rules 7, 8 and 10 allow that.
+Answer Server::acquire(const Context& context, const Hold& request) {
+    const std::size_t bucket = bucket_of(request.name);
+    Client* waiter = table_.find(request.name, request.id);
+    if (waiter == nullptr && table_.size() >= max_entries) {
+        return {State::Refused, Reason::TableFull};
+    }
+    const std::uint32_t ttl_ms = request.ttl_ms != 0 ? request.ttl_ms : default_ttl_ms_;
+    if (!raise_cover(context, bucket, ttl_ms)) {
+        return {State::Refused, Reason::RecordFull};
+    }
+    if (waiter == nullptr) {
+        const bool has_place = request.place != 0 && request.cluster == cluster_ &&
+                               request.place <= (term_ << 32U) + issued_;
+        Client client;
+        client.id = request.id;
+        client.place = has_place ? request.place : next_number();
+        client.expires = context.now + waiter_timeout;
+        waiter = &table_.add(request.name, std::move(client));
+    }
+    waiter->peer = context.from;
+    waiter->limit = request.limit;
+    waiter->ttl_ms = ttl_ms;
+    waiter->expires = std::max(waiter->expires, context.now + waiter_timeout);
+    waiter->notified = false;
+
+    const Occupancy used = occupancy(request.name);
+    const auto ahead = static_cast<std::size_t>(waiter - table_.find(request.name)->waiters.data());
+    Answer response{.state = State::Waiting, .place = waiter->place};
+    if (!used.admits(*waiter, ahead)) {
+        response.reason = Reason::Full;
+    } else if (grace_.running(context.now, bucket)) {
+        response.reason = Reason::Grace;
+        response.grace_ms = grace_.left_ms(context.now, bucket);
+    } else if (replicated_.cover_ms(bucket) < ttl_ms) {
+        response.reason = Reason::Commit;
+    } else {
+        return grant(context, request.name, *waiter, used);
+    }
+    return response;
+}
+
+Answer Server::grant(const Context& context, const Bytes& name, Client client,
+                     const Occupancy& used) {
+    table_.remove(name, client.id);
+    client.token = next_number();
+    client.slot = 0;
+    while (used.slots[client.slot]) {
+        ++client.slot;
+    }
+    client.expires = context.now + std::chrono::milliseconds(client.ttl_ms);
+    ++counters_.grants;
+    return renew(context, table_.add(name, std::move(client)));
+}
+
+// Remembering the ID keeps a delayed Hold from acquiring the lock for a client that is gone.
+Answer Server::answer(const Context& context, const Release& request) {
+    released_.add(request.id);
+    table_.remove(request.name, request.id);
+    notify(context.now, request.name);
+    return {State::Released};
+}
+
+bool Server::Occupancy::admits(const Client& waiter, std::size_t ahead) const {
+    return slots.count() + ahead < std::min(limit, waiter.limit);
+}
+
+Server::Occupancy Server::occupancy(const Bytes& name) const {
+    Occupancy used;
+    const auto count = [&used](const auto& holder) {
+        used.slots.set(holder.slot);
+        used.limit = std::min(used.limit, holder.limit);
+    };
+    for (const KeptHold& hold : replicated_.kept_anywhere(name)) {
+        count(hold);
+    }
+    if (const auto lock = table_.all().find(name); lock != table_.all().end()) {
+        std::for_each(lock->second.holders.begin(), lock->second.holders.end(), count);
+    }
+    return used;
+}
+
+// Sends a Turn to each waiter whose next request would be granted.
+void Server::notify(TimePoint now, const Bytes& name) {
+    Table::Lock* lock = table_.find(name);
+    const std::size_t bucket = bucket_of(name);
+    if (lock == nullptr || lock->waiters.empty() || grace_.running(now, bucket)) {
+        return;
+    }
+    const Occupancy used = occupancy(name);
+    for (std::size_t i = 0; i < lock->waiters.size() && i < used.limit; ++i) {
+        Client& waiter = lock->waiters[i];
+        if (!waiter.notified && used.admits(waiter, i) &&
+            replicated_.cover_ms(bucket) >= waiter.ttl_ms) {
+            waiter.notified = true;
+            out_.push_back({waiter.peer, 0, Turn{waiter.id, term_}});
+        }
+    }
+}
+
+void Server::notify_all(TimePoint now) {
+    for (const auto& [name, lock] : table_.all()) {
+        notify(now, name);
+    }
+}
+
+Token Server::next_number() {
+    return (term_ << 32U) + ++issued_;
+}
+
+bool Server::exhausted() const {
+    return issued_ > UINT32_MAX - (1U << 20U);
+}
+
+// ---- Kept holds and jobs ----
+
+Answer Server::answer(const Context& context, const Keep& request) {
+    const Hold& hold = request.hold;
+    if (hold.token == 0) {
+        return refresh_kept(context, hold);
+    }
+    Answer response = answer(context, hold);
+    if (response.state != State::Held) {
+        return response;
+    }
+    // In a grace period this could be a delayed copy of a request whose hold has since been ended.
+    if (grace_.running(context.now, bucket_of(hold.name))) {
+        response.reason = Reason::Grace;
+        response.grace_ms = grace_.left_ms(context.now, bucket_of(hold.name));
+        return response;
+    }
+    response.reason = Reason::Commit;
+    Extension next = replicated_.wanted();
+    if (std::any_of(next.kept.begin(), next.kept.end(),
+                    [&hold](const KeptHold& each) { return each.token == hold.token; })) {
+        return response;
+    }
+    if (next.kept.size() >= max_kept) {
+        return {State::Refused, Reason::TooManyKept};
+    }
+    next.kept.push_back({hold.name, election::short_name(context.from.member), response.slot,
+                         table_.find(hold.name, hold.id)->limit, hold.token});
+    return want_more(context, std::move(next)) ? response
+                                               : Answer{State::Refused, Reason::RecordFull};
+}
+
+// Gives the member's kept hold a new token, so that a delayed Unkeep of the old one cannot end it.
+Answer Server::refresh_kept(const Context& context, const Hold& request) {
+    const Bytes member = election::short_name(context.from.member);
+    std::optional<KeptHold> kept = newest_kept(
+        replicated_.wanted().kept,
+        [&](const KeptHold& hold) { return hold.name == request.name && hold.member == member; });
+    if (!kept) {
+        return {State::Lost};
+    }
+    // The token of a hold that is not settled yet still belongs to the client that is keeping it.
+    if (!refreshed_.contains(request.id) && replicated_.is_settled(*kept)) {
+        Extension next = replicated_.wanted();
+        KeptHold& stored = *std::find(next.kept.begin(), next.kept.end(), *kept);
+        stored.token = kept->token = next_number();
+        if (!replicated_.want(std::move(next), context.record, election::max_record_size)) {
+            return {State::Refused, Reason::RecordFull};
+        }
+        refreshed_.add(request.id);
+    }
+    return kept_answer(*kept);
+}
+
+Answer Server::kept_answer(const KeptHold& hold) const {
+    if (!replicated_.is_settled(hold)) {
+        return {State::Waiting, Reason::Commit};
+    }
+    return {.state = State::Kept, .token = hold.token, .slot = hold.slot};
+}
+
+// Without a token this only looks the hold up, so that a delayed copy cannot end a later one.
+Answer Server::answer(const Context& context, const Unkeep& request) {
+    const Bytes member =
+        election::short_name(request.member.empty() ? context.from.member : request.member);
+    const auto matches = [&](const KeptHold& hold) {
+        return hold.name == request.name && hold.member == member &&
+               (request.token == 0 || hold.token <= request.token);
+    };
+    const auto kept = newest_kept(replicated_.kept_anywhere(request.name), matches);
+    if (!kept) {
+        return {State::Released};
+    }
+    if (request.token == 0) {
+        return {.state = State::Kept, .token = kept->token, .slot = kept->slot};
+    }
+    Extension next = replicated_.wanted();
+    std::erase_if(next.kept, matches);
+    if (!replicated_.want(std::move(next), context.record, election::max_record_size)) {
+        return {State::Refused, Reason::RecordFull};
+    }
+    return {.state = State::Waiting,
+            .reason = Reason::Commit,
+            .token = kept->token,
+            .slot = kept->slot};
+}
+
+// "Taken" also waits for the commit. Otherwise every member could skip a period whose claim is lost
+// together with the leader.
+Answer Server::answer(const Context& context, const ClaimJob& request) {
+    const Job job = make_job(request);
+    if (!replicated_.is_settled(job) || 2 * context.clocks.walls.size() <= context.clocks.voters) {
+        return {State::Waiting, Reason::Commit};
+    }
+    switch (judge_claim(replicated_.wanted().jobs, job, context.clocks)) {
+        case JobVerdict::Yours:
+            return {State::Claimed};
+        case JobVerdict::Taken:
+            return {State::Taken};
+        case JobVerdict::Implausible:
+            return {.state = State::Refused,
+                    .reason = Reason::Clock,
+                    .wall = election::median_wall(context.clocks.walls)};
+        case JobVerdict::Free:
+            break;
+    }
+    Extension next = replicated_.wanted();
+    store_job(job, next.jobs);
+    if (next.jobs.size() > max_jobs) {
+        remove_ended_jobs(context.clocks, next.jobs);
+    }
+    if (next.jobs.size() > max_jobs) {
+        return {State::Refused, Reason::TooManyJobs};
+    }
+    return want_more(context, std::move(next)) ? Answer{State::Waiting, Reason::Commit}
+                                               : Answer{State::Refused, Reason::RecordFull};
+}
+
+// Wants an extension with a new kept hold or job, if rule 13 allows it. Ended jobs make room.
+bool Server::want_more(const Context& context, Extension next) {
+    if (replicated_.want(next, context.record, max_record_bytes)) {
+        return true;
+    }
+    remove_ended_jobs(context.clocks, next.jobs);
+    return replicated_.want(std::move(next), context.record, max_record_bytes);
+}
+
+// ---- Listing ----
+
+std::vector<Entry> Server::entries_of(const Bytes& name) const {
+    std::vector<Entry> entries;
+    for (const KeptHold& hold : replicated_.committed().kept) {
+        if (hold.name == name) {
+            entries.push_back(to_entry(hold));
+        }
+    }
+    if (const auto lock = table_.all().find(name); lock != table_.all().end()) {
+        for (const Client& each : lock->second.holders) {
+            entries.push_back({name, each.peer.member, State::Held, each.limit, each.slot,
+                               each.token, 0, each.ttl_ms});
+        }
+        for (const Client& each : lock->second.waiters) {
+            entries.push_back({name, each.peer.member, State::Waiting, each.limit, 0, 0, each.place,
+                               each.ttl_ms});
+        }
+    }
+    const auto waiters = std::find_if(entries.begin(), entries.end(), [](const Entry& each) {
+        return each.state == State::Waiting;
+    });
+    std::sort(entries.begin(), waiters,
+              [](const Entry& a, const Entry& b) { return a.slot < b.slot; });
+    return entries;
+}
+
+Answer Server::answer(const Context& /*context*/, const ListPage& request) const {
+    // A page has at most 16 entries, so this many names are enough to tell whether more follow.
+    constexpr std::size_t names_per_page = 18;
+    std::set<Bytes> names;
+    if (request.name.empty()) {
+        for (auto lock = table_.all().lower_bound(request.after.name);
+             lock != table_.all().end() && names.size() < names_per_page; ++lock) {
+            names.insert(lock->first);
+        }
+        for (const KeptHold& hold : replicated_.committed().kept) {
+            names.insert(hold.name);
+        }
+    } else {
+        names.insert(request.name);
+    }
+    Answer page{State::Listed};
+    PageBudget budget;
+    for (const Bytes& name : names) {
+        for (Entry& entry : entries_of(name)) {
+            if (cursor_of(entry) <= request.after) {
+                continue;
+            }
+            if (!budget.take(entry.name, entry.member)) {
+                page.more = true;
+                return page;
+            }
+            page.entries.push_back(std::move(entry));
+        }
+    }
+    return page;
+}
+
+void Server::describe(TimePoint now, Stats& stats) const {
+    for (const auto& [name, lock] : table_.all()) {
+        stats.holders += lock.holders.size();
+        stats.waiters += lock.waiters.size();
+    }
+    stats.kept = replicated_.committed().kept.size();
+    stats.jobs = replicated_.committed().jobs.size();
+    stats.grace_ms = grace_.longest_ms(now);
+}
+
+// ---- The record ----
+
+// Requests a cover for `ttl_ms` (rule 8). Returns false if the record has no room for covers.
+bool Server::raise_cover(const Context& context, std::size_t bucket, std::uint32_t ttl_ms) {
+    note_ttl(bucket, ttl_ms);
+    if (1000U * replicated_.wanted().covers[bucket] >= ttl_ms) {
+        return true;
+    }
+    Extension next = replicated_.wanted();
+    next.covers[bucket] = static_cast<std::uint8_t>(ttl_ms / 1000);
+    return replicated_.want(std::move(next), context.record, election::max_record_size);
+}
+
+void Server::note_ttl(std::size_t bucket, std::uint32_t ttl_ms) {
+    longest_ttls_[bucket] =
+        std::max(longest_ttls_[bucket], static_cast<std::uint8_t>(ttl_ms / 1000));
+}
+
+// Rule 9. During a grace period the table may lack valid leases, so the cover must stay (L4).
+void Server::lower_covers(TimePoint now, const election::Record& record) {
+    Extension next = replicated_.wanted();
+    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
+        if (!grace_.running(now, bucket)) {
+            next.covers[bucket] = std::min(next.covers[bucket], longest_ttls_[bucket]);
+        }
+    }
+    (void)replicated_.want(std::move(next), record, election::max_record_size);
+    lower_at_ = now + lowering_interval;
+    longest_ttls_ = {};
+    for (const auto& [name, lock] : table_.all()) {
+        for (const Client& holder : lock.holders) {
+            note_ttl(bucket_of(name), holder.ttl_ms);
+        }
+    }
+}
+
+std::optional<election::Record> Server::propose(const election::Record& record) {
+    return replicated_.propose(record);
+}
+
+void Server::on_committed(TimePoint now, election::Key key) {
+    if (!replicated_.on_committed(key)) {
+        return;
+    }
+    // A kept hold replaces its lease.
+    for (const KeptHold& hold : replicated_.committed().kept) {
+        if (const Client* holder = table_.in_slot(hold.name, hold.slot)) {
+            released_.add(holder->id);
+            table_.remove(hold.name, holder->id);
+        }
+    }
+    for (const auto& [seq, peer] : std::exchange(awaiting_commit_, {})) {
+        out_.push_back({peer, seq, Turn{0, term_}});
+    }
+    notify_all(now);
+}
+
+// ---- Changes of leader ----
+
+FinalTable Server::final_table(TimePoint now) const {
+    FinalTable table{grace_.left(now), {}};
+    for (const auto& [name, lock] : table_.all()) {
+        for (const std::vector<Client>* clients : {&lock.holders, &lock.waiters}) {
+            for (const Client& each : *clients) {
+                if (now < each.expires) {
+                    table.entries.push_back({name, each.peer.member, each.id, each.limit,
+                                             each.ttl_ms, each.place, each.token, each.slot,
+                                             ms_until(now, each.expires)});
+                }
+            }
+        }
+    }
+    return table;
+}
+
+// Timers continue with the time that they had left. Restarting them would keep a dead holder, or a
+// grace period, alive for as long as leaders keep resigning.
+void Server::adopt(TimePoint now, const FinalTable& table) {
+    in_use_ = true;
+    ++counters_.tables_adopted;
+    for (const TableEntry& entry : table.entries) {
+        // Once a grace period is over, the leases in its bucket have been reclaimed or have ended.
+        if (released_.contains(entry.id) || !grace_.running(now, bucket_of(entry.name))) {
+            continue;
+        }
+        Client client{entry.id,    {entry.member},
+                      entry.limit, entry.ttl_ms,
+                      entry.place, entry.token,
+                      entry.slot,  now + std::chrono::milliseconds(entry.left_ms)};
+        Client* known = table_.find(entry.name, entry.id);
+        if (known != nullptr && known->token >= entry.token) {
+            known->expires = std::max(known->expires, client.expires);
+            known->ttl_ms = std::max(known->ttl_ms, entry.ttl_ms);
+            note_ttl(bucket_of(entry.name), entry.ttl_ms);
+        } else if (entry.token != 0) {
+            (void)install(entry.name, std::move(client));
+        } else {
+            table_.add(entry.name, std::move(client));
+        }
+    }
+    grace_.shorten(now, table.grace);
+    grace_ends_at_ = grace_.next_end(now);
+    notify_all(now);
+}
+
+}  // namespace muster::locks

@@ -1,0 +1,140 @@
+// Server is the leader's side of the lock protocol for one term. The numbered rules and the
+// schedules L1 to L12 are in docs/internals/locks.md.
+//
+// This class decides, and delegates its state:
+//
+//     Table         the holders and waiters
+//     Replicated    the covers, kept holds and jobs in the voters' record
+//     GracePeriods  the buckets in which an earlier leader's leases may still be valid
+//
+// Every request is answered at once from the current state. If the answer depends on a commit or on
+// another client, it is Waiting, and a Turn later prompts the relay to repeat the request.
+//
+// Pure. `now` must never decrease, and the caller must read it after receiving the input (L9).
+#pragma once
+
+#include <bitset>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "agent/election/record.h"
+#include "agent/locks/grace_periods.h"
+#include "agent/locks/jobs.h"
+#include "agent/locks/messages.h"
+#include "agent/locks/replicated.h"
+#include "agent/locks/table.h"
+#include "agent/locks/table_transfer.h"
+
+namespace muster::locks {
+
+class Server {
+public:
+    // What a request may read. Valid for one call of serve().
+    struct Context {
+        TimePoint now;
+        const election::Record& record;  // the latest, committed or not
+        const VoterClocks& clocks;
+        const Peer& from;
+        std::uint64_t seq;
+    };
+
+    // Call when the lease has been acquired. Messages are appended to `out`, and the counters in
+    // `counters` are increased. Both must outlive the server.
+    // REQUIRES: the extension of `record` is committed, and its term is the leader's.
+    Server(TimePoint now, const election::Record& record, std::vector<Outgoing>& out,
+           Stats& counters);
+
+    election::Term term() const { return term_; }
+    election::ClusterId cluster() const { return cluster_; }
+
+    // Answers a request. REQUIRES: the lease is valid at `context.now` (L10), and the request is
+    // valid.
+    void serve(const Context& context, const Body& request);
+    // Expires entries, ends grace periods and lowers covers.
+    void tick(TimePoint now, const election::Record& record);
+    TimePoint next_deadline() const;
+
+    // ---- The record ----
+
+    bool has_proposal() const { return replicated_.has_changes(); }
+    // See Replicated::propose().
+    std::optional<election::Record> propose(const election::Record& record);
+    // Reports the key of the newest committed record.
+    void on_committed(TimePoint now, election::Key key);
+
+    // ---- Changes of leader ----
+
+    // Returns false if no leases are known to exist. The server then sets no timer, and there is no
+    // table to pass on or to wait for.
+    bool in_use() const { return in_use_; }
+    // Returns true if the leader should resign, because the term's tokens are running out.
+    bool exhausted() const;
+    // Returns the table for the successor. The server must not serve any request afterwards.
+    FinalTable final_table(TimePoint now) const;
+    // Merges the predecessor's table and ends the grace periods that it makes unnecessary.
+    // REQUIRES: no other leader has served between that one and this one.
+    void adopt(TimePoint now, const FinalTable& table);
+
+    // Fills in the fields of `stats` that describe the leader's table.
+    void describe(TimePoint now, Stats& stats) const;
+
+private:
+    // The slots of one lock that are held or kept, and the smallest limit among their holders.
+    struct Occupancy {
+        std::bitset<max_limit> slots;
+        std::uint32_t limit = max_limit;
+        // Returns true if a waiter with `ahead` others before it may take a slot (rule 7).
+        bool admits(const Client& waiter, std::size_t ahead) const;
+    };
+
+    Answer answer(const Context& context, const Hold& request);
+    Answer answer(const Context& context, const Release& request);
+    Answer answer(const Context& context, const Keep& request);
+    Answer answer(const Context& context, const Unkeep& request);
+    Answer answer(const Context& context, const ListPage& request) const;
+    Answer answer(const Context& context, const ClaimJob& request);
+
+    Answer renew(const Context& context, Client& holder) const;
+    Answer reclaim(const Context& context, const Hold& request);
+    Answer acquire(const Context& context, const Hold& request);
+    Answer grant(const Context& context, const Bytes& name, Client client, const Occupancy& used);
+    Client* install(const Bytes& name, Client holder);
+    Answer refresh_kept(const Context& context, const Hold& request);
+    Answer kept_answer(const KeptHold& hold) const;
+    bool want_more(const Context& context, Extension next);
+    std::vector<Entry> entries_of(const Bytes& name) const;
+
+    bool raise_cover(const Context& context, std::size_t bucket, std::uint32_t ttl_ms);
+    void lower_covers(TimePoint now, const election::Record& record);
+    void note_ttl(std::size_t bucket, std::uint32_t ttl_ms);
+
+    Occupancy occupancy(const Bytes& name) const;
+    void notify(TimePoint now, const Bytes& name);
+    void notify_all(TimePoint now);
+    Token next_number();
+
+    Server(TimePoint now, const election::Record& record, const StoredExtension& stored,
+           std::vector<Outgoing>& out, Stats& counters);
+
+    const election::Term term_;
+    const election::ClusterId cluster_;
+    const std::uint32_t drift_ppm_;
+    const std::uint32_t default_ttl_ms_;
+    std::vector<Outgoing>& out_;
+    Stats& counters_;
+    Table table_;
+    Replicated replicated_;
+    GracePeriods grace_;
+    TimePoint grace_ends_at_;  // the next end of a grace period
+    bool in_use_;
+    std::uint32_t issued_ = 0;  // the number of places and tokens in this term
+    RecentIds released_;
+    RecentIds refreshed_;                            // the IDs that have given a kept hold a token
+    std::map<std::uint64_t, Peer> awaiting_commit_;  // by the request's sequence number
+    Covers longest_ttls_{};                          // since the covers were last lowered
+    TimePoint lower_at_;
+};
+
+}  // namespace muster::locks

@@ -1,0 +1,94 @@
+#include "agent/locks/table.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::locks {
+
+void RecentIds::add(Id id) {
+    constexpr std::size_t capacity = 1024;
+    if (!ids_.insert(id).second) {
+        return;
+    }
+    order_.push_back(id);
+    if (order_.size() > capacity) {
+        ids_.erase(order_.front());
+        order_.pop_front();
+    }
+}
+
+Table::Lock* Table::find(BytesView name) {
+    const auto found = locks_.find(name);
+    return found == locks_.end() ? nullptr : &found->second;
+}
+
+Client* Table::find(BytesView name, Id id) {
+    if (Lock* lock = find(name)) {
+        for (std::vector<Client>* clients : {&lock->holders, &lock->waiters}) {
+            for (Client& client : *clients) {
+                if (client.id == id) {
+                    return &client;
+                }
+            }
+        }
+    }
+    return nullptr;
+}
+
+const Client* Table::in_slot(BytesView name, std::uint32_t slot) {
+    if (const Lock* lock = find(name)) {
+        for (const Client& holder : lock->holders) {
+            if (holder.slot == slot) {
+                return &holder;
+            }
+        }
+    }
+    return nullptr;
+}
+
+Client& Table::add(const Bytes& name, Client client) {
+    next_expiry_ = std::min(next_expiry(), client.expires);
+    ++size_;
+    Lock& lock = locks_[name];
+    std::vector<Client>& clients = client.token != 0 ? lock.holders : lock.waiters;
+    const auto position = std::upper_bound(
+        clients.begin(), clients.end(), client, [](const Client& a, const Client& b) {
+            return a.token != 0 ? a.slot < b.slot : a.place < b.place;
+        });
+    return *clients.insert(position, std::move(client));
+}
+
+void Table::remove(BytesView name, Id id) {
+    const auto found = locks_.find(name);
+    if (found == locks_.end()) {
+        return;
+    }
+    Lock& lock = found->second;
+    const auto matches = [id](const Client& client) { return client.id == id; };
+    size_ -= std::erase_if(lock.holders, matches) + std::erase_if(lock.waiters, matches);
+    if (lock.holders.empty() && lock.waiters.empty()) {
+        locks_.erase(found);
+    }
+}
+
+std::size_t Table::expire(TimePoint now) {
+    next_expiry_ = never;
+    const auto has_expired = [this, now](const Client& client) {
+        if (now < client.expires) {
+            next_expiry_ = std::min(next_expiry_, client.expires);
+        }
+        return now >= client.expires;
+    };
+    std::size_t holders = 0;
+    for (auto& [name, lock] : locks_) {
+        holders += std::erase_if(lock.holders, has_expired);
+        size_ -= std::erase_if(lock.waiters, has_expired);
+    }
+    size_ -= holders;
+    std::erase_if(locks_, [](const auto& each) {
+        return each.second.holders.empty() && each.second.waiters.empty();
+    });
+    return holders;
+}
+
+}  // namespace muster::locks

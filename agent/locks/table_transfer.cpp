@@ -1,0 +1,104 @@
+#include "agent/locks/table_transfer.h"
+
+#include <utility>
+
+namespace muster::locks {
+
+namespace {
+
+// A longer burst could overflow a voter's socket buffer while it takes part in the election.
+constexpr std::size_t pages_per_offer = 128;
+constexpr std::size_t pages_per_ask = 32;
+constexpr Duration ask_interval = std::chrono::milliseconds(100);
+constexpr unsigned max_asks = 10;
+
+}  // namespace
+
+void TableTransfer::offer(Source source, const FinalTable& table, const std::vector<Bytes>& voters,
+                          std::vector<Outgoing>& out) {
+    stop_fetching();
+    std::vector<std::vector<TableEntry>> parts(1);
+    PageBudget budget;
+    for (const TableEntry& entry : table.entries) {
+        while (!budget.take(entry.name, entry.member)) {
+            budget = {};
+            parts.emplace_back();
+        }
+        parts.back().push_back(entry);
+    }
+    kept_ = source;
+    pages_.clear();
+    if (parts.size() > max_table_pages) {
+        return;
+    }
+    const auto total = static_cast<std::uint32_t>(parts.size());
+    for (std::uint32_t i = 0; i < total; ++i) {
+        pages_[i] = {source.cluster, source.term, i, total, table.grace, std::move(parts[i])};
+    }
+    for (const Bytes& voter : voters) {
+        send_pages({voter}, 0, pages_per_offer, out);
+    }
+}
+
+void TableTransfer::on_page(TablePage page) {
+    if (page.cluster != kept_.cluster || page.term > kept_.term) {
+        kept_ = {page.cluster, page.term};
+        pages_.clear();
+    }
+    if (page.term == kept_.term && (pages_.empty() || pages_.begin()->second.total == page.total)) {
+        const std::uint32_t index = page.index;
+        pages_.emplace(index, std::move(page));
+    }
+}
+
+void TableTransfer::on_ask(const Peer& from, const TableAsk& ask,
+                           std::vector<Outgoing>& out) const {
+    if (kept_ == Source{ask.cluster, ask.term}) {
+        send_pages(from, ask.index, pages_per_ask, out);
+    }
+}
+
+void TableTransfer::send_pages(const Peer& to, std::uint32_t first, std::size_t count,
+                               std::vector<Outgoing>& out) const {
+    for (auto page = pages_.lower_bound(first); page != pages_.end() && count > 0;
+         ++page, --count) {
+        out.push_back({to, 0, page->second});
+    }
+}
+
+void TableTransfer::fetch(TimePoint now, Source source, std::vector<Bytes> voters) {
+    wanted_ = source;
+    voters_ = std::move(voters);
+    ask_at_ = now;
+    asks_left_ = max_asks;
+}
+
+std::optional<FinalTable> TableTransfer::take(Source source) {
+    if (kept_ != source || pages_.empty() || pages_.size() != pages_.begin()->second.total) {
+        return std::nullopt;
+    }
+    FinalTable table;
+    table.grace = pages_.begin()->second.grace;
+    for (const auto& [index, page] : pages_) {
+        table.entries.insert(table.entries.end(), page.entries.begin(), page.entries.end());
+    }
+    pages_.clear();
+    stop_fetching();
+    return table;
+}
+
+void TableTransfer::tick(TimePoint now, std::vector<Outgoing>& out) {
+    if (now < ask_at_) {
+        return;
+    }
+    ask_at_ = --asks_left_ > 0 ? now + ask_interval : never;
+    std::uint32_t missing = 0;
+    while (kept_ == wanted_ && pages_.count(missing) != 0) {
+        ++missing;
+    }
+    for (const Bytes& voter : voters_) {
+        out.push_back({{voter}, 0, TableAsk{wanted_.cluster, wanted_.term, missing}});
+    }
+}
+
+}  // namespace muster::locks

@@ -1,0 +1,312 @@
+#include "agent/node/lock_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/election/election.h"
+#include "agent/locks/relay.h"
+#include "agent/locks/server.h"
+
+namespace muster {
+
+namespace {
+
+constexpr char locks_need_voters_error[] =
+    "locks and jobs need voters, and this cluster has none: start musterd with `--voter --expect "
+    "3` "
+    "on three hosts, or with `--voter --expect 1` on a single one";
+constexpr char locks_need_election_error[] =
+    "locks and jobs need voters, but this agent does not use them: set election.mode to \"auto\" "
+    "and restart musterd";
+
+// Returns the term in which this node has acquired the lease and is not resigning, or 0. The lease
+// may have expired since the election's last input. A token has 32 bits for the term.
+election::Term serving_term(const election::Election& state) {
+    const bool serves = state.lease() && state.lease()->acquired && !state.handover().resigning();
+    return serves && state.lease_term() <= UINT32_MAX ? state.lease_term() : 0;
+}
+
+}  // namespace
+
+LockDriver::LockDriver(Bytes name, swim::Swim& swim, const cluster::Members& members,
+                       ElectionDriver& election, std::uint64_t seed)
+    : name_(std::move(name)), swim_(swim), members_(members), election_(election), seed_(seed) {}
+
+LockDriver::~LockDriver() = default;
+
+// ---- inputs ----
+
+bool LockDriver::is_lock_message(BytesView payload) {
+    return !payload.empty() && payload.front() == locks::message_type;
+}
+
+bool LockDriver::receive(TimePoint now, const swim::UserMessage& message) {
+    Result<locks::Message> decoded = locks::decode_message(message.payload);
+    if (!decoded) {
+        return false;
+    }
+    follow_leadership(now);
+    dispatch(now, {decoded->from, message.from}, decoded->seq, std::move(decoded->body));
+    return true;
+}
+
+void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& request, bool joined) {
+    const bool is_valid =
+        std::visit([](const auto& each) { return locks::validate(each).empty(); }, request);
+    if (is_valid && !has_quorum_mode() && !std::holds_alternative<locks::Cancel>(request) &&
+        (joined || !election_.may_use_voters())) {
+        locks::Reply& reply = replies_.emplace_back();
+        reply.request = id;
+        reply.reason = locks::Reason::NoVoters;
+        reply.error =
+            election_.may_use_voters() ? locks_need_voters_error : locks_need_election_error;
+        return;
+    }
+    if (!relay_) {
+        const auto time = static_cast<std::uint64_t>(now.time_since_epoch().count());
+        relay_ = std::make_unique<locks::Relay>(Random(seed_ ^ time).split(), outgoing_, replies_);
+    }
+    update_route(now);
+    relay_->submit(now, id, request);
+}
+
+void LockDriver::poll(TimePoint now, Effects& effects) {
+    follow_leadership(now);
+    if (server_) {
+        const election::Election& state = *election_.election();
+        server_->on_committed(now, state.lease()->committed);
+        server_->tick(now, *state.state().record);
+    }
+    transfer_.tick(now, outgoing_);
+    if (relay_ && !relay_->idle()) {
+        update_route(now);
+        // Deliver first, so that the relay does not search for a leader that is about to answer.
+        deliver(now, effects);
+        if (relay_->tick(now) && has_quorum_mode()) {
+            election_.confirm_leader(now, effects);
+        }
+    }
+    deliver(now, effects);
+    propose(now, effects);
+    for (locks::Reply& reply : replies_) {
+        if (reply.reason == locks::Reason::NoLeader) {
+            explain_no_leader(now, reply);
+        }
+        restore_names(reply.entries);
+        effects.lock_replies.push_back(std::move(reply));
+    }
+    replies_.clear();
+}
+
+TimePoint LockDriver::next_deadline() const {
+    return std::min({relay_ ? relay_->next_deadline() : never,
+                     server_ ? server_->next_deadline() : never, transfer_.next_deadline()});
+}
+
+bool LockDriver::has_quorum_mode() const {
+    return election_.election() != nullptr &&
+           election_.election()->mode() == election::Mode::Quorum;
+}
+
+// ---- as the leader ----
+
+// Starts and stops the server. A term that has stopped serving never serves again, so its table is
+// final, whether the leader resigned or lost its lease.
+void LockDriver::follow_leadership(TimePoint now) {
+    const election::Election* state = election_.election();
+    const election::Term term = state == nullptr ? 0 : serving_term(*state);
+    if (server_ && server_->term() != term) {
+        transfer_.stop_fetching();
+        if (server_->in_use()) {
+            transfer_.offer({server_->cluster(), server_->term()}, server_->final_table(now),
+                            other_voters(), outgoing_);
+        }
+        server_.reset();
+    }
+    if (!server_ && term != 0) {
+        server_ =
+            std::make_unique<locks::Server>(now, *state->state().record, outgoing_, counters_);
+        adopted_ = false;
+        if (server_->in_use()) {
+            transfer_.fetch(now, {server_->cluster(), state->inherited_term()}, other_voters());
+        }
+        adopt_table(now);
+    }
+}
+
+// Rule 14. Every leader commits a record in its own term before it serves, and that record would
+// have been inherited instead. The table of the inherited term is therefore the newest one.
+void LockDriver::adopt_table(TimePoint now) {
+    if (!server_ || adopted_) {
+        return;
+    }
+    if (const auto table =
+            transfer_.take({server_->cluster(), election_.election()->inherited_term()})) {
+        adopted_ = true;
+        server_->adopt(now, *table);
+    }
+}
+
+std::vector<Bytes> LockDriver::other_voters() const {
+    std::vector<Bytes> names;
+    if (const auto& record = election_.election()->state().record) {
+        for (const election::Voter& voter : record->voters) {
+            if (voter.name != name_) {
+                names.push_back(voter.name);
+            }
+        }
+    }
+    return names;
+}
+
+void LockDriver::serve(TimePoint now, const locks::Peer& from, std::uint64_t seq,
+                       const locks::Body& body) {
+    const election::Election* state = election_.election();
+    if (!server_ || !state->is_leader(now)) {
+        outgoing_.push_back({from, seq, locks::NotLeader{}});
+        return;
+    }
+    const election::Record& record = *state->state().record;
+    const locks::VoterClocks clocks{state->wall_clocks(now), record.voters.size()};
+    server_->serve({now, record, clocks, from, seq}, body);
+}
+
+void LockDriver::propose(TimePoint now, Effects& effects) {
+    if (!server_) {
+        return;
+    }
+    const election::Election& state = *election_.election();
+    if (server_->exhausted()) {
+        election_.resign(now, effects);
+        follow_leadership(now);
+        deliver(now, effects);
+    } else if (server_->has_proposal() && state.can_extend(now)) {
+        if (const auto record = server_->propose(*state.state().record)) {
+            election_.extend_record(now, record->unknown, record->unknown_entries, effects);
+        }
+    }
+}
+
+// ---- messages ----
+
+// Sends the outgoing messages. Handling one that is addressed to this node may produce more.
+void LockDriver::deliver(TimePoint now, Effects& effects) {
+    while (!outgoing_.empty()) {
+        for (locks::Outgoing& message : std::exchange(outgoing_, {})) {
+            const locks::Peer& to = message.to;
+            if (!to.address && to.member == name_) {
+                dispatch(now, to, message.seq, std::move(message.body));
+                continue;
+            }
+            const cluster::Member* member = to.address ? nullptr : members_.find(to.member);
+            if (to.address || member != nullptr) {
+                swim_.send(to.address ? *to.address : member->endpoint,
+                           locks::encode({message.seq, name_, std::move(message.body)}),
+                           effects.wire);
+            }
+        }
+    }
+}
+
+void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t seq,
+                          locks::Body body) {
+    if (const auto* answer = std::get_if<locks::Answer>(&body)) {
+        if (relay_) {
+            relay_->on_answer(now, seq, *answer);
+        }
+    } else if (std::holds_alternative<locks::NotLeader>(body)) {
+        if (relay_) {
+            relay_->on_not_leader(now, seq);
+        }
+    } else if (const auto* turn = std::get_if<locks::Turn>(&body)) {
+        if (relay_) {
+            relay_->on_turn(now, seq, *turn);
+        }
+    } else if (auto* page = std::get_if<locks::TablePage>(&body)) {
+        const election::Election* state = election_.election();
+        if (state != nullptr && state->is_voter() && page->term <= state->state().term &&
+            page->cluster == state->state().record->cluster) {
+            transfer_.on_page(std::move(*page));
+            adopt_table(now);
+        }
+    } else if (const auto* ask = std::get_if<locks::TableAsk>(&body)) {
+        // The response is large, so it goes to a known member and not to the source address.
+        transfer_.on_ask({from.member}, *ask, outgoing_);
+    } else {
+        serve(now, from, seq, body);
+    }
+}
+
+// ---- as a relay ----
+
+// Requests go only to a leader that has said that it serves locks.
+void LockDriver::update_route(TimePoint now) {
+    const election::Election* state = election_.election();
+    if (state == nullptr) {
+        return;
+    }
+    const election::LeaderConfirmation& confirmed = state->confirmed();
+    if (server_) {
+        relay_->set_leader(now, name_, server_->term());
+        return;
+    }
+    if (confirmed.locks) {
+        relay_->set_leader(now, confirmed.leader, confirmed.term);
+    } else {
+        relay_->set_leader(now, {}, 0);
+    }
+    relay_->on_term(now, state->newest_term());
+}
+
+void LockDriver::explain_no_leader(TimePoint now, locks::Reply& reply) const {
+    if (!has_quorum_mode()) {
+        reply.error = "this agent has not joined its cluster yet, so it knows no voters";
+        return;
+    }
+    const election::LeaderStatus status = election_.leader(now);
+    const election::LeaderConfirmation& confirmed = election_.election()->confirmed();
+    if (!status.leader) {
+        reply.error = "there is no leader: " + status.reason;
+    } else if (!status.self && status.term == confirmed.term && !confirmed.locks) {
+        reply.reason = locks::Reason::OldVoters;
+        reply.error = "the leader " + *status.leader +
+                      " runs a version of musterd without locks and jobs: upgrade musterd on all "
+                      "voters (see `muster voters list`)";
+    } else {
+        reply.error = "the leader " + *status.leader +
+                      " does not respond (this agent must be able to reach it over UDP)";
+    }
+}
+
+// The record has only the short names of the members that keep holds.
+void LockDriver::restore_names(std::vector<locks::Entry>& entries) const {
+    for (locks::Entry& entry : entries) {
+        if (entry.state != locks::State::Kept) {
+            continue;
+        }
+        if (const auto* member = find_by_short_name(members_, entry.member)) {
+            entry.member = member->first;
+        }
+    }
+}
+
+locks::Stats LockDriver::stats(TimePoint now) const {
+    locks::Stats result = counters_;
+    const election::Election* state = election_.election();
+    if (state == nullptr || !state->is_voter()) {
+        return result;
+    }
+    const election::Record& record = *state->state().record;
+    const locks::StoredExtension stored = locks::read_extension(record);
+    for (const locks::KeptHold& hold : stored.extension.kept) {
+        result.kept_holds.push_back(locks::to_entry(hold));
+    }
+    restore_names(result.kept_holds);
+    if (server_) {
+        server_->describe(now, result);
+        result.record_bytes = election::greatest_size(record);
+    }
+    return result;
+}
+
+}  // namespace muster

@@ -1,0 +1,84 @@
+// The limits on the size of the record and of names.
+#include "agent/election/short_name.h"
+#include "swim/wire/msgpack.h"
+#include "tests/unit/election/table.h"
+
+using namespace muster;
+using namespace muster::election;
+using namespace muster::election::test;
+
+namespace {
+
+// Adds an extension that makes the encoded record exactly `size` bytes long.
+void fill_record(Record& record, std::size_t size) {
+    record.unknown = "\xa1z";
+    record.unknown_entries = 1;
+    Bytes bytes;
+    encode(record, bytes);
+    swim::write_string(Bytes(size - bytes.size() - 3, 'x'), record.unknown);
+}
+
+void restart_with_record_size(Table& table, std::size_t size) {
+    for (const char* name : {"A", "B", "C"}) {
+        HardState state = table.on_disk(name);
+        state.term = 127;  // the next term and the next index each need one more byte
+        state.record->key = {127, 127};
+        fill_record(*state.record, size);
+        table.put(name, state);
+        table.start(name);
+    }
+}
+
+}  // namespace
+
+TEST_CASE("Election: a new leader rewrites a record that an older version filled to the limit") {
+    Table table;
+    table.found({"A", "B", "C"});
+    restart_with_record_size(table, max_record_size);
+    table.run({"A"}, 3s);
+    CHECK(table.leads("A"));
+    CHECK(table.on_disk("B").key() == Key{128, 128});
+    CHECK_FALSE(fits(*table.on_disk("B").record));
+}
+
+TEST_CASE("Election: --once keys leave room for a voter change next to an extension") {
+    Table table;
+    table.found({"A", "B", "C"});
+    restart_with_record_size(table, max_extended_size);
+    table.run({"A"}, 3s);
+    table.give("A", [](Election& election, TimePoint now, Output& out) {
+        CHECK(election.use_once(now, 1, OnceKey{1, 100}, out).empty());
+    });
+    REQUIRE(table.seat("A").done.size() == 1);
+    CHECK_THAT(table.seat("A").done[0].error, Catch::Contains("too large"));
+}
+
+TEST_CASE("Election: a member whose name is longer than a voter's can ask who leads") {
+    Table table;
+    table.found({"A", "B", "C"});
+    const std::string name(max_name + 1, 'w');
+    table.seat(name).config.candidate = false;
+    table.start(name);
+    table.meet();
+    table.run({"A"}, 3s);
+    table.keep("LeaderAnswer");
+    table.give(name, [](Election& election, TimePoint now, Output& out) {
+        (void)election.query_leader(now, QueryScope::All, out);
+    });
+    table.settle();
+    for (Mail mail : std::exchange(table.kept, {})) {
+        CHECK(mail.to == short_name(name));
+        mail.to = name;
+        table.deliver(mail);
+    }
+    CHECK(table.at(name).confirmed().leader == "A");
+    CHECK(table.at(name).confirmed().locks);
+}
+
+TEST_CASE("short_name: it keeps long names apart and does not split a character") {
+    CHECK(short_name(Bytes(64, 'a')) == Bytes(64, 'a'));
+    CHECK(short_name(Bytes(65, 'a')).size() == max_name);
+    CHECK(short_name(Bytes(65, 'a')) != short_name(Bytes(66, 'a')));
+    CHECK(shortened_prefix(short_name(Bytes(46, 'a') + "\xc3\xa9" + Bytes(40, 'a'))) ==
+          Bytes(46, 'a'));
+}

@@ -1,0 +1,82 @@
+#include "agent/locks/relay.h"
+
+#include <catch2/catch.hpp>
+
+using namespace muster;
+using namespace muster::locks;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct RelayFixture {
+    RelayFixture() { relay.set_leader(now, "a", 1); }
+    // Returns the number of lookups.
+    int pass(Duration time) {
+        const TimePoint end = now + time;
+        int lookups = 0;
+        while (relay.next_deadline() <= end) {
+            now = std::max(now, relay.next_deadline());
+            lookups += relay.tick(now) ? 1 : 0;
+        }
+        now = end;
+        return lookups;
+    }
+    void respond(const Answer& answer) { relay.on_answer(now, out.back().seq, answer); }
+
+    TimePoint now{1h};
+    std::vector<Outgoing> out;
+    std::vector<Reply> replies;
+    Relay relay{Random(1), out, replies};
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(RelayFixture, "Relay: it repeats a request, looks for the leader and times out") {
+    relay.submit(now, 1, Hold{"x", 1});
+    CHECK(pass(249ms) == 0);
+    CHECK(pass(751ms) > 0);
+    CHECK(out.size() == 4);
+    CHECK(out.front().seq == out.back().seq);
+    REQUIRE(replies.size() == 1);
+    CHECK(replies[0].reason == Reason::NoLeader);
+    respond({State::Held});
+    CHECK(replies.size() == 1);
+    CHECK(relay.next_deadline() == never);
+}
+
+TEST_CASE_METHOD(RelayFixture, "Relay: a Turn or a new leader repeats a waiter's request at once") {
+    relay.submit(now, 1, Hold{"x", 5, 1, 0, true});
+    respond({State::Waiting, Reason::Full, 77});
+    CHECK(replies.empty());
+    relay.on_turn(now, 0, {5, 1});
+    CHECK(out.size() == 2);
+    relay.on_not_leader(now, out.back().seq);
+    CHECK(relay.tick(now));
+    relay.set_leader(now, "b", 2);
+    CHECK(out.back().to.member == "b");
+    CHECK(std::get<Hold>(out.back().body).place == 77);
+    pass(1s);
+    CHECK(replies.at(0).state == State::Waiting);
+}
+
+TEST_CASE_METHOD(RelayFixture, "Relay: a client that does not wait still waits for a commit") {
+    relay.submit(now, 1, Hold{"x", 5});
+    respond({State::Waiting, Reason::Commit});
+    CHECK(replies.empty());
+    respond({State::Waiting, Reason::Full});
+    CHECK(replies.size() == 1);
+}
+
+TEST_CASE_METHOD(RelayFixture, "Relay: invalid, cancelled and excess requests end at once") {
+    relay.submit(now, 1, Hold{"", 5});
+    CHECK(replies.at(0).reason == Reason::Invalid);
+    relay.submit(now, 2, Hold{"x", 5});
+    relay.submit(now, 3, Cancel{2});
+    CHECK(replies.size() == 3);
+    CHECK(relay.idle());
+    for (RequestId id = 0; id <= max_pending; ++id) {
+        relay.submit(now, 10 + id, List{});
+    }
+    CHECK(replies.size() == 4);
+    CHECK(replies.back().reason == Reason::Busy);
+}
