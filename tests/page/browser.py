@@ -1,5 +1,6 @@
 """A Chromium without a screen, and what tests ask of the page in it."""
 import os
+import re
 import shutil
 
 from harness.agents import ROOT
@@ -8,6 +9,8 @@ from harness.waiting import check, check_equal, wait_until
 
 HTTP_PORT = 7374
 PAGE = os.path.join(ROOT, "agent/http/page")
+# Chromium logs every failed request. These two are expected while the leader changes or the agent starts.
+UNAVAILABLE = re.compile(r"/v1/(locks|services) - Failed to load resource: .* status of 503")
 
 
 def serving(cluster, name=None, config="", **options):
@@ -77,7 +80,7 @@ class Browser:
     def rows(self) -> dict:
         """The table: {name: its cells, by their titles}, in the order of its rows."""
         return dict(self.js("""
-            return [...document.querySelectorAll('#member-rows tr')].map(tr => [
+            return [...document.querySelectorAll('#member-rows .member')].map(tr => [
                 tr.querySelector('.open').textContent,
                 {status: tr.dataset.status, shown: tr.querySelector('.status').textContent.trim(),
                  ...Object.fromEntries([...tr.querySelectorAll('td')].map(td => [td.dataset.title, td.textContent]))}])"""))
@@ -111,8 +114,8 @@ class Browser:
         self.js("""Object.defineProperty(document, 'hidden', {value: arguments[0], configurable: true});
                    document.dispatchEvent(new Event('visibilitychange'))""", away)
 
-    def requests(self) -> int:
-        return self.js("return performance.getEntriesByType('resource').length")
+    def requests(self, path="") -> int:
+        return self.js("return performance.getEntriesByType('resource').filter(e => e.name.includes(arguments[0])).length", path)
 
     def in_past(self) -> bool:
         return self.js("return document.documentElement.hasAttribute('data-past') && !document.getElementById('past').hidden")
@@ -121,7 +124,7 @@ class Browser:
 
     def console(self) -> list:
         """What was written to it since it was last read."""
-        return [entry["message"] for entry in self.driver.get_log("browser")]
+        return [entry["message"] for entry in self.driver.get_log("browser") if not UNAVAILABLE.search(entry["message"])]
 
     def check_sound(self):
         """Nothing on the console, no other origin, never loaded again, and no element that a name could have made."""
@@ -132,7 +135,7 @@ class Browser:
             .filter(name => !name.startsWith(location.origin + '/'))""")
         check_equal(elsewhere, [], f"requests to others than {origin}")
         strange = self.js("""
-            const known = new Set(('html head meta title link script body a header h1 span bdi p button noscript section ' +
+            const known = new Set(('html head meta title link script body a nav header h1 span bdi p button noscript section ' +
                 'strong main dl div dt dd h2 h3 form label input select option table thead tr th tbody td details summary ol ' +
                 'ul li time output progress code caption svg defs pattern rect path text g circle').split(' '));
             return [...document.querySelectorAll('*')].filter(e => !known.has(e.localName) ||

@@ -213,9 +213,10 @@ def time_travel_shows_the_former_view_and_comes_back(run):
                lambda: f"live: {browser.statuses()}")
     check(not browser.in_past(), "no banner")
     # By the slider, and by a time.
-    browser.js("const s = document.getElementById('slider'); s.value = arguments[0]; s.dispatchEvent(new Event('input'))", failed)
-    wait_until(lambda: browser.in_past() and browser.statuses().get(third.name) == "failed", 10, lambda: f"{browser.statuses()}")
     moment = next(change["time"] for change in history(first) if change["seq"] == failed)
+    browser.js("const s = document.getElementById('slider'); s.value = arguments[0]; s.dispatchEvent(new Event('input'))",
+               browser.js("return Date.parse(arguments[0]) + 1", moment))
+    wait_until(lambda: browser.in_past() and browser.statuses().get(third.name) == "failed", 10, lambda: f"{browser.statuses()}")
     wanted = ask(first, "v1/members?at=" + urllib.parse.quote(moment[:19] + "Z"))
     browser.js("document.getElementById('moment').value = arguments[0]", moment[:19])
     browser.click("#moment-form button")
@@ -329,7 +330,7 @@ def everything_can_be_done_by_keyboard(run):
     tab_to(browser, "slider")
     browser.press(Keys.ARROW_LEFT)
     wait_until(browser.in_past, 10, "the past")
-    check(browser.js("return document.getElementById('slider').getAttribute('aria-valuetext')").startswith("after change "), "the slider says where it is")
+    check(" UTC, after change " in browser.js("return document.getElementById('slider').getAttribute('aria-valuetext')"), "the slider says where it is")
     tab_to(browser, "past-live", most=150)
     browser.press(Keys.ENTER)
     wait_until(lambda: not browser.in_past(), 10, "live again")
@@ -355,7 +356,7 @@ def what_a_screen_reader_is_told_has_names_an_order_and_headings(run):
         .filter(h => h.getClientRects().length).map(h => h.localName[1])""")]
     check_equal((levels[0], levels.count(1)), (1, 1), "one heading of the first level, at the beginning")
     check(all(b - a <= 1 for a, b in zip(levels, levels[1:])), f"headings that skip none: {levels}")
-    for title in ("Timeline", "Members", "Suspicions", "Leader", "Ring", "History"):
+    for title in ("Timeline", "Members", "Services", "Locks", "Suspicions", "Leader", "Ring", "History"):
         check(("heading", title) in told, f"the heading {title}")
     check_equal(browser.js("return document.documentElement.lang"), "en", "the language")
     ids = browser.js("return [...document.querySelectorAll('[id]')].map(e => e.id)")

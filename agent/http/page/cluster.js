@@ -1,7 +1,7 @@
 // The summary, the suspicions and the leader: small, and drawn anew.
 import {now} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
-import {last_change, members_shown, ring_shown, state, suspicion_of} from "./state.js";
+import {last_leader, members_shown, ring_shown, state, suspicion_of} from "./state.js";
 import {by_whom, duration, moment, plural, shown, status_of, statuses, term_of, why} from "./words.js";
 
 // ---- the summary ----
@@ -51,12 +51,6 @@ function leader_words() {
         return "unknown";
     return leader.leader === null ? "✕ none" : shown(leader.leader) + (leader.term !== null ? `, term ${leader.term}` : "");
 }
-
-// What the history says of the leader at the moment that is looked at.
-const last_leader = () => {
-    const change = last_change((each) => each.event === "new-leader" || each.event === "quorum-lost");
-    return change?.event === "new-leader" ? change : undefined;
-};
 
 const has_quorum = () =>
     state.past || !state.leader || state.leader.mode !== "quorum" ? null : state.leader.reachable >= state.leader.needed;

@@ -1,12 +1,17 @@
 // One member: what is known of it, and why it is as it is.
 import {ask, escaped, now} from "./agent.js";
 import {by_id, el} from "./dom.js";
-import {address, focus_on} from "./members.js";
+import {locks_of} from "./locks.js";
+import {address, role_finder, round_trip} from "./member-list.js";
+import {focus_on} from "./member-table.js";
+import {health_of, instances_on} from "./services.js";
 import {failures, id_of, members_shown, ring_shown, state} from "./state.js";
 import {user_tags} from "./tags.js";
+import {name_in, navigate, view} from "./view.js";
+import {render, tag_button} from "./widgets.js";
 import {duration, milliseconds, moment, percent, plural, shown, status_of} from "./words.js";
 
-let open = null;  // the id
+let open = null;  // the id; draw() takes it from the view
 let story = null;  // what `explain` has said: {id, sentences} or {id, error}
 let asked = "";   // for which state of the member
 let show_history = () => {};
@@ -21,59 +26,56 @@ export function start(history_of) {
 }
 
 export function show(id) {
-    open = id;
-    story = null;
-    asked = "";
-    draw();
+    navigate({member: id});
     by_id("details-title").focus();
     by_id("details").scrollIntoView({block: "nearest"});
 }
 
 function close() {
     const id = open;
-    open = null;
-    draw();
+    navigate({member: ""});
     focus_on(id);
 }
 
 export function draw() {
     const section = by_id("details");
+    if (open !== (view.member || null)) {
+        open = view.member || null;
+        story = null;
+        asked = "";
+    }
     section.hidden = open === null;
     if (open === null)
         return;
     const member = members_shown().find((each) => id_of(each) === open);
+    render(by_id("details-title"), [el("bdi", {}, shown(member?.name ?? name_in(open)))]);
     if (!member) {
-        return replace([el("p", {}, state.past ? "This member was not in the member list at that time." : "This member is no longer in the member list.")]);
+        const reason = state.past ? "This member was not in the member list at that time."
+            : state.known ? "This member is not in the member list." : "Waiting for the agent.";
+        return render(by_id("details-body"), [el("p", {}, reason)]);
     }
-    by_id("details-title").replaceChildren(el("bdi", {}, shown(member.name)));
-    replace([facts(member), ...reasons(member), buttons(member)]);
+    render(by_id("details-body"), [facts(member), ...reasons(member), buttons(member)]);
     explain(member);
-}
-
-// Only by what reads otherwise: a person may have selected some of it, or be at its button.
-function replace(parts) {
-    const body = by_id("details-body");
-    if (body.dataset.id === open && body.textContent === parts.map((each) => each.textContent).join(""))
-        return;
-    const at_button = body.contains(document.activeElement);
-    body.dataset.id = open;
-    body.replaceChildren(...parts);
-    if (at_button)
-        body.querySelector("button")?.focus({preventScroll: true});
 }
 
 function facts(member) {
     const {counts, whole} = failures();
     const owner = ring_shown()?.members.find((each) => id_of(each) === open);
-    const trip = state.past ? undefined : state.trips.get(open);
+    const trip = round_trip(member);
     const held = member.held_out;
+    const roles = role_finder()(member);
+    const services = instances_on(open).map((each) => `${shown(each.service)}${each.id ? `.${shown(each.id)}` : ""} (${health_of(each)})`);
+    const locks = locks_of(open);
     const rows = [
         ["Status", `${status_of(member.status).sign} ${member.status}`],
         ["Since", member.since ? `${moment(member.since)} UTC (${duration((state.past?.time ?? now()) - Date.parse(member.since))})` : "unknown"],
         held ? ["Held out", held.until ? `until ${moment(held.until)} UTC` : "while it is suspected"] : null,
         member.drained ? ["Drained", "yes (it gives up its ring keys and avoids leadership)"] : null,
+        roles.length ? ["Election", roles.join(", ")] : null,
+        services.length ? ["Services", services.join(", ")] : null,
+        locks.length ? ["Locks", locks.join(", ")] : null,
         ["Address", address(member)],
-        trip !== undefined ? ["Round trip", milliseconds(trip)] : null,
+        trip !== null ? ["Round trip", milliseconds(trip)] : null,
         ["Failures, 24 h", `${whole ? "" : "at least "}${counts.get(open) ?? 0}`],
         owner ? ["Ring", `${percent(owner.share)} of the keys${owner.zone ? `, zone ${shown(owner.zone)}` : ""}, weight ${owner.weight}`] : null,
         ["Incarnation", String(member.incarnation ?? "unknown")],
@@ -84,7 +86,7 @@ function facts(member) {
     return el("dl", {class: "facts"},
               rows.filter(Boolean).flatMap(([key, value]) => [el("dt", {}, key), el("dd", {}, value)]),
               el("dt", {}, "Tags"),
-              el("dd", {}, tags.length ? el("ul", {class: "tags"}, tags.map(([key, value]) => el("li", {}, el("bdi", {}, shown(`${key}=${value}`))))) : "none"));
+              el("dd", {}, tags.length ? el("ul", {class: "tags"}, tags.map(([key, value]) => el("li", {}, tag_button(key, value)))) : "none"));
 }
 
 function reasons(member) {
@@ -99,7 +101,7 @@ function reasons(member) {
 }
 
 function buttons(member) {
-    const button = el("button", {type: "button"}, "Show history");
+    const button = el("button", {type: "button", "data-key": `history ${open}`}, "Show history");
     button.addEventListener("click", () => show_history(member.name));
     return el("p", {}, button);
 }

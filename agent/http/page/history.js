@@ -1,8 +1,10 @@
-// The history: followed as it is written, shown as a list and as a strip of time, and the way back
-// to how the cluster was.
+// The history: followed as it is written, and shown as a list.
 import {ask, pause, seen} from "./agent.js";
-import {announce, arrange, by_id, coalesced, el, set_text, svg} from "./dom.js";
-import {change_of, state} from "./state.js";
+import {arrange, by_id, coalesced, el, set_text} from "./dom.js";
+import {state} from "./state.js";
+import {go_to_change} from "./time-travel.js";
+import {navigate, view} from "./view.js";
+import {bind_field} from "./widgets.js";
 import {events, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
 const page = 1000;    // changes in one answer, at most
@@ -11,44 +13,28 @@ const most = 20000;   // kept here
 const step = 100;     // shown at once
 
 let told = () => {};    // a change has come
-let moved = () => {};   // another moment is looked at
 let limit = step;
 let problem = "";
-let wanted = null;      // the change that the slider is at, until it is shown
 let stale = true;       // what is here is of another journal, or has a hole
 const items = new Map();
 
-export function start(on_change, on_move) {
+export function start(on_change) {
     told = on_change;
-    moved = on_move;
-    for (const id of ["history-kind", "history-text"]) {
-        by_id(id).addEventListener("input", () => {
-            limit = step;
-            draw();
-        });
-    }
+    bind_field("history-kind", "events");
+    bind_field("history-text", "find");
+    by_id("history-filter").addEventListener("input", () => (limit = step));
     by_id("history-filter").addEventListener("submit", (event) => event.preventDefault());
     by_id("history-more").addEventListener("click", show_more);
-    by_id("slider").addEventListener("input", slide);
-    by_id("moment-form").addEventListener("submit", (event) => {
-        event.preventDefault();
-        go_to_moment(by_id("moment").value);
-    });
-    by_id("past-live").addEventListener("click", back);
-    by_id("past-earlier").addEventListener("click", () => travel(state.past.seq - 1));
-    by_id("past-later").addEventListener("click", () => travel(state.past.seq + 1));
     by_id("changes").addEventListener("click", (event) => {
         const seq = Number(event.target.closest("button")?.dataset.seq);
         if (seq)
-            travel(seq);
+            go_to_change(seq);
     });
 }
 
 export function show_member(name) {
-    by_id("history-text").value = name;
-    by_id("history-kind").value = "";
     limit = step;
-    draw();
+    navigate({find: name, events: ""});
     by_id("history-text").focus();
     by_id("history").scrollIntoView({block: "start"});
 }
@@ -61,6 +47,7 @@ export async function follow() {
         await seen();
         try {
             await catch_up();
+            await load_past();
             problem = "";
             draw();
             await listen();
@@ -138,162 +125,43 @@ function take(change) {
 async function show_more() {
     const here = chosen().length;
     limit += step;
+    if (here < limit)
+        await load_older();
+    draw();
+}
+
+// Loads one page of older changes. Returns false if it added none.
+export async function load_older() {
     const oldest_here = state.changes[0]?.seq ?? 0;
-    if (here < limit && oldest_here > state.oldest) {
-        const from = Math.max(state.oldest, oldest_here - page);
-        try {
-            const reply = await ask(`v1/history?from=${from}&limit=${oldest_here - from}`);
-            if (state.changes[0]?.seq === oldest_here)
-                state.changes = reply.changes.filter((each) => each.seq < oldest_here).concat(state.changes);
-        } catch (error) {
-            problem = error.message;
-        }
-    }
-    draw();
-}
-
-// ---- another moment ----
-
-let asked = 0;
-
-// How it was after a change. Beyond the last one it is how it is.
-export function travel(seq) {
-    return seq > state.newest ? back() : look_at(String(seq), null);
-}
-
-async function look_at(question, time) {
-    const mine = ++asked;
-    wanted = time === null ? Number(question) : null;
-    set_text(by_id("moment-error"), "");
+    if (oldest_here <= state.oldest)
+        return false;
+    const from = Math.max(state.oldest, oldest_here - page);
     try {
-        const reply = await ask(`v1/members?at=${encodeURIComponent(question)}`);
-        const seq = reply.index;
-        if (seq < state.oldest)
-            throw new Error(`The history starts at ${moment((await ask(`v1/history?from=${state.oldest}&limit=1`)).changes[0]?.time)} UTC.`);
-        const change = change_of(seq) ?? (await ask(`v1/history?from=${seq}&limit=1`)).changes.find((each) => each.seq === seq);
-        if (mine !== asked)
-            return;
-        wanted = null;
-        state.past = {seq, time: time ?? Date.parse(change?.time ?? ""), members: reply.members, change};
-        announce(`Viewing the past: ${past_words()}`);
+        const reply = await ask(`v1/history?from=${from}&limit=${oldest_here - from}`);
+        if (state.changes[0]?.seq === oldest_here)
+            state.changes = reply.changes.filter((each) => each.seq < oldest_here).concat(state.changes);
     } catch (error) {
-        if (mine !== asked)
-            return;
-        wanted = null;
-        set_text(by_id("moment-error"), shown(error.message));
+        problem = error.message;
     }
+    told(null);
     draw();
-    moved();
+    return state.changes[0]?.seq < oldest_here;
 }
 
-function back() {
-    ++asked;
-    wanted = null;
-    if (!state.past)
-        return;
-    const from_banner = by_id("past").contains(document.activeElement);
-    state.past = null;
-    announce("Back to live");
-    draw();
-    moved();
-    if (from_banner)
-        by_id("slider").focus({preventScroll: true});
-}
-
-function go_to_moment(text) {
-    const time = Date.parse(text + "Z");
-    if (Number.isNaN(time))
-        return set_text(by_id("moment-error"), "Enter a date and a time.");
-    return look_at(new Date(time).toISOString(), time);
-}
-
-let sliding = 0;
-function slide() {
-    const seq = Number(by_id("slider").value);
-    ++asked;
-    wanted = seq;
-    clearTimeout(sliding);
-    sliding = setTimeout(() => (seq >= state.newest ? back() : travel(seq)), 120);
-    tell_slider(seq);
-}
-
-// "2026-11-27 03:12:07 UTC, after change 41"
-function past_words() {
-    const {seq, time, change} = state.past;
-    const when = Number.isNaN(time) ? "" : `${moment(new Date(time).toISOString())} UTC, `;
-    return `${when}after change ${seq}${change ? ` (${sentence(change)})` : ""}`;
-}
-
-function tell_slider(seq) {
-    const live = seq >= state.newest && !state.past;
-    const change = change_of(seq);
-    const words = live ? `live (latest change: ${state.newest})` : `after change ${seq}${change ? `, ${moment(change.time)} UTC: ${sentence(change)}` : ""}`;
-    set_text(by_id("slider-text"), words);
-    by_id("slider").setAttribute("aria-valuetext", words);
+// Loads the changes back to the past view, so that the timeline can show its surroundings.
+export async function load_past() {
+    let more = true;
+    while (more && state.past?.seq < state.changes[0]?.seq && state.changes.length < most)
+        more = await load_older();
 }
 
 // ---- drawing ----
 
-export const draw = coalesced(() => {
-    draw_past();
-    draw_slider();
-    draw_strip();
-    draw_list();
-});
-
-function draw_past() {
-    by_id("past").hidden = !state.past;
-    document.documentElement.toggleAttribute("data-past", !!state.past);
-    if (!state.past)
-        return;
-    set_text(by_id("past-when"), past_words());
-    by_id("past-earlier").disabled = state.past.seq <= state.oldest;
-}
-
-function draw_slider() {
-    const slider = by_id("slider");
-    const value = wanted ?? (state.past ? state.past.seq : state.newest);
-    slider.min = Math.min(state.oldest, state.newest);
-    slider.max = state.newest;
-    slider.value = value;
-    tell_slider(value);
-}
-
-const height = 30;
-let drawn_strip = "";
-
-function draw_strip() {
-    const key = [state.oldest, state.newest, state.changes[0]?.seq, state.past?.seq].join();
-    if (key === drawn_strip)
-        return;
-    drawn_strip = key;
-    // Above the slider's knob for the same change.
-    const from = state.oldest, bins = 160;
-    const bin_of = (seq) => Math.round(((seq - from) * (bins - 1)) / Math.max(1, state.newest - from));
-    const all = new Array(bins).fill(0), bad = new Array(bins).fill(0);
-    for (const change of state.changes) {
-        ++all[bin_of(change.seq)];
-        bad[bin_of(change.seq)] += is_trouble(change) ? 1 : 0;
-    }
-    const top = Math.max(1, ...all);
-    const bars = all.flatMap((count, i) => {
-        const high = count && Math.max(3, (height * Math.log1p(count)) / Math.log1p(top));
-        const low = high * (count ? bad[i] / count : 0);
-        return count ? [svg("rect", {x: i + 0.1, y: height - high, width: 0.8, height: high, class: "bar"}),
-                        bad[i] ? svg("rect", {x: i + 0.1, y: height - Math.max(3, low), width: 0.8, height: Math.max(3, low), class: "bar bad"}) : null] : [];
-    });
-    const unread = bin_of(state.changes[0]?.seq ?? from);
-    by_id("strip").replaceChildren(
-        svg("svg", {viewBox: `0 0 ${bins} ${height}`, preserveAspectRatio: "none", "aria-hidden": "true"},
-            unread > 0 ? svg("rect", {x: 0, y: 0, width: unread, height, class: "unread"}) : null, bars,
-            state.past ? svg("rect", {x: bin_of(state.past.seq), y: 0, width: 0.6, height, class: "cursor"}) : null),
-        el("p", {class: "axis", "aria-hidden": "true"}, el("span", {}, state.changes.length ? moment(state.changes[0].time) : ""),
-           el("span", {}, state.changes.length ? moment(state.changes.at(-1).time) : "")));
-}
+export const draw = coalesced(draw_list);
 
 function chosen() {
-    const wanted = by_id("history-kind").value;
-    const words = by_id("history-text").value.toLowerCase().split(/\s+/).filter(Boolean);
+    const wanted = view.events;
+    const words = view.find.toLowerCase().split(/\s+/).filter(Boolean);
     return state.changes.filter((change) => {
         if (wanted === "trouble" ? !is_trouble(change) : wanted && kind(change) !== wanted)
             return false;

@@ -6,23 +6,53 @@ import * as cluster from "./cluster.js";
 import * as details from "./details.js";
 import {announce, by_id, coalesced, el, set_text} from "./dom.js";
 import * as history from "./history.js";
+import * as locks from "./locks.js";
 import * as map from "./map.js";
-import * as members from "./members.js";
+import * as filters from "./member-filters.js";
+import * as members from "./member-table.js";
 import * as ring from "./ring.js";
+import * as services from "./services.js";
 import {id_of, state} from "./state.js";
+import * as time_travel from "./time-travel.js";
+import * as timeline from "./timeline.js";
 import * as trace from "./trace.js";
+import {navigate, view, watch_view} from "./view.js";
+import * as widgets from "./widgets.js";
 import {moment, sentence, shown} from "./words.js";
 
-const draw = coalesced(() => {
+function draw_now() {
     set_text(by_id("node"), shown(state.node) || "the agent");
     cluster.draw_summary();
+    time_travel.draw();
+    timeline.draw();
+    filters.draw();
+    widgets.draw_fields();
     members.draw();
+    services.draw();
+    locks.draw();
     cluster.draw_suspicions();
     cluster.draw_leader();
     ring.draw();
     map.draw();
     details.draw();
-});
+}
+
+const draw = coalesced(draw_now);
+
+// ---- the URL ----
+
+let ring_name = view.ring;
+
+function on_view() {
+    time_travel.sync();
+    if (ring_name !== view.ring) {
+        ring_name = view.ring;
+        ask_ring();
+        ask_past_ring();
+    }
+    draw_now();
+    history.draw();
+}
 
 // ---- the connection ----
 
@@ -79,6 +109,10 @@ async function turn_members(aborted) {
     const reply = await ask(path, {patience: 30, aborted});
     index = reply.index;
     state.members = reply.members;
+    state.index = reply.index;
+    // On a narrow screen, the details that the URL names are below the table.
+    if (!state.known && view.member)
+        setTimeout(() => requestAnimationFrame(() => by_id("details").scrollIntoView({block: "nearest"})));
     state.known = true;
     ask_ring();
     draw();
@@ -87,6 +121,9 @@ async function turn_members(aborted) {
 
 async function turn_leader(aborted) {
     const leader = await ask("v1/leader", {patience: 5, aborted});
+    const roles = (each) => JSON.stringify([each?.mode, each?.leader, each?.voters]);
+    if (roles(leader) !== roles(state.leader))
+        draw();
     state.leader = {...leader, heard_at: performance.now()};
     draw_leader();
     // A lease is renewed well before its end: seldom enough, and often enough to see that.
@@ -107,13 +144,16 @@ async function ask_ring() {
     ring_asked = true;
     while (ring_again && !document.hidden) {
         ring_again = false;
+        const name = view.ring;
         try {
             const reply = await ask(ring.path_of("v1/ring"));
             state.ring = {...reply, heard_at: performance.now()};
             offer_rings();
             draw();
-        } catch {
+        } catch (error) {
             state.ring = null;  // the connection's state is told by others
+            if (error.refused && name === view.ring)
+                navigate({ring: ""}, {replace: true});  // the URL names a ring that this agent does not have
         }
         await pause(200);
     }
@@ -141,8 +181,9 @@ function offer_rings() {
     names.add(state.ring.ring);
     for (const name of names) {
         if (![...choice.options].some((each) => each.value === name))
-            choice.append(el("option", {value: name, selected: name === state.ring.ring}, shown(name)));
+            choice.append(el("option", {value: name}, shown(name)));
     }
+    choice.value = state.ring.ring;
     by_id("ring-choice").hidden = choice.options.length < 2;
 }
 
@@ -202,25 +243,33 @@ function theme() {
 
 theme();
 details.start(history.show_member);
+widgets.start(details.show);
+filters.start();
 members.start(details.show);
-history.start(on_change, () => {
+services.start();
+locks.start();
+history.start(on_change);
+timeline.start(history.load_older);
+time_travel.start(() => {
     ask_past_ring();
-    draw();
+    history.load_past();
+    history.draw();
+    draw_now();
 });
 ring.start();
 map.start(details.show);
-by_id("ring-name").addEventListener("change", () => {
-    ask_ring();
-    ask_past_ring();
-});
+by_id("ring-name").addEventListener("change", (event) => navigate({ring: event.target.value}));
 by_id("ring-more").addEventListener("toggle", draw);
-draw();
+watch_view(on_view);
+on_view();
 repeat(turn_members);
 repeat(turn_leader);
 follow_ring();
 repeat(turn_trips);
 history.follow();
 trace.follow();
+services.follow(draw);
+locks.follow(draw);
 
 // What runs down between two answers; rarely where motion is not wanted.
 const calm = matchMedia("(prefers-reduced-motion: reduce)");

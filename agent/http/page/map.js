@@ -1,6 +1,7 @@
 // The map: members where their network coordinates have them, so that how far two are apart is about
 // their round trip. Those who would lie on each other are one place, with their number.
 import {by_id, el, svg} from "./dom.js";
+import {round_trip} from "./member-list.js";
 import {id_of, state} from "./state.js";
 import {milliseconds, plural, shown, status_of} from "./words.js";
 
@@ -142,7 +143,7 @@ function ruler(ms) {
 function words(place) {
     const most = 5;
     const names = place.members.slice(0, most).map((member) => shown(member.name) + (member.status === "alive" ? "" : ` (${member.status})`));
-    const trips = place.members.map((member) => state.trips.get(id_of(member))).filter((trip) => trip !== undefined);
+    const trips = place.members.map(round_trip).filter((trip) => trip !== null);
     const [status, count] = trouble(place);
     return [place.members.length > 1 ? `${plural(place.members.length, "member")}${count ? `, ${count} ${status}` : ""}: ` : "", names.join(", "),
             place.members.length > most ? ` and ${place.members.length - most} more` : "",

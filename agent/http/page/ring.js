@@ -4,6 +4,7 @@ import {ask} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
 import {pending_ms} from "./cluster.js";
 import {id_of, members_shown, ring_shown, state} from "./state.js";
+import {view} from "./view.js";
 import {duration, percent, plural, shown} from "./words.js";
 
 const patterns = 8;
@@ -28,7 +29,7 @@ function marks(ring, member, standing) {
 
 // Where the agent tells of the ring that was chosen.
 export function path_of(path, parameters = {}) {
-    const name = by_id("ring-name").value;
+    const name = view.ring;
     const question = new URLSearchParams({...(name && {ring: name}), ...parameters}).toString();
     return question ? `${path}?${question}` : path;
 }

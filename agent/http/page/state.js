@@ -1,9 +1,10 @@
-// What the page knows, and questions about it. One object, written by main.js and history.js.
+// What the page knows, and questions about it. One object, written by main.js, history.js and time-travel.js.
 import {now} from "./agent.js";
 
 export const state = {
     node: "",           // who is asked
     members: [],        // as they are now
+    index: null,        // of that member list
     known: false,       // they have been told once
     past: null,         // what is looked at instead: {seq, time, members}, and ring once it has come
     trips: new Map(),   // id -> milliseconds, from this agent
@@ -54,6 +55,12 @@ export function last_change(wanted) {
     const end = state.past?.seq ?? Infinity;
     return state.changes.findLast((change) => change.seq <= end && wanted(change));
 }
+
+// What the history says of the leader at the moment that is looked at.
+export const last_leader = () => {
+    const change = last_change((each) => each.event === "new-leader" || each.event === "quorum-lost");
+    return change?.event === "new-leader" ? change : undefined;
+};
 
 // That by which a member came to be suspected: its status is older, since it counts as alive. Undefined:
 // it is not suspected, or that is not among the changes here.

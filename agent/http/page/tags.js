@@ -6,11 +6,18 @@
 // The results contain text from peers. Pass them through shown() before displaying them.
 
 const reserved = "muster";
+// Counts a member's service announcements (see agent/cluster/service_tag.h).
+const service_counter = "muster.svc";
 
-// Returns the [key, value] pairs that the operator has set.
+// Returns the [key, value] pairs that the operator has set, and those that announce services.
 export function user_tags(tags) {
-    return Object.entries(tags ?? {}).filter(([key]) => key !== reserved);
+    return Object.entries(tags ?? {}).filter(([key]) => key !== reserved && key !== service_counter);
 }
+
+// Returns true for a tag of the form svc.NAME[.ID]=PORT/STATE[/...], which announces an instance of a service.
+export const is_service_tag = (key, value) => /^svc(\.[a-z0-9-]+){1,2}$/.test(key) && /^\d+\/(up|down)(\/|$)/.test(value);
+
+export const is_drained = (tags) => decode(tags).drained;
 
 // Decodes the reserved tag. `voter` is null unless the member runs with --voter.
 function decode(tags) {

@@ -94,6 +94,10 @@ function describe_gap(change) {
     return `${plural(change.lost, "change")} could not be written to the history`;
 }
 
+// An agent records only the locks of its own clients.
+const describe_lock = (change, verb) =>
+    `a client of this agent ${verb} lock "${shown(change.lock)}" (token ${shown(change.token)}${change.reason ? `, ${shown(change.reason)}` : ""})`;
+
 const sentences = {
     start: (c, name) => `${name} started${c.version ? `, version ${shown(c.version)}` : ""}`,
     "member-join": (c, name) => (c.from === "none" ? `${name} joined` : with_tags(c, name, `rejoined (previous status: ${c.from})`)),
@@ -116,6 +120,10 @@ const sentences = {
     "members-back": (c) => `${c.alive} of ${c.known} known members are reachable again`,
     "service-up": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} is healthy`,
     "service-down": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} is unhealthy (${shown(c.reason)})`,
+    "lock-acquired": (c) => describe_lock(c, "acquired") + (c.omitted ? `, after ${plural(c.omitted, "unrecorded hold")}` : ""),
+    "lock-released": (c) => describe_lock(c, "released"),
+    "lock-lost": (c) => describe_lock(c, "lost"),
+    "lock-kept": (c) => describe_lock(c, "kept"),
 };
 export const events = Object.keys(sentences);
 
@@ -125,7 +133,7 @@ export function sentence(change) {
     return words ? words(change, shown(change.member)) : shown(change.event);
 }
 
-const troubles = new Set(["member-failed", "member-suspect", "members-missing", "quorum-lost", "leader-lost", "conflict", "gap"]);
+const troubles = new Set(["member-failed", "member-suspect", "members-missing", "quorum-lost", "leader-lost", "lock-lost", "conflict", "gap"]);
 export const is_trouble = (change) => troubles.has(change.event);
 
 // What the filter of the history chooses by.
@@ -134,6 +142,10 @@ export function kind(change) {
         return "user";
     if (change.event === "ring-changed")
         return "ring";
+    if (change.event.startsWith("service-"))
+        return "service";
+    if (change.event.startsWith("lock-"))
+        return "lock";
     if (/^(leader-|new-leader|quorum-)/.test(change.event))
         return "leader";
     return "member";

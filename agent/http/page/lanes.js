@@ -1,0 +1,118 @@
+// Turns the history into the timeline's lanes. Pure.
+import {id_of, is_of_member} from "./state.js";
+import {is_drained} from "./tags.js";
+import {is_trouble} from "./words.js";
+
+/** @typedef {import("./types.js").Change} Change */
+/** @typedef {import("./time-axis.js").Period} Period */
+
+/**
+ * A time during which a member had one status. "drained" counts as a status here.
+ * @typedef {{status: string, start: number, end: number}} Span
+ */
+
+/** @typedef {"failed" | "problem" | "left" | "changed" | "joined"} MarkKind */
+/** @typedef {{change: Change, time: number, kind: MarkKind}} Mark */
+
+/**
+ * @typedef {object} Lane
+ * @property {string} id The member's ID.
+ * @property {string} name
+ * @property {Mark[]} marks One for each change, in order.
+ * @property {number} rank Lanes with a lower rank are more important.
+ */
+
+/** @type {Record<MarkKind, number>} */
+const ranks = {failed: 0, problem: 1, left: 2, changed: 3, joined: 4};
+
+/**
+ * @param {Change} change
+ * @returns {MarkKind}
+ */
+function kind_of(change) {
+    if (change.event === "member-failed")
+        return "failed";
+    if (is_trouble(change) || change.event === "service-down")
+        return "problem";
+    if (change.event === "member-leave" || change.event === "member-reap")
+        return "left";
+    return ["member-join", "member-cleared", "service-up", "start"].includes(change.event) ? "joined" : "changed";
+}
+
+/**
+ * Sorts the period's changes into one lane for each member, and a list of those about the whole cluster.
+ * Members that failed come first, and members that only joined come last.
+ * @param {Change[]} changes
+ * @param {Period} period
+ * @returns {{cluster: Mark[], lanes: Lane[]}}
+ */
+export function build_lanes(changes, period) {
+    /** @type {Mark[]} */
+    const cluster = [];
+    /** @type {Map<string, Lane>} */
+    const lanes = new Map();
+    for (const change of changes) {
+        const mark = {change, time: Date.parse(change.time), kind: kind_of(change)};
+        if (mark.time < period.start || mark.time > period.end)
+            continue;
+        if (change.member === undefined || change.event === "start") {
+            cluster.push(mark);
+            continue;
+        }
+        const id = id_of(change, "member");
+        const lane = lanes.get(id) ?? {id, name: change.member, marks: [], rank: Infinity};
+        lane.marks.push(mark);
+        lane.rank = Math.min(lane.rank, ranks[mark.kind]);
+        lanes.set(id, lane);
+    }
+    const latest = (/** @type {Lane} */ lane) => lane.marks.findLast((mark) => ranks[mark.kind] === lane.rank)?.change.seq ?? 0;
+    return {cluster, lanes: [...lanes.values()].sort((a, b) => a.rank - b.rank || latest(b) - latest(a))};
+}
+
+/**
+ * Returns the statuses that a member had during the period. The time in which it was not a member has no span.
+ * @param {Lane} lane
+ * @param {Period} period
+ * @returns {Span[]}
+ */
+export function spans_of(lane, period) {
+    const events = lane.marks.filter((mark) => is_of_member(mark.change));
+    if (events.length === 0)
+        return [];
+    const status = (/** @type {string | undefined} */ name, /** @type {Change["tags"]} */ tags) =>
+        (name === "alive" && is_drained(tags) ? "drained" : (name ?? "none"));
+    const {from, tags, tags_before} = events[0].change;
+    const spans = [{status: status(from, tags_before ?? tags), start: period.start, end: period.end}];
+    for (const {change, time} of events) {
+        const last = spans[spans.length - 1];
+        const next = status(change.to, change.tags);
+        if (next !== last.status) {
+            // The agent's clock may have been set back between two changes.
+            last.end = Math.max(last.start, time);
+            spans.push({status: next, start: last.end, end: period.end});
+        }
+    }
+    return spans.filter((span) => span.status !== "none");
+}
+
+/**
+ * Merges marks that would overlap. The most important one represents them, or else the last one.
+ * @param {Mark[]} marks
+ * @param {number} min_gap In milliseconds.
+ * @returns {(Mark & {count: number})[]}
+ */
+export function merge_marks(marks, min_gap) {
+    /** @type {(Mark & {count: number})[]} */
+    const merged = [];
+    let group_start = -Infinity;
+    for (const mark of marks.toSorted((a, b) => a.time - b.time)) {
+        if (mark.time - group_start >= min_gap) {
+            group_start = mark.time;
+            merged.push({...mark, count: 1});
+            continue;
+        }
+        const last = merged[merged.length - 1];
+        Object.assign(last, ranks[mark.kind] <= ranks[last.kind] ? mark : {}, {count: last.count + 1});
+    }
+    return merged;
+}

@@ -1,0 +1,159 @@
+// Filters, sorts and groups the members as the view specifies. Does not touch the document.
+import {failures, id_of, last_leader, members_shown, state, suspicion_of} from "./state.js";
+import {is_service_tag, user_tags} from "./tags.js";
+import {view} from "./view.js";
+import {status_of} from "./words.js";
+
+/** @typedef {import("./types.js").Member} Member */
+
+/**
+ * A member with the values that the table shows.
+ * @typedef {object} Entry
+ * @property {string} id
+ * @property {Member} member
+ * @property {?number} trip The round-trip time in milliseconds.
+ * @property {number} failures
+ * @property {number} since When the member got its status, or 0 if that is unknown.
+ * @property {string} addr
+ * @property {[string, string][]} tags
+ */
+
+/**
+ * @typedef {object} Group
+ * @property {?string} value The tag's value, or null for the members that lack the tag.
+ * @property {Entry[]} entries
+ */
+
+export const compare_text = new Intl.Collator("en", {numeric: true}).compare;
+
+/**
+ * @param {{addr: string, port: number}} endpoint
+ * @returns {string}
+ */
+export const address = ({addr, port}) => `${addr.includes(":") ? `[${addr}]` : addr}:${port}`;
+
+/**
+ * Returns the estimated round-trip time in milliseconds. Returns null if it is unknown, and for a failed or
+ * left member, whose last estimate would suggest that it is reachable.
+ * @param {Member} member
+ * @returns {?number}
+ */
+export function round_trip(member) {
+    const gone = member.status === "failed" || member.status === "left";
+    return state.past || gone ? null : (state.trips.get(id_of(member)) ?? null);
+}
+
+/**
+ * Returns a function that lists a member's roles. The history records the leaders but not the voters, so a
+ * past view has no voters.
+ * @returns {(member: Member) => string[]}
+ */
+export function role_finder() {
+    const source = state.past ? last_leader() : state.leader;
+    const leader = source?.leader ? id_of(source, "leader") : null;
+    const voters = new Set(source?.voters?.map((/** @type {object} */ voter) => id_of(voter)));
+    return (member) => {
+        const id = id_of(member);
+        const leads = id === leader && member.status !== "failed" && member.status !== "left";
+        return [...(leads ? ["leader"] : []), ...(voters.has(id) ? ["voter"] : [])];
+    };
+}
+
+/**
+ * Returns the tags that the table shows. The services panel presents the others.
+ * @param {Member} member
+ * @returns {[string, string][]}
+ */
+export const plain_tags = (member) => user_tags(member.tags).filter(([key, value]) => !is_service_tag(key, value));
+
+/** @returns {boolean} */
+export const has_filters = () => Boolean(view.q.trim() || view.status || view.service || view.tags.size);
+
+/**
+ * @param {Member} member
+ * @param {string} key
+ * @returns {?string}
+ */
+const tag_value = (member, key) => (Object.hasOwn(member.tags, key) ? member.tags[key] : null);
+
+/**
+ * @param {Member} member
+ * @returns {boolean}
+ */
+function has_selected_status(member) {
+    switch (view.status) {
+        case "": return true;
+        case "drained": return member.drained;
+        case "held": return Boolean(member.held_out);
+        case "!alive": return member.status !== "alive";
+        default: return member.status === view.status;
+    }
+}
+
+/**
+ * Returns the members that pass all filters.
+ * @returns {Member[]}
+ */
+export function matching_members() {
+    const words = view.q.toLowerCase().split(/\s+/).filter(Boolean);
+    return members_shown().filter((/** @type {Member} */ member) => {
+        if (!has_selected_status(member) || [...view.tags].some(([key, value]) => tag_value(member, key) !== value))
+            return false;
+        const tags = user_tags(member.tags);
+        if (view.service && !tags.some(([key, value]) => is_service_tag(key, value) && key.split(".")[1] === view.service))
+            return false;
+        const text = [member.name, address(member), ...tags.map((tag) => tag.join("="))].join("\n").toLowerCase();
+        return words.every((word) => text.includes(word));
+    });
+}
+
+/** @type {Record<string, (a: Entry, b: Entry) => number>} */
+const orders = {
+    name: () => 0,
+    status: (a, b) => status_of(a.member.status).rank - status_of(b.member.status).rank,
+    trip: (a, b) => (a.trip ?? Infinity) - (b.trip ?? Infinity),
+    failures: (a, b) => b.failures - a.failures,
+    since: (a, b) => b.since - a.since,
+    addr: (a, b) => compare_text(a.addr, b.addr),
+};
+
+/** @returns {{key: string, descending: boolean}} */
+export const sort_order = () => ({key: view.sort.replace("-", "") || "status", descending: view.sort.startsWith("-")});
+
+/**
+ * Returns the matching members in the selected order.
+ * @returns {Entry[]}
+ */
+export function sorted_entries() {
+    const {counts} = failures();
+    const entries = matching_members().map((member) => ({
+        id: id_of(member),
+        member,
+        trip: round_trip(member),
+        failures: counts.get(id_of(member)) ?? 0,
+        since: Date.parse(suspicion_of(member)?.time ?? member.since ?? "") || 0,
+        addr: address(member),
+        tags: plain_tags(member),
+    }));
+    const {key, descending} = sort_order();
+    entries.sort((a, b) => orders[key](a, b) || compare_text(a.member.name, b.member.name));
+    return descending ? entries.reverse() : entries;
+}
+
+/**
+ * Splits entries by the value of a tag. The members that lack it come last.
+ * @param {Entry[]} entries
+ * @param {string} key
+ * @returns {Group[]}
+ */
+export function group_by_tag(entries, key) {
+    /** @type {Map<?string, Group>} */
+    const groups = new Map();
+    for (const entry of entries) {
+        const value = tag_value(entry.member, key);
+        const group = groups.get(value) ?? {value, entries: []};
+        group.entries.push(entry);
+        groups.set(value, group);
+    }
+    return [...groups.values()].sort((a, b) => (a.value === null ? 1 : b.value === null ? -1 : compare_text(a.value, b.value)));
+}

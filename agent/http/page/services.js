@@ -1,0 +1,167 @@
+// The services panel: each service with its instances and their health.
+import {ask, pause, seen} from "./agent.js";
+import {by_id, el, set_text, svg} from "./dom.js";
+import {address, compare_text} from "./member-list.js";
+import {id_of, state} from "./state.js";
+import {navigate, view} from "./view.js";
+import {member_link, placeholder, render, target_of} from "./widgets.js";
+import {plural, shown} from "./words.js";
+
+/** @typedef {import("./types.js").Instance} Instance */
+
+const poll_interval_ms = 1000;
+const initial_services = 8;
+const initial_instances = 4;
+const page_size = 50;
+
+/** @type {?{index: number, instances: Instance[]}} */
+let catalog = null;
+let error = "";
+let service_limit = initial_services;
+/** @type {Map<string, number>} */
+const instance_limits = new Map();
+
+export function start() {
+    by_id("service-list").addEventListener("click", (/** @type {Event} */ event) => {
+        const {filter, more} = target_of(event, "button")?.dataset ?? {};
+        if (filter) {
+            navigate({service: view.service === filter ? "" : filter});
+            by_id("member-filter").scrollIntoView({block: "nearest"});
+        } else if (more) {
+            instance_limits.set(more, (instance_limits.get(more) ?? initial_instances) + page_size);
+            draw();
+        }
+    });
+    by_id("service-more").addEventListener("click", () => {
+        service_limit += page_size;
+        draw();
+    });
+}
+
+/**
+ * Fetches the instances whenever the member list has changed. A second long poll would occupy another of the
+ * six connections that a browser allows to one host.
+ * @param {() => void} on_change
+ */
+export async function follow(on_change) {
+    for (;;) {
+        await seen();
+        if (state.known && catalog?.index !== state.index) {
+            try {
+                catalog = await ask("v1/services");
+                error = "";
+            } catch (failure) {
+                catalog = null;
+                error = /** @type {Error} */ (failure).message;
+            }
+            on_change();
+        }
+        await pause(state.known ? poll_interval_ms : 100);
+    }
+}
+
+/**
+ * Returns the instances on one member. Returns none in a past view.
+ * @param {string} id
+ * @returns {Instance[]}
+ */
+export const instances_on = (id) => (state.past ? [] : (catalog?.instances ?? []).filter((each) => id_of(each, "member") === id));
+
+/**
+ * Returns "healthy", or the reason why the instance is not.
+ * @param {Instance} instance
+ * @returns {string}
+ */
+export function health_of({healthy, suspect, reason}) {
+    if (healthy)
+        return suspect ? "suspect" : "healthy";
+    return shown(reason ?? "unhealthy").replace("-", " ");
+}
+
+/**
+ * @param {Instance} instance
+ * @returns {"good" | "doubt" | "bad"}
+ */
+function mood_of({healthy, suspect, reason}) {
+    if (healthy)
+        return suspect ? "doubt" : "good";
+    // An operator causes these three on purpose.
+    return ["drained", "leaving", "zero-weight"].includes(reason ?? "") ? "doubt" : "bad";
+}
+
+const moods = {bad: {rank: 0, sign: "✕"}, doubt: {rank: 1, sign: "!"}, good: {rank: 2, sign: "●"}};
+
+/**
+ * @param {Instance} instance
+ * @returns {HTMLElement}
+ */
+function instance_item(instance) {
+    const mood = mood_of(instance);
+    return el("li", {"data-mood": mood},
+              el("span", {class: "sign", "aria-hidden": "true"}, moods[mood].sign),
+              el("span", {class: "who"}, member_link(id_of(instance, "member"), instance.member),
+                 instance.id ? el("bdi", {class: "hint"}, ` ${shown(instance.id)}`) : null),
+              el("span", {class: "addr"}, address(instance)),
+              el("span", {class: "health"}, health_of(instance)));
+}
+
+/**
+ * @param {string} name
+ * @param {Instance[]} instances
+ * @returns {HTMLElement}
+ */
+function service_item(name, instances) {
+    const healthy = instances.filter((each) => each.healthy).length;
+    const sorted = instances.toSorted((a, b) => moods[mood_of(a)].rank - moods[mood_of(b)].rank || compare_text(a.member, b.member));
+    const visible = sorted.slice(0, instance_limits.get(name) ?? initial_instances);
+    const more = Math.min(sorted.length - visible.length, page_size);
+    const filter = {
+        type: "button",
+        class: "item-name text-button",
+        title: "Show only the members that offer this service",
+        "aria-pressed": String(view.service === name),
+        "data-filter": name,
+        "data-key": `filter ${name}`,
+    };
+    return el("li", {class: "item", "data-mood": healthy === 0 ? "bad" : null},
+              el("p", {class: "item-head"},
+                 el("button", filter, shown(name)),
+                 el("span", {class: "item-count"}, `${healthy.toLocaleString("en")} of ${instances.length.toLocaleString("en")} healthy`),
+                 svg("svg", {class: "meter", "aria-hidden": "true"},
+                     svg("rect", {width: `${(100 * healthy) / instances.length}%`, height: "100%"}))),
+              el("ul", {class: "instances"}, visible.map(instance_item)),
+              more ? el("button", {type: "button", class: "text-button", "data-more": name, "data-key": `more ${name}`}, `Show ${more} more`) : null);
+}
+
+/**
+ * Returns the instances of each service. Services without a healthy instance come first.
+ * @returns {[string, Instance[]][]}
+ */
+function by_service() {
+    /** @type {Map<string, Instance[]>} */
+    const services = new Map();
+    for (const instance of state.past ? [] : (catalog?.instances ?? [])) {
+        const instances = services.get(instance.service) ?? [];
+        instances.push(instance);
+        services.set(instance.service, instances);
+    }
+    const is_up = (/** @type {Instance[]} */ instances) => Number(instances.some((each) => each.healthy));
+    return [...services].sort((a, b) => is_up(a[1]) - is_up(b[1]) || compare_text(a[0], b[0]));
+}
+
+/** @returns {string} */
+function empty_text() {
+    if (state.past)
+        return "Services are shown only in the live view.";
+    if (error)
+        return `Cannot list the services: ${shown(error)}`;
+    return catalog ? "No member offers a service." : "Waiting for the agent.";
+}
+
+export function draw() {
+    const services = by_service();
+    const items = services.slice(0, service_limit).map(([name, instances]) => service_item(name, instances));
+    render(by_id("service-list"), [items.length ? el("ul", {}, items) : placeholder(empty_text())]);
+    set_text(by_id("service-count"), services.length ? plural(services.length, "service") : "");
+    by_id("service-more").hidden = services.length === items.length;
+}

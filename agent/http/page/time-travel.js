@@ -1,0 +1,193 @@
+// Shows the cluster as it was at a past time. Sets `state.past` to match the view's `at`.
+import {ask, now, pause, seen} from "./agent.js";
+import {announce, by_id, set_text} from "./dom.js";
+import {change_of, state} from "./state.js";
+import {navigate, view} from "./view.js";
+import {moment, sentence, shown} from "./words.js";
+
+const retry_ms = 2000;
+
+let on_move = () => {};
+let loaded_at = "";     // the `at` that `state.past` belongs to
+let requested_at = "";  // the view's `at` when sync() last ran
+let last_request = 0;   // replies to earlier requests are ignored
+/**
+ * The change that is being loaded. Further steps start from it.
+ * @type {?number}
+ */
+let pending_seq = null;
+
+/** @param {() => void} listener Called after `state.past` has changed. */
+export function start(listener) {
+    on_move = listener;
+    by_id("past-live").addEventListener("click", () => go_live());
+    by_id("past-earlier").addEventListener("click", () => step(-1));
+    by_id("past-later").addEventListener("click", () => step(1));
+    by_id("moment-form").addEventListener("submit", (/** @type {Event} */ event) => {
+        event.preventDefault();
+        const time = Date.parse(`${/** @type {HTMLInputElement} */ (by_id("moment")).value}Z`);
+        if (Number.isNaN(time))
+            show_error("Enter a date and a time.");
+        else
+            go_to(timestamp(time));
+    });
+}
+
+/** @param {string} text */
+const show_error = (text) => set_text(by_id("moment-error"), shown(text));
+
+/**
+ * @param {number} time
+ * @returns {string}
+ */
+const timestamp = (time) => new Date(time).toISOString().replace(".000Z", "Z");
+
+/**
+ * Returns an error for a time that cannot be shown. Like the agent's own refusals, it is not retried.
+ * @param {string} message
+ * @returns {Error}
+ */
+const refusal = (message) => Object.assign(new Error(message), {refused: true});
+
+/**
+ * Fetches the members at a change number, or at any time that the agent can parse.
+ * @param {string} at
+ * @returns {Promise<object>} A value for `state.past`.
+ */
+async function fetch_past(at) {
+    const time = /^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$/.test(at) ? Date.parse(at) : NaN;
+    if (time > now() + 5000)
+        throw refusal("That time is in the future.");
+    const {index: seq, members} = await ask(`v1/members?at=${encodeURIComponent(at)}`);
+    const change = change_of(seq) ?? (await ask(`v1/history?from=${seq}&limit=1`)).changes[0];
+    if (!change || change.seq > seq)
+        throw refusal(change ? `The history starts at ${moment(change.time)} UTC.` : "The history has no such change.");
+    return {seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, change};
+}
+
+/**
+ * @param {string} at
+ * @param {?object} past
+ */
+function set_past(at, past) {
+    const banner_had_focus = by_id("past").contains(document.activeElement);
+    loaded_at = at;
+    state.past = past;
+    by_id("past").hidden = !past;
+    document.documentElement.toggleAttribute("data-past", Boolean(past));
+    announce(past ? `Viewing the past: ${describe_past()}` : "Back to live");
+    if (!past && banner_had_focus)
+        by_id("slider").focus({preventScroll: true});
+    on_move();
+}
+
+/**
+ * Shows a past view and then puts it in the URL. After an error the page stays where it was.
+ * @param {string} at
+ * @param {string} [gesture] See navigate().
+ */
+async function go_to(at, gesture = "") {
+    const request = ++last_request;
+    pending_seq = /^\d+$/.test(at) ? Number(at) : null;
+    show_error("");
+    try {
+        const past = await fetch_past(at);
+        if (request !== last_request)
+            return;
+        set_past(at, past);
+        navigate({at}, {gesture});
+    } catch (error) {
+        if (request !== last_request)
+            return;
+        show_error(/** @type {Error} */ (error).message);
+    }
+    pending_seq = null;
+}
+
+/** Loads the time that the URL names, if it changed. Call it after each change of the view. */
+export async function sync() {
+    if (view.at === requested_at)
+        return;
+    const at = (requested_at = view.at);
+    const request = ++last_request;
+    pending_seq = null;
+    if (at === loaded_at)
+        return;
+    try {
+        const past = at ? await fetch_past(at) : null;
+        if (request !== last_request)
+            return;
+        show_error("");
+        set_past(at, past);
+    } catch (failure) {
+        if (request !== last_request)
+            return;
+        const error = /** @type {Error & {refused?: boolean}} */ (failure);
+        show_error(`Cannot show the cluster at ${at}: ${error.message}`);
+        requested_at = loaded_at;
+        if (error.refused)
+            return navigate({at: loaded_at}, {replace: true});
+        await pause(retry_ms).then(seen);
+        if (request === last_request)
+            sync();
+    }
+}
+
+/** @param {string} [gesture] */
+export function go_live(gesture = "") {
+    ++last_request;
+    pending_seq = null;
+    show_error("");
+    navigate({at: ""}, {gesture});
+}
+
+/**
+ * Shows the cluster after a change. A change that has not happened yet selects the live view.
+ * @param {number} seq
+ * @param {string} [gesture]
+ */
+export function go_to_change(seq, gesture = "") {
+    if (seq > state.newest)
+        go_live(gesture);
+    else
+        go_to(String(Math.max(seq, state.oldest)), gesture);
+}
+
+/**
+ * Shows the cluster at a point of the timeline. A point before the loaded history selects its first change.
+ * @param {number} time
+ * @param {string} [gesture]
+ */
+export function go_to_time(time, gesture = "") {
+    const first = state.changes[0];
+    const has_older = first?.seq > state.oldest;
+    if (first && !has_older && time <= Date.parse(first.time) + 1)
+        go_to_change(first.seq, gesture);
+    else
+        go_to(timestamp(Math.round(time)), gesture);
+}
+
+/**
+ * Moves to the previous or the next change.
+ * @param {number} direction -1 or 1.
+ * @param {string} [gesture]
+ */
+export function step(direction, gesture = "") {
+    go_to_change((pending_seq ?? state.past?.seq ?? state.newest + 1) + direction, gesture);
+}
+
+/**
+ * Returns a text such as "2026-11-27 03:12:07 UTC, after change 41 (web-1 failed)". Requires a past view.
+ * @returns {string}
+ */
+export function describe_past() {
+    const {seq, time, change} = state.past;
+    return `${moment(timestamp(time))} UTC, after change ${seq} (${sentence(change)})`;
+}
+
+export function draw() {
+    if (!state.past)
+        return;
+    set_text(by_id("past-when"), describe_past());
+    by_id("past-earlier").toggleAttribute("disabled", state.past.seq <= state.oldest);
+}

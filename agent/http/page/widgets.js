@@ -1,0 +1,124 @@
+// Small elements that several panels share: links to members, tags, badges and bound form fields.
+import {by_id, el} from "./dom.js";
+import {navigate, url_of, view} from "./view.js";
+import {shown} from "./words.js";
+
+/**
+ * Returns a link that opens a member's details.
+ * @param {string} id
+ * @param {string} name
+ * @returns {HTMLElement}
+ */
+export function member_link(id, name) {
+    const href = url_of({member: id});
+    return el("a", {class: "open", href, title: shown(name), "data-member": id, "data-key": id}, el("bdi", {}, shown(name)));
+}
+
+/**
+ * Returns a button that adds a tag to the member filter, or removes it if it is already there.
+ * @param {string} key
+ * @param {string} value
+ * @returns {HTMLElement}
+ */
+export function tag_button(key, value) {
+    const attributes = {
+        type: "button",
+        class: "tag",
+        "aria-pressed": String(view.tags.get(key) === value),
+        "data-tag": key,
+        "data-value": value,
+        "data-key": `${key}=${value}`,
+    };
+    return el("button", attributes, el("bdi", {class: "tag-key"}, `${shown(key)}=`), el("bdi", {}, shown(value)));
+}
+
+/**
+ * @param {string} text
+ * @returns {HTMLElement}
+ */
+export const badge = (text) => el("span", {class: "badge", "data-badge": text}, text);
+
+/**
+ * Returns a placeholder for a panel that has nothing to list.
+ * @param {string} text
+ * @returns {HTMLElement}
+ */
+export const placeholder = (text) => el("p", {class: "quiet"}, text);
+
+/**
+ * Returns the nearest element that matches `selector`, starting at the event's target.
+ * @param {Event} event
+ * @param {string} selector
+ * @returns {?HTMLElement}
+ */
+export const target_of = (event, selector) => (event.target instanceof Element ? event.target.closest(selector) : null);
+
+/**
+ * Handles clicks on all member links and tag buttons.
+ * @param {(id: string) => void} open_member
+ */
+export function start(open_member) {
+    document.addEventListener("click", (event) => {
+        const id = target_of(event, "[data-member]")?.dataset.member;
+        // With a modifier key, the browser opens the link in a new tab or window.
+        if (id && !event.ctrlKey && !event.metaKey && !event.shiftKey) {
+            event.preventDefault();
+            open_member(id);
+        }
+        const {tag, value = ""} = target_of(event, "[data-tag]")?.dataset ?? {};
+        if (tag !== undefined)
+            toggle_tag(tag, value);
+    });
+}
+
+/**
+ * @param {string} key
+ * @param {string} value
+ */
+function toggle_tag(key, value) {
+    const tags = new Map(view.tags);
+    if (tags.get(key) === value)
+        tags.delete(key);
+    else
+        tags.set(key, value);
+    navigate({tags});
+}
+
+/**
+ * Replaces the children of `parent` unless they are equal to `children`, so that selected text survives a
+ * redraw. If a child had the focus, the new element with the same `data-key` gets it.
+ * @param {Element} parent
+ * @param {Element[]} children
+ */
+export function render(parent, children) {
+    if (children.length === parent.children.length && children.every((child, i) => child.isEqualNode(parent.children[i])))
+        return;
+    const key = parent.contains(document.activeElement) ? document.activeElement?.getAttribute("data-key") : null;
+    parent.replaceChildren(...children);
+    const keyed = /** @type {HTMLElement[]} */ (key ? [...parent.querySelectorAll("[data-key]")] : []);
+    keyed.find((each) => each.dataset.key === key)?.focus({preventScroll: true});
+}
+
+/** @type {Map<HTMLInputElement, "q" | "status" | "group" | "range" | "events" | "find">} */
+const bound_fields = new Map();
+
+/**
+ * Makes an input or a select element edit one key of the view.
+ * @param {string} id
+ * @param {"q" | "status" | "group" | "range" | "events" | "find"} key
+ */
+export function bind_field(id, key) {
+    const field = /** @type {HTMLInputElement} */ (by_id(id));
+    bound_fields.set(field, key);
+    const edit = () => navigate({[key]: field.value}, {gesture: field.type === "search" ? id : ""});
+    field.addEventListener("input", edit);
+    field.addEventListener("change", edit);
+}
+
+/** Copies the view into the bound fields. */
+export function draw_fields() {
+    for (const [field, key] of bound_fields) {
+        if (field.value !== view[key])
+            field.value = view[key];
+    }
+}
