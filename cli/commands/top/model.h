@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/leader.h"
@@ -35,6 +36,13 @@ private:
     std::deque<history::ChangeRecord> changes_;
 };
 
+// The agent's reply to `explain`.
+struct MemberExplanation {
+    Bytes member;  // empty if no explanation was requested
+    std::vector<Bytes> sentences;
+    std::string error;  // why there are no sentences; empty on success
+};
+
 struct Model {
     std::int64_t last_reply_ns = 0;  // Unix time of the last successful poll; 0 if none
     std::string last_error;          // why the last poll failed; empty if it succeeded
@@ -44,6 +52,7 @@ struct Model {
     std::optional<api::LeaderReply> leader;
     std::optional<api::RingReply> ring;
     RecentChanges history;
+    MemberExplanation explanation;
 
     // Returns the name of the polled agent, or an empty string if it is unknown.
     Bytes node() const;

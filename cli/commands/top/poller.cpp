@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -55,6 +56,23 @@ std::optional<Error> update_history(Client& client, RecentChanges& history) {
     return std::nullopt;
 }
 
+std::optional<Error> update_explanation(Client& client, const Bytes& member,
+                                        MemberExplanation& explanation) {
+    if (member.empty()) {
+        explanation = {};
+    } else if (!client.extended()) {
+        explanation = {member, {}, "a Serf agent cannot explain a member's status"};
+    } else {
+        auto outcome = client.exchange(commands::explain, {member},
+                                       {.deadline = Clock::now() + poll_request_timeout});
+        if (!outcome)
+            return outcome.error();
+        explanation = {member, std::move(outcome->reply.sentences),
+                       outcome->error ? outcome->error->text : ""};
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Error> update(Client& client, Model& model) {
@@ -82,6 +100,7 @@ std::optional<Error> update(Client& client, Model& model) {
 
 Poller::Poller(Target target, Model initial)
     : update_fd_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
+      wake_fd_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       stop_fd_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       target_(std::move(target)),
       latest_(std::make_shared<const Model>(initial)) {
@@ -93,6 +112,7 @@ Poller::~Poller() {
     eventfd_write(stop_fd_, 1);
     thread_.join();
     close(stop_fd_);
+    close(wake_fd_);
     close(update_fd_);
 }
 
@@ -101,6 +121,22 @@ std::shared_ptr<const Model> Poller::latest() {
     eventfd_read(update_fd_, &count);
     const std::lock_guard lock(mutex_);
     return latest_;
+}
+
+void Poller::explain(BytesView member) {
+    const std::lock_guard lock(mutex_);
+    if (member != explained_ && !member.empty())
+        eventfd_write(wake_fd_, 1);
+    explained_ = member;
+}
+
+std::optional<Error> Poller::poll_once(Client& client, Model& model) {
+    if (auto error = update(client, model))
+        return error;
+    std::unique_lock lock(mutex_);
+    const Bytes member = explained_;
+    lock.unlock();
+    return update_explanation(client, member, model.explanation);
 }
 
 void Poller::publish(const Model& model) {
@@ -113,8 +149,11 @@ void Poller::publish(const Model& model) {
 }
 
 bool Poller::sleep_unless_stopped(std::chrono::milliseconds time) const {
-    pollfd end{.fd = stop_fd_, .events = POLLIN, .revents = 0};
-    return poll(&end, 1, static_cast<int>(time.count())) <= 0;
+    std::array<pollfd, 2> fds{{{stop_fd_, POLLIN, 0}, {wake_fd_, POLLIN, 0}}};
+    poll(fds.data(), fds.size(), static_cast<int>(time.count()));
+    eventfd_t count = 0;
+    eventfd_read(wake_fd_, &count);
+    return fds[0].revents == 0;
 }
 
 void Poller::poll_loop(Model model) {
@@ -126,7 +165,7 @@ void Poller::poll_loop(Model model) {
         else
             error = client.error();
         while (!error) {
-            error = update(*client, model);
+            error = poll_once(*client, model);
             if (!error)
                 publish(model);
             if (!error && !sleep_unless_stopped(poll_interval))

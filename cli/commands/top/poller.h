@@ -31,18 +31,25 @@ public:
     int descriptor() const { return update_fd_; }
     // Returns the newest model and resets descriptor().
     std::shared_ptr<const Model> latest();
+    // Makes each poll fetch the explanation of `member`, or none if the name is empty. A new name
+    // starts the next poll early. Does not wait for the agent.
+    void explain(BytesView member);
 
 private:
     void poll_loop(Model model);
+    std::optional<Error> poll_once(Client& client, Model& model);
     void publish(const Model& model);
-    // Sleeps for `time`. Returns false if the poller is being stopped.
+    // Sleeps for `time`, or until explain() gets a new name. Returns false if the poller is being
+    // stopped.
     bool sleep_unless_stopped(std::chrono::milliseconds time) const;
 
     int update_fd_;
+    int wake_fd_;
     int stop_fd_;
     Target target_;
     std::mutex mutex_;
     std::shared_ptr<const Model> latest_;
+    Bytes explained_;
     std::thread thread_;
 };
 

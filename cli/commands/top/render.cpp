@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include "agent/cluster/muster_tag.h"
 #include "agent/format/escape.h"
 #include "cli/commands/history.h"
+#include "cli/commands/top/columns.h"
 #include "cli/commands/top/map.h"
 #include "cli/commands/top/rows.h"
 #include "cli/commands/top/style.h"
@@ -49,7 +51,7 @@ private:
 // Returns `line` as a single full-width span in the title style.
 Line bar(const Line& line, std::size_t columns) {
     std::string text = frame_to_text({line}, /*colours=*/false);
-    text.back() = ' ';
+    text.pop_back();  // the newline
     text.append(columns - std::min(columns, format::display_width(text)), ' ');
     return {{0, clip_to_width(std::move(text), columns), Style::Title}};
 }
@@ -159,21 +161,27 @@ Line suspects_line(const Model& model, std::size_t columns, std::int64_t now_ns)
 
 struct Column {
     std::string_view title;
-    SortOrder order;
+    std::optional<SortOrder> order;
     bool right_aligned = false;
-    std::size_t min_width = 0;
-    std::size_t max_width = 0;  // 0 means no limit
+    std::size_t min_width = 0;  // includes room for the sort marker
 };
-constexpr std::array member_columns{
-    Column{"NAME", SortOrder::Name, false, 8, 24},
-    Column{"STATUS", SortOrder::Status, false, 8, 0},
-    Column{"RTT", SortOrder::RoundTrip, true, 7, 0},
-    Column{"FAILED", SortOrder::Failures, true, 8, 0},
-    Column{"FOR", SortOrder::Since, true, 6, 0},
-    Column{"ADDRESS", SortOrder::Address, false, 9, 0},
+// Indexed by TableColumn.
+constexpr std::array<Column, table_column_count> member_columns{
+    Column{"NAME", SortOrder::Name, false, 8},    Column{"STATUS", SortOrder::Status, false, 8},
+    Column{"RTT", SortOrder::RoundTrip, true, 7}, Column{"FAILED", SortOrder::Failures, true, 8},
+    Column{"FOR", SortOrder::Since, true, 6},     Column{"ADDRESS", SortOrder::Address, false, 9},
+    Column{"TAGS", std::nullopt, false, 4},
 };
-using Cells = std::array<std::string, member_columns.size()>;
-using Widths = std::array<std::size_t, member_columns.size()>;
+using Cells = std::array<std::string, table_column_count>;
+using CellStyles = std::array<Style, table_column_count>;
+constexpr std::size_t table_header_lines = 2;
+
+std::string space_separated(const std::vector<std::string>& texts) {
+    std::string all;
+    for (const std::string& text : texts)
+        all += (all.empty() ? "" : " ") + text;
+    return all;
+}
 
 std::string status_cell(const api::MemberInfo& member, std::int64_t now_ns) {
     std::string text = printable(member.shown_status());
@@ -194,51 +202,54 @@ Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
                     : "-",
             std::to_string(row.failures),
             row.since_ns != 0 ? coarse_duration(now_ns - row.since_ns) : "-",
-            member.endpoint.to_string()};
+            member.endpoint.to_string(),
+            space_separated(tag_texts(member))};
 }
 
-Widths widths_of(const std::vector<Cells>& rows) {
-    Widths widths{};
-    for (std::size_t i = 0; i < widths.size(); ++i) {
-        widths[i] = member_columns[i].min_width;
+ColumnWidths widths_of(const std::vector<Cells>& rows, SortOrder order, std::size_t columns) {
+    ColumnWidths needed{};
+    TableColumn sorted = NameColumn;
+    for (std::size_t i = 0; i < needed.size(); ++i) {
+        needed[i] = member_columns[i].min_width;
         for (const Cells& cells : rows)
-            widths[i] = std::max(widths[i], format::display_width(cells[i]));
-        if (member_columns[i].max_width != 0)
-            widths[i] = std::min(widths[i], member_columns[i].max_width);
+            needed[i] = std::max(needed[i], format::display_width(cells[i]));
+        if (member_columns[i].order == order)
+            sorted = static_cast<TableColumn>(i);
     }
-    return widths;
+    return fit_columns(needed, sorted, columns);
 }
 
-Line row_line(const Cells& cells, const Widths& widths, const std::string& last,
-              std::size_t columns, const std::array<Style, 2>& styles) {
+Line row_line(const Cells& cells, const ColumnWidths& widths, std::size_t columns,
+              const CellStyles& styles) {
     LineBuilder line(columns);
     std::size_t from = 0;
     for (std::size_t i = 0; i < cells.size(); ++i) {
-        const std::string text = clip_to_width(cells[i], widths[i]);
-        line.go_to(member_columns[i].right_aligned ? from + widths[i] - format::display_width(text)
-                                                   : from);
-        line.add(text, i == 1 ? styles[1] : styles[0]);
-        from += widths[i] + 2;
+        if (widths[i] == 0)
+            continue;
+        std::string text = clip_to_width(cells[i], widths[i]);
+        const std::size_t padding = widths[i] - format::display_width(text);
+        if (styles[i] == Style::Selected)
+            text.append(padding, ' ');
+        line.go_to(member_columns[i].right_aligned ? from + padding : from).add(text, styles[i]);
+        from += widths[i] + column_gap;
     }
-    return line.go_to(from).add(last, styles[0]).take();
+    return line.take();
 }
 
 // Returns the table header, with a marker on the sort column.
-Line header_line(const UiState& ui, const Widths& widths, std::size_t columns) {
+Line header_line(const UiState& ui, const ColumnWidths& widths, std::size_t columns) {
     Cells titles;
     for (std::size_t i = 0; i < titles.size(); ++i) {
         titles[i] = member_columns[i].title;
         if (member_columns[i].order == ui.order)
             titles[i] += ui.reversed ? " ^" : " v";
     }
-    return bar(row_line(titles, widths, "TAGS", columns, {}), columns);
+    return bar(row_line(titles, widths, columns, {}), columns);
 }
 
-std::string space_separated(const std::vector<std::string>& texts) {
-    std::string all;
-    for (const std::string& text : texts)
-        all += (all.empty() ? "" : " ") + text;
-    return all;
+// Returns the start of a text such as "13 to 24 of 100 members".
+std::string range_text(std::size_t first, std::size_t shown) {
+    return std::to_string(first + 1) + " to " + std::to_string(first + shown) + " of ";
 }
 
 // Returns a line that describes the visible range and the filter. It is empty if all rows fit and
@@ -247,8 +258,7 @@ Line range_line(const Model& model, const UiState& ui, std::size_t found, std::s
                 std::size_t columns) {
     std::string text;
     if (shown < found)
-        text = std::to_string(ui.first_row + 1) + " to " + std::to_string(ui.first_row + shown) +
-               " of " + member_total(found);
+        text = range_text(ui.first_row, shown) + member_total(found);
     else if (!ui.filter.empty())
         text = std::to_string(found) + " of " + member_total(model.members.members.size());
     if (!ui.filter.empty())
@@ -256,23 +266,88 @@ Line range_line(const Model& model, const UiState& ui, std::size_t found, std::s
     return LineBuilder(columns).add(text, Style::Muted).take();
 }
 
-void add_members(const Model& model, const std::vector<MemberRow>& rows, UiState& ui,
-                 Size available, std::int64_t now_ns, Frame& out) {
-    constexpr std::size_t header_lines = 2;
-    ui.page_size = std::max<std::size_t>(available.lines, header_lines + 1) - header_lines;
-    ui.first_row = std::min(ui.first_row, rows.size() - std::min(rows.size(), ui.page_size));
+// Clamps the selection and the visible range to `rows`. Only keys scroll the table, so that the top
+// of an unattended display stays in view. When the order changes, the selection therefore follows
+// its member only while that is visible.
+void update_selection(const std::vector<MemberRow>& rows, UiState& ui) {
+    const std::size_t shown = std::min(rows.size(), ui.page_size);
+    ui.first_row = std::min(ui.first_row, rows.size() - shown);
+    if (rows.empty())
+        return ui.selected.clear();
+    for (std::size_t i = ui.first_row; i < ui.first_row + shown; ++i) {
+        if (rows[i].member->name == ui.selected)
+            ui.selected_row = i;
+    }
+    ui.selected_row = std::min(ui.selected_row, rows.size() - 1);
+    ui.selected = rows[ui.selected_row].member->name;
+    ui.first_row = std::clamp(ui.first_row, ui.selected_row - std::min(ui.selected_row, shown - 1),
+                              ui.selected_row);
+}
+
+// Adds the table with ui.page_size rows at most. The widths depend on all rows, so that scrolling
+// does not move or hide columns.
+void add_members(const Model& model, const std::vector<MemberRow>& rows, const UiState& ui,
+                 std::size_t columns, std::int64_t now_ns, Frame& out) {
     const std::size_t shown = std::min(rows.size() - ui.first_row, ui.page_size);
     std::vector<Cells> cells;
-    for (std::size_t i = ui.first_row; i < ui.first_row + shown; ++i)
-        cells.push_back(cells_of(rows[i], now_ns));
-    const Widths widths = widths_of(cells);
-    out.push_back(range_line(model, ui, rows.size(), shown, available.columns));
-    out.push_back(header_line(ui, widths, available.columns));
-    for (std::size_t i = 0; i < shown; ++i) {
-        const api::MemberInfo& member = *rows[ui.first_row + i].member;
-        out.push_back(row_line(cells[i], widths, space_separated(tag_texts(member)),
-                               available.columns, {Style::Plain, style_of(member.shown_status())}));
+    cells.reserve(rows.size());
+    for (const MemberRow& row : rows)
+        cells.push_back(cells_of(row, now_ns));
+    const ColumnWidths widths = widths_of(cells, ui.order, columns);
+    out.push_back(range_line(model, ui, rows.size(), shown, columns));
+    out.push_back(header_line(ui, widths, columns));
+    for (std::size_t i = ui.first_row; i < ui.first_row + shown; ++i) {
+        const api::MemberInfo& member = *rows[i].member;
+        CellStyles styles{};
+        styles[NameColumn] = member.name == ui.selected ? Style::Selected : Style::Plain;
+        styles[StatusColumn] = style_of(member.shown_status());
+        out.push_back(row_line(cells[i], widths, columns, styles));
     }
+}
+
+// ---- Explanation ----
+
+// Returns the text of `muster explain`, followed by the tags, which the table may have hidden.
+Frame explanation_lines(const Model& model, BytesView name, std::size_t columns) {
+    Frame lines;
+    const auto add = [&](const std::string& text, Style style) {
+        for (const std::string& part : wrap_to_width(text, columns))
+            lines.push_back(LineBuilder(columns).add(part, style).take());
+    };
+    const MemberExplanation& explanation = model.explanation;
+    if (explanation.member != name) {
+        add("Waiting for the agent...", Style::Muted);
+    } else if (!explanation.error.empty()) {
+        add("No explanation: " + printable(explanation.error), Style::Bad);
+    } else {
+        for (const Bytes& sentence : explanation.sentences)
+            add(printable(sentence), Style::Plain);
+    }
+    for (const api::MemberInfo& member : model.members.members) {
+        if (member.name != name)
+            continue;
+        const std::vector<std::string> tags = tag_texts(member);
+        lines.emplace_back();
+        add(tags.empty() ? "No tags" : "Tags", Style::Bold);
+        for (const std::string& tag : tags)
+            add(tag, Style::Plain);
+    }
+    return lines;
+}
+
+void add_explanation(const Model& model, UiState& ui, Size available, Frame& out) {
+    const Frame lines = explanation_lines(model, ui.selected, available.columns);
+    ui.page_size = available.lines - table_header_lines;
+    const std::size_t shown = std::min(lines.size(), ui.page_size);
+    ui.first_line = std::min(ui.first_line, lines.size() - shown);
+    LineBuilder range(available.columns);
+    if (shown < lines.size())
+        range.add(range_text(ui.first_line, shown) + std::to_string(lines.size()) + " lines",
+                  Style::Muted);
+    out.push_back(range.take());
+    out.push_back(bar({{0, "Explanation of " + printable(ui.selected)}}, available.columns));
+    for (std::size_t i = ui.first_line; i < ui.first_line + shown; ++i)
+        out.push_back(lines[i]);
 }
 
 // ---- Recent changes, key bar and help ----
@@ -298,15 +373,17 @@ Line key_bar(const UiState& ui, std::size_t columns) {
             .add(printable(ui.filter) + "_")
             .add("   Enter to apply, Escape to clear", Style::Muted)
             .take();
-    const std::string_view text =
-        ui.page == UiState::Page::Members
-            ? "q quit  s sort  r reverse  / filter  m map  ? help  arrows, PgUp, PgDn scroll"
-            : "q quit  / filter  m map  ? help  Escape member list";
+    std::string_view text = "q quit  / filter  m map  ? help  Escape member list";
+    if (ui.page == UiState::Page::Members)
+        text = "q quit  s sort  r reverse  / filter  m map  ? help  arrows select  Enter explain";
+    else if (ui.page == UiState::Page::Explanation)
+        text = "q quit  ? help  Escape member list  arrows, PgUp, PgDn scroll";
     return bar(LineBuilder(columns).add(std::string(text)).take(), columns);
 }
 
-constexpr std::array<std::string_view, 17> top_help{
+constexpr std::array<std::string_view, 18> top_help{
     "q          quit",
+    "Enter      explain the member selected with arrows, PgUp, PgDn, Home or End",
     "s          sort by the next column (marked v or ^)",
     "r          reverse the sort order",
     "/          filter by name, address, status or tag, such as role=db",
@@ -343,12 +420,16 @@ Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_
         all.emplace_back();
         for (const std::string_view text : top_help)
             all.push_back(LineBuilder(size.columns).add(std::string(text)).take());
+    } else if (ui.page == UiState::Page::Explanation) {
+        add_explanation(model, ui, {size.columns, available}, all);
     } else if (ui.page == UiState::Page::Map) {
         Frame map = render_map(model, rows, {size.columns, available});
         std::move(map.begin(), map.end(), std::back_inserter(all));
     } else {
         const std::size_t changes = 1 + std::min(lines / 5, max_changes);
-        add_members(model, rows, ui, {size.columns, available - changes}, now_ns, all);
+        ui.page_size = available - changes - table_header_lines;
+        update_selection(rows, ui);
+        add_members(model, rows, ui, size.columns, now_ns, all);
         all.resize(lines - 1 - changes);
         add_changes(model, {size.columns, changes}, all);
     }
@@ -363,7 +444,8 @@ Frame render_full_frame(const Model& model, std::size_t columns, std::int64_t no
     UiState ui;
     Frame all = summary_lines(model, columns, now_ns);
     const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
-    add_members(model, rows, ui, {columns, rows.size() + 2}, now_ns, all);
+    ui.page_size = rows.size();
+    add_members(model, rows, ui, columns, now_ns, all);
     all.emplace_back();
     add_changes(model, {columns, changes}, all);
     return all;

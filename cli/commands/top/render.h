@@ -9,8 +9,8 @@
 
 namespace muster::cli {
 
-// Returns a frame of exactly size.lines lines. `now_ns` is Unix time. On the members page, also
-// updates the page size in `ui` and clamps its scroll position.
+// Returns a frame of exactly size.lines lines. `now_ns` is Unix time. Also updates the page
+// size and the selected member in `ui`, and clamps its positions.
 Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_ns);
 
 // Returns the frame for `--once`, which lists every member and has no key bar.

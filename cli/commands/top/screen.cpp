@@ -16,6 +16,8 @@ std::string_view sequence(Style style, bool colours) {
             return "\x1b[1m";
         case Style::Title:
             return "\x1b[7m";
+        case Style::Selected:
+            return colours ? "\x1b[30;46m" : "\x1b[1;7m";
         case Style::Muted:
             return colours ? "\x1b[36m" : "";
         case Style::Good:
@@ -46,6 +48,24 @@ std::string draw_line(const Line& line, bool colours) {
         at = is_ascii ? span.column + span.text.size() : std::string::npos;
     }
     return text;
+}
+
+// Returns the length in bytes of the character at `at`. An invalid byte counts as a character.
+std::size_t character_length(std::string_view text, std::size_t at) {
+    return std::max<std::size_t>(1, format::utf8_length(text, at));
+}
+
+// Returns the length in bytes of the longest prefix of `text` that fits into `columns` columns.
+std::size_t fitting_length(std::string_view text, std::size_t columns) {
+    std::size_t at = 0;
+    for (std::size_t taken = 0; at < text.size();) {
+        const std::size_t length = character_length(text, at);
+        taken += format::display_width(text.substr(at, length));
+        if (taken > columns)
+            break;
+        at += length;
+    }
+    return at;
 }
 
 }  // namespace
@@ -87,16 +107,23 @@ std::string frame_to_text(const Frame& frame, bool colours) {
 std::string clip_to_width(std::string text, std::size_t columns) {
     if (format::display_width(text) <= columns)
         return text;
-    std::size_t at = 0;
-    for (std::size_t taken = 0; at < text.size();) {
-        const std::size_t length = std::max<std::size_t>(1, format::utf8_length(text, at));
-        taken += format::display_width(std::string_view(text).substr(at, length));
-        if (taken >= columns)  // reserve the last column for the `~`
-            break;
-        at += length;
+    if (columns == 0)
+        return {};
+    text.resize(fitting_length(text, columns - 1));
+    return text + '~';
+}
+
+std::vector<std::string> wrap_to_width(std::string_view text, std::size_t columns) {
+    std::vector<std::string> lines;
+    while (!text.empty()) {
+        std::size_t length = std::max(fitting_length(text, columns), character_length(text, 0));
+        if (const std::size_t space = text.rfind(' ', length);
+            length < text.size() && space != std::string_view::npos && space > 0)
+            length = space;
+        lines.emplace_back(text.substr(0, length));
+        text.remove_prefix(std::min(text.find_first_not_of(' ', length), text.size()));
     }
-    text.resize(at);
-    return columns == 0 ? std::string() : text + '~';
+    return lines;
 }
 
 }  // namespace muster::cli

@@ -11,7 +11,7 @@
 
 namespace muster::cli {
 
-enum class Style : std::uint8_t { Plain, Bold, Title, Muted, Good, Warning, Bad };
+enum class Style : std::uint8_t { Plain, Bold, Title, Selected, Muted, Good, Warning, Bad };
 
 // Styled text at a given column. The text is not escaped, so the caller must make bytes from peers
 // printable first.
@@ -42,5 +42,8 @@ inline constexpr std::string_view leave_screen = "\x1b[0m\x1b[?7h\x1b[?25h\x1b[?
 
 // Truncates `text` to at most `columns` columns. Truncated text ends with `~`.
 std::string clip_to_width(std::string text, std::size_t columns);
+// Breaks `text` into lines of at most `columns` columns, at a space where possible. Every line has
+// at least one character, even if that is too wide.
+std::vector<std::string> wrap_to_width(std::string_view text, std::size_t columns);
 
 }  // namespace muster::cli

@@ -133,6 +133,8 @@ void TopDisplay::read_keys() {
         if (next == UiState::Action::Redraw)
             shown_.clear();
         quit_ = quit_ || next == UiState::Action::Quit;
+        if (!typed_.empty())
+            draw();  // updates the selection, on which the next key may act
     }
 }
 
@@ -143,6 +145,7 @@ ExitStatus TopDisplay::run() {
     enter();
     while (!quit_) {
         draw();
+        poller_.explain(ui_.explained());
         std::array<pollfd, 3> fds{{{STDIN_FILENO, POLLIN, 0},
                                    {signals_.descriptor(), POLLIN, 0},
                                    {poller_.descriptor(), POLLIN, 0}}};

@@ -17,6 +17,26 @@ void drop_last_character(std::string& text) {
         text.pop_back();
 }
 
+// Returns `position` after a key that scrolls. The result may be past the end.
+std::size_t scrolled(std::size_t position, Key key, std::size_t page_size) {
+    switch (key) {
+        case Key::Up:
+            return position - std::min<std::size_t>(position, 1);
+        case Key::PageUp:
+            return position - std::min(position, page_size);
+        case Key::Home:
+            return 0;
+        case Key::Down:
+            return position + 1;
+        case Key::PageDown:
+            return position + page_size;
+        case Key::End:
+            return static_cast<std::size_t>(-1) / 2;
+        default:
+            return position;
+    }
+}
+
 }  // namespace
 
 UiState::Action UiState::handle_key(const KeyPress& press) {
@@ -25,7 +45,7 @@ UiState::Action UiState::handle_key(const KeyPress& press) {
     if (editing_filter)
         edit_filter(press);
     else if (press.key != Key::Text)
-        scroll(press.key);
+        navigate(press.key);
     else if (press.text == "q")
         return Action::Quit;
     else
@@ -34,7 +54,8 @@ UiState::Action UiState::handle_key(const KeyPress& press) {
 }
 
 void UiState::edit_filter(const KeyPress& press) {
-    first_row = 0;
+    if (press.key != Key::Enter)
+        select_first_row();
     if (press.key == Key::Text && filter.size() < max_filter_bytes)
         filter += press.text;
     else if (press.key == Key::Backspace)
@@ -47,19 +68,21 @@ void UiState::edit_filter(const KeyPress& press) {
 
 void UiState::handle_command(char letter) {
     const auto go_to = [this](Page target) { page = page == target ? Page::Members : target; };
+    if (page == Page::Explanation && (letter == 's' || letter == 'r'))
+        return;  // sorting would select another member
     switch (letter) {
         case 's':
             order =
                 static_cast<SortOrder>((static_cast<std::size_t>(order) + 1) % sort_order_count);
             reversed = false;
-            first_row = 0;
+            select_first_row();
             break;
         case 'r':
             reversed = !reversed;
-            first_row = 0;
+            select_first_row();
             break;
         case '/':
-            page = page == Page::Help ? Page::Members : page;
+            page = page == Page::Map ? Page::Map : Page::Members;
             editing_filter = true;
             break;
         case 'm':
@@ -74,30 +97,31 @@ void UiState::handle_command(char letter) {
     }
 }
 
-void UiState::scroll(Key key) {
-    const auto up = [this](std::size_t lines) { first_row -= std::min(first_row, lines); };
-    switch (key) {
-        case Key::Up:
-            return up(1);
-        case Key::PageUp:
-            return up(page_size);
-        case Key::Home:
-            return up(first_row);
-        case Key::Down:
-            ++first_row;
-            break;
-        case Key::PageDown:
-            first_row += page_size;
-            break;
-        case Key::End:
-            first_row = static_cast<std::size_t>(-1) / 2;
-            break;
-        case Key::Escape:
-            page == Page::Members ? filter.clear() : void(page = Page::Members);
-            break;
-        default:
-            break;
+void UiState::navigate(Key key) {
+    if (page != Page::Members) {
+        if (key == Key::Escape || (key == Key::Enter && page == Page::Explanation))
+            page = Page::Members;
+        first_line = scrolled(first_line, key, page_size);
+    } else if (key == Key::Escape) {
+        if (!filter.empty())
+            select_first_row();
+        filter.clear();
+    } else if (key == Key::Enter) {
+        if (!selected.empty())
+            page = Page::Explanation;
+        first_line = 0;
+    } else {
+        if (key == Key::PageUp || key == Key::PageDown)
+            first_row = scrolled(first_row, key, page_size);
+        selected_row = scrolled(selected_row, key, page_size);
+        selected.clear();
     }
+}
+
+void UiState::select_first_row() {
+    first_row = 0;
+    selected_row = 0;
+    selected.clear();
 }
 
 }  // namespace muster::cli

@@ -62,6 +62,26 @@ TEST_CASE("Poller: reports a stopped agent and reconnects when it is back") {
     wait_for(poller, is_answered);
 }
 
+TEST_CASE("Poller: fetches the requested explanation, or the reason why there is none") {
+    Agent agent;
+    agent.backend.lives["n2"].state = history::MemberState::Failed;
+    agent.start();
+    Poller poller(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
+    const auto explanation_of = [&](BytesView name) {
+        poller.explain(name);
+        const auto model =
+            wait_for(poller, [&](const Model& each) { return each.explanation.member == name; });
+        CHECK(model->last_error.empty());
+        return model->explanation;
+    };
+    const MemberExplanation known = explanation_of("n2");
+    CHECK(known.error.empty());
+    REQUIRE_FALSE(known.sentences.empty());
+    CHECK_THAT(muster_at(agent, {"explain", "n2"}).output, StartsWith(known.sentences[0] + "\n"));
+    CHECK_THAT(explanation_of("n9").error, StartsWith("no member 'n9'"));
+    CHECK(explanation_of("").sentences.empty());
+}
+
 TEST_CASE("Poller: keeps the initial model if the first poll fails") {
     Model first;
     first.last_reply_ns = 7;
@@ -88,7 +108,10 @@ TEST_CASE("Poller: stops without waiting for a hung agent") {
         std::this_thread::yield();
     std::atomic<bool> answered = false;
     std::thread patient([&] { answered = static_cast<bool>(Client::connect(target)); });
-    { const Poller poller(target, {}); }
+    {
+        Poller poller(target, {});
+        poller.explain("n2");
+    }
     CHECK_FALSE(answered);
     goes_on = true;
     patient.join();

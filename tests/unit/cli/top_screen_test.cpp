@@ -65,6 +65,16 @@ TEST_CASE("clip_to_width: cuts between characters and marks the cut") {
     CHECK(clip_to_width("ab", 0).empty());
 }
 
+TEST_CASE("wrap_to_width: breaks at spaces, and within a word only if it is too long") {
+    using Lines = std::vector<std::string>;
+    CHECK(wrap_to_width("", 5).empty());
+    CHECK(wrap_to_width("ab cd", 5) == Lines{"ab cd"});
+    CHECK(wrap_to_width("ab cd ef ghi", 5) == Lines{"ab cd", "ef", "ghi"});
+    CHECK(wrap_to_width("a bcdefghi", 5) == Lines{"a", "bcdef", "ghi"});
+    CHECK(wrap_to_width("日本語", 5) == Lines{"日本", "語"});
+    CHECK(wrap_to_width("日本", 1) == Lines{"日", "本"});
+}
+
 TEST_CASE("take_key_press: decodes the sequences of common terminals") {
     const auto [bytes, key] = GENERATE(table<std::string, Key>({
         {"\r", Key::Enter},

@@ -1,6 +1,7 @@
 // The frames that `muster top` renders, and the effect of its keys.
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <sstream>
 
 #include "cli/commands/top/map.h"
 #include "cli/commands/top/render.h"
@@ -78,6 +79,34 @@ std::string drawn(const Model& model, UiState& ui, Size size = {}) {
     const Frame all = render_frame(model, ui, size, now);
     CHECK(all.size() == size.lines);
     return frame_to_text(all, false);
+}
+
+// Renders a frame before each key, as the display does, and returns the final frame.
+std::string drawn_after(const Model& model, UiState& ui, std::string bytes, Size size = {}) {
+    while (const auto press = take_key_press(bytes)) {
+        render_frame(model, ui, size, now);
+        ui.handle_key(*press);
+    }
+    return drawn(model, ui, size);
+}
+
+// Returns the titles in the table's header, separated by single spaces.
+std::string column_titles(const std::string& screen) {
+    const std::size_t start = screen.find("\nNAME") + 1;
+    std::istringstream header(screen.substr(start, screen.find('\n', start) - start));
+    std::string titles;
+    for (std::string word; header >> word;) {
+        if (word != "v")
+            titles += (titles.empty() ? "" : " ") + word;
+    }
+    return titles;
+}
+
+Model hundred_members() {
+    Model model;
+    for (int i = 100; i < 200; ++i)
+        model.members.members.push_back(member(("n" + std::to_string(i)).c_str(), "alive", "x"));
+    return model;
 }
 
 using Names = std::vector<std::string>;
@@ -193,20 +222,115 @@ TEST_CASE("top: keys edit the filter until Escape clears it") {
     CHECK(ui.handle_key({Key::Text, "q"}) == UiState::Action::Quit);
 }
 
-TEST_CASE("top: scrolling stops at both ends") {
-    Model model;
-    for (int i = 1; i <= 100; ++i)
-        model.members.members.push_back(member(("n" + std::to_string(i)).c_str(), "alive", "x"));
+TEST_CASE("top: the table scrolls with the selection and stops at both ends") {
+    const Model model = hundred_members();
     UiState ui;
+    const auto check_after = [&](const char* keys, const std::string& range, const char* name) {
+        CHECK_THAT(drawn_after(model, ui, keys), Contains("\n" + range + " of 100 members\n"));
+        CHECK(ui.selected == name);
+    };
+    check_after("\x1b[A", "1 to 12", "n100");
+    check_after("\x1b[6~\x1b[B", "13 to 24", "n113");
+    check_after("\x1b[A\x1b[A", "12 to 23", "n111");
+    check_after("\x1b[F\x1b[B", "89 to 100", "n199");
+    check_after("\x1b[5~", "77 to 88", "n187");
+    check_after("\x1b[B", "78 to 89", "n188");
+    check_after("\x1b[H", "1 to 12", "n100");
+}
+
+TEST_CASE("top: the selection follows its member, but never scrolls the table by itself") {
+    Model model = hundred_members();
+    UiState ui;
+    drawn_after(model, ui, "\x1b[B");
+    model.members.members[50].status = "failed";  // now sorts first
+    const Frame frame = render_frame(model, ui, {}, now);
+    CHECK(ui.selected == "n101");
+    CHECK(frame[7].front().style == Style::Plain);
+    CHECK(frame[8].front() == TextSpan{0, "n101    ", Style::Selected});
+    model.members.members[1].status = "left";  // now sorts last
     CHECK_THAT(drawn(model, ui), Contains("\n1 to 12 of 100 members\n"));
-    type(ui, "\x1b[6~\x1b[B");
-    CHECK_THAT(drawn(model, ui), Contains("\n14 to 25 of 100 members\n"));
-    type(ui, "\x1b[F");
-    CHECK_THAT(drawn(model, ui), Contains("\n89 to 100 of 100 members\n"));
-    type(ui, "\x1b[A");
-    CHECK_THAT(drawn(model, ui), Contains("\n88 to 99 of 100 members\n"));
-    type(ui, "\x1b[H");
-    CHECK(ui.first_row == 0);
+    CHECK(ui.selected == "n102");
+}
+
+TEST_CASE("top --once: no member is highlighted") {
+    for (const Line& line : render_full_frame(sample_model(), 80, now)) {
+        for (const TextSpan& span : line)
+            CHECK(span.style != Style::Selected);
+    }
+}
+
+TEST_CASE("top: a narrow terminal hides the least useful columns first") {
+    Model model = sample_model();
+    model.members.members[1].name = "web-2.eu-west-1.example.internal";
+    const auto [columns, titles] = GENERATE(table<std::size_t, std::string>({
+        {120, "NAME STATUS RTT FAILED FOR ADDRESS TAGS"},
+        {90, "NAME STATUS RTT FOR ADDRESS TAGS"},
+        {80, "NAME STATUS RTT FOR ADDRESS"},
+        {70, "NAME STATUS FOR ADDRESS"},
+        {60, "NAME STATUS ADDRESS"},
+    }));
+    UiState ui;
+    const std::string screen = drawn(model, ui, {columns, 24});
+    CHECK(column_titles(screen) == titles);
+    CHECK_THAT(screen, Contains("\nweb-2.eu-west-1.example.internal  alive"));
+    ui.order = SortOrder::Failures;
+    CHECK_THAT(column_titles(drawn(model, ui, {columns, 24})), Contains("FAILED"));
+}
+
+TEST_CASE("top: an address is whole in every terminal that has room for it") {
+    const std::string address = GENERATE(as<std::string>(), "192.168.100.200:17946",
+                                         "[2001:1db8:1111:2222:3333:4444:5555:6666]:17946");
+    Model model = sample_model();
+    api::MemberInfo& widest = model.members.members[2];
+    widest.name = std::string(100, 'x');
+    widest.endpoint = *Endpoint::parse(address, 0);
+    widest.held_until_ns = now + 30 * second;
+    widest.tags["muster"] = "1d";
+    UiState ui;
+    ui.order = GENERATE(SortOrder::Status, SortOrder::Failures);
+    constexpr std::size_t name_and_status = 20;
+    for (std::size_t columns = name_and_status + address.size(); columns <= 200; ++columns)
+        CHECK_THAT(drawn(model, ui, {columns, 24}), Contains("  " + address));
+    CHECK_THAT(frame_to_text(render_full_frame(model, 80, now), false), Contains(address));
+}
+
+TEST_CASE("top: Enter opens the selected member's explanation, and Escape closes it") {
+    Model model = sample_model();
+    model.explanation = {"n3", {"About another member."}, ""};
+    UiState ui;
+    CHECK_THAT(drawn_after(model, ui, "\x1b[B\r"),
+               Contains("\nExplanation of n4\nWaiting for the agent...\n\nTags\nrole=web\n"));
+    CHECK(ui.explained() == "n4");
+    model.explanation = {"n4", {"n4 is suspected.", "It can still refute."}, ""};
+    CHECK_THAT(drawn_after(model, ui, "sr"),
+               Contains("\nExplanation of n4\nn4 is suspected.\nIt can still refute.\n"));
+    model.members.members.pop_back();
+    model.explanation = {"n4", {}, "no member 'n4'"};
+    CHECK_THAT(drawn(model, ui), Contains("\nExplanation of n4\nNo explanation: no member 'n4'\n"));
+    CHECK_THAT(drawn_after(model, ui, "\x1b"), Contains("\nNAME "));
+    CHECK(ui.explained().empty());
+}
+
+TEST_CASE("top: Enter acts on the filtered list, and does nothing if that is empty") {
+    UiState ui;
+    drawn_after(sample_model(), ui, "/role=db\r\r");
+    CHECK(ui.explained() == "n1");
+    CHECK_THAT(drawn_after(sample_model(), ui, "/x\r\r"), Contains("0 of 4 members matching"));
+    CHECK(ui.explained().empty());
+}
+
+TEST_CASE("top: a long explanation is wrapped and scrolls") {
+    Model model = sample_model();
+    model.explanation.member = "n3";
+    for (int i = 1; i <= 15; ++i)
+        model.explanation.sentences.push_back(std::string(78, 'x') + " end" + std::to_string(i));
+    UiState ui;
+    CHECK_THAT(drawn_after(model, ui, "\r"),
+               Contains("\n1 to 17 of 33 lines\n") && Contains("x\nend1\n") && !Contains("end9"));
+    CHECK_THAT(drawn_after(model, ui, "\x1b[B"), Contains("\n2 to 18 of 33 lines\n"));
+    CHECK_THAT(drawn_after(model, ui, "\x1b[F"),
+               Contains("\n17 to 33 of 33 lines\n") && Contains("\nend15\n"));
+    CHECK_THAT(drawn_after(model, ui, "\r\r"), Contains("\n1 to 17 of 33 lines\n"));
 }
 
 TEST_CASE("top: a frame fits any window size") {
@@ -214,8 +338,9 @@ TEST_CASE("top: a frame fits any window size") {
     model.members.members[1].name = std::string(300, 'x');
     const std::size_t columns = GENERATE(1U, 20U, 80U, 300U);
     const std::size_t lines = GENERATE(1U, 5U, 24U, 100U);
+    model.explanation = {"n3", {std::string(500, 'x')}, ""};
     UiState ui;
-    for (const char* const keys : {"", "m", "?"}) {
+    for (const char* const keys : {"", "\r", "m", "?"}) {
         type(ui, keys);
         const Frame all = render_frame(model, ui, {columns, lines}, now);
         CHECK(all.size() == lines);
@@ -239,8 +364,9 @@ TEST_CASE("top: names and tags cannot control the terminal") {
     ring.fingerprint = "\x1b[3m";
     ring.pending.emplace();
     ring.joining = {"\x1b[4m"};
+    model.explanation = {evil.name, {"\x1b[5m"}, GENERATE("", "\x1b[6m")};
     UiState ui;
-    for (const char* const keys : {"", "m", "?"}) {
+    for (const char* const keys : {"", "\x1b[B", "\r", "m", "?"}) {
         type(ui, keys);
         const std::string text = drawn(model, ui);
         for (const char c : text)
