@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <cstdio>
 #include <exception>
-#include <filesystem>
 
 #include "agent/agent.h"
+#include "agent/http/embedded_page.h"
 #include "agent/os/inherited.h"
 #include "agent/store/keyring_file.h"
 #include "daemon/config/addresses.h"
@@ -32,23 +32,13 @@ using namespace muster;
 constexpr int exit_failure = 1;
 constexpr int exit_invalid_config = 2;
 
-// Returns the web page's directory: PREFIX/share/muster/page for PREFIX/bin/musterd.
-std::string page_files() {
-    std::error_code error;
-    const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
-    return error ? "" : (self.parent_path().parent_path() / "share/muster/page").string();
-}
-
 // Moves the agent's configuration out of `settings`. Moving leaves no copy of the keys besides the
 // agent's, which it locks into memory.
 AgentConfig take_agent_config(Settings& settings) {
     AgentConfig config = std::move(settings.agent);
     config.version = MUSTER_VERSION;
-    if (settings.serves_http) {
+    if (settings.serves_http)
         config.http = std::move(settings.http);
-        if (config.http->files.empty())
-            config.http->files = page_files();
-    }
     return config;
 }
 
@@ -222,6 +212,7 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
 int main(int argc, char** argv) {
     os::repair_inherited_state();
     limit_memory_use();
+    load_only_on_demand(http::embedded_page());
     disable_memory_dumps();
     try {
         const std::vector<std::string> arguments(argv + (argc > 0 ? 1 : 0), argv + argc);

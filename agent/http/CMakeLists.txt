@@ -14,11 +14,22 @@ add_library(muster_http STATIC
     routes.cpp
     sse.cpp
     api_client.cpp
+    embedded_page.cpp
     zone_cache.cpp)
 target_link_libraries(muster_http PUBLIC muster_http_responses muster_os PRIVATE muster_dns_server muster_libevent Threads::Threads)
 
-# The page has no build step. The link lets musterd find it when it runs from the build tree.
-file(GLOB page CONFIGURE_DEPENDS page/*.html page/*.css page/*.js page/*.svg page/*.yaml)
-file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/muster)
-file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/page ${PROJECT_BINARY_DIR}/share/muster/page SYMBOLIC)
+# The page is embedded in musterd. A change to its files recompiles only the generated source.
+file(GLOB page CONFIGURE_DEPENDS page/*.html page/*.css page/*.js page/*.json page/*.svg page/*.yaml)
+list(FILTER page EXCLUDE REGEX "/\\.[^/]*$")  # hidden files, such as an editor's
+set(script ${CMAKE_CURRENT_SOURCE_DIR}/embed_files.cmake)
+set(archive ${CMAKE_CURRENT_BINARY_DIR}/page_archive.cpp)
+add_custom_command(OUTPUT ${archive} DEPENDS ${script} ${page} VERBATIM
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${page}" -P ${script})
+add_library(muster_page STATIC ${archive})
+target_link_libraries(muster_page PRIVATE muster_options)
+set_source_files_properties(${archive} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+set_target_properties(muster_page PROPERTIES UNITY_BUILD OFF CXX_CLANG_TIDY "")
+target_link_libraries(muster_http PUBLIC muster_page)
+
+# A copy for configurations whose http_files names this directory, and for changing the page.
 install(FILES ${page} DESTINATION ${CMAKE_INSTALL_DATADIR}/muster/page)

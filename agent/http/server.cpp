@@ -18,11 +18,13 @@
 #include <array>
 #include <condition_variable>
 #include <cstdint>
+#include <filesystem>
 #include <mutex>
 #include <thread>
 
 #include "agent/dns/server/server.h"
 #include "agent/http/api_client.h"
+#include "agent/http/embedded_page.h"
 #include "agent/http/query_params.h"
 #include "agent/http/request.h"
 #include "agent/http/routes.h"
@@ -66,6 +68,22 @@ std::string_view content_type_of(std::string_view name) {
             return type;
     }
     return {};
+}
+
+// Appends a file of the embedded page without copying it. Returns false if there is no such file.
+bool add_embedded_file(evbuffer* body, std::string_view name) {
+    const std::optional<std::string_view> file = find_in_archive(embedded_page(), name);
+    return file && evbuffer_add_reference(body, file->data(), file->size(), nullptr, nullptr) == 0;
+}
+
+// Appends the regular file at `path`. Returns false if there is none or it cannot be opened.
+bool add_disk_file(evbuffer* body, const std::string& path) {
+    os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    struct stat status {};
+    if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode))
+        return false;
+    evbuffer_add_file(body, file.release(), 0, status.st_size);
+    return true;
 }
 
 Result<os::Descriptor> open_listener(const Endpoint& endpoint) {
@@ -161,9 +179,10 @@ std::optional<Error> Server::Impl::open_dns(const dns::Config& dns_config) {
 }
 
 bool Server::Impl::open_http(os::Descriptor socket) {
-    const auto& [current, past, long_poll, rings, broadcast, changes] = api_clients;
+    const auto& [current, past, long_poll, rings, broadcast, changes, locks] = api_clients;
     routes = std::make_unique<Routes>(
-        clock, Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes},
+        clock,
+        Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks},
         [this] {
             if (streams)
                 streams->on_changes();
@@ -306,21 +325,18 @@ void Server::Impl::serve_file(evhttp_request* request, const std::string& path) 
             return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
         });
     const std::string_view type = plain ? content_type_of(name) : std::string_view();
-    const std::string message =
-        "path '" + path + "' not found" +
-        (config.files.empty() ? ": the web page is disabled (see http_files)"
-                              : " (see /v1/openapi.yaml)");
-    if (type.empty() || config.files.empty())
-        return send(request, error_response(not_found, message));
-    os::Descriptor file(
-        ::open((config.files + "/" + name).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    struct stat status {};
-    if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode))
-        return send(request, error_response(not_found, message));
-    set_headers(request, type);
+    const bool is_embedded = config.files.empty();
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
-    evbuffer_add_file(body.get(), file.release(), 0, status.st_size);
-    send(request, 200, body.get());
+    if (!type.empty() && (is_embedded ? add_embedded_file(body.get(), name)
+                                      : add_disk_file(body.get(), config.files + "/" + name))) {
+        set_headers(request, type);
+        return send(request, 200, body.get());
+    }
+    std::error_code ignored;
+    const char* const hint = is_embedded || std::filesystem::is_directory(config.files, ignored)
+                                 ? " (see /v1/openapi.yaml)"
+                                 : ": the web page is disabled (see http_files)";
+    send(request, error_response(not_found, "path '" + path + "' not found" + hint));
 }
 
 void Server::Impl::run() {

@@ -26,7 +26,7 @@ namespace muster::http {
 struct Config {
     Endpoint listen;                 // unspecified: HTTP is off; port 0 picks a free port
     std::vector<std::string> names;  // allowed Host names, besides addresses and localhost
-    std::string files;               // the page's directory; empty disables the page
+    std::string files;               // the page's directory; empty for the embedded page
     std::size_t max_connections = 2000;
     // Logs a warning, which may repeat. Called on the HTTP thread, never after stop() returns.
     std::function<void(const std::string& text)> warn = {};
@@ -41,7 +41,7 @@ public:
 
     // Connections to the local API. The server closes them, even if start() fails. Without HTTP
     // only the first is used, and the others may be -1.
-    using Descriptors = std::array<int, 6>;
+    using Descriptors = std::array<int, 7>;
     // Starts listening and starts the HTTP thread. Call at most once.
     std::optional<Error> start(const Config& config, const Descriptors& descriptors,
                                const dns::Config& dns_config = {});

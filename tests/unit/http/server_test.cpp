@@ -11,6 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "agent/http/embedded_page.h"
+
 using namespace muster;
 using namespace muster::http;
 
@@ -19,7 +21,7 @@ namespace {
 // The server, and the other ends of its connections: an agent that has gone.
 class Served {
 public:
-    Served() {
+    explicit Served(const std::string& files = {}) {
         Server::Descriptors descriptors{};
         for (int& descriptor : descriptors) {
             std::array<int, 2> ends{};
@@ -29,7 +31,7 @@ public:
             ::close(ends[1]);
         }
         const auto error = server.start(
-            {.listen = *Endpoint::parse("127.0.0.1", 0), .names = {}, .files = {}}, descriptors);
+            {.listen = *Endpoint::parse("127.0.0.1", 0), .names = {}, .files = files}, descriptors);
         REQUIRE_FALSE(error);
     }
 
@@ -50,14 +52,19 @@ public:
         return fd;
     }
 
-    // The first line of the answer.
-    std::string answer(const std::string& method, const std::string& path) const {
+    // Returns the whole response.
+    std::string response(const std::string& method, const std::string& path) const {
         const int fd = asked(method + " " + path + " HTTP/1.0\r\n\r\n");
         std::string all;
         std::array<char, 4096> room{};
         for (ssize_t got = 0; (got = ::read(fd, room.data(), room.size())) > 0;)
             all.append(room.data(), static_cast<std::size_t>(got));
         ::close(fd);
+        return all;
+    }
+    // Returns the response's status line.
+    std::string answer(const std::string& method, const std::string& path) const {
+        const std::string all = response(method, path);
         return all.substr(0, all.find("\r\n"));
     }
 
@@ -95,6 +102,29 @@ TEST_CASE("a server that is stopped closes what is open") {
     CHECK(::read(idle, &byte, 1) <= 0);
     ::close(idle);
     CHECK(served.asked("GET / HTTP/1.0\r\n\r\n") == -1);
+}
+
+TEST_CASE("find_in_archive: finds a file by its whole name, whatever other files contain") {
+    constexpr std::string_view archive = "a.js 8\nb.js 1\nxempty.js 0\nb.js 2\nok";
+    CHECK(find_in_archive(archive, "a.js") == "b.js 1\nx");
+    CHECK(find_in_archive(archive, "empty.js") == "");
+    CHECK(find_in_archive(archive, "b.js") == "ok");
+    CHECK_FALSE(find_in_archive(archive, "b.j"));
+    CHECK_FALSE(find_in_archive(archive, ""));
+}
+
+TEST_CASE("Server: serves the embedded page unless a directory overrides it") {
+    using Catch::Matchers::Contains;
+    using Catch::Matchers::EndsWith;
+    const std::string index(find_in_archive(embedded_page(), "index.html").value());
+    const Served embedded;
+    CHECK_THAT(embedded.response("GET", "/"),
+               Contains("Content-Type: text/html") && EndsWith("\r\n\r\n" + index));
+    CHECK_THAT(embedded.response("HEAD", "/"),
+               Contains("Content-Length: " + std::to_string(index.size())) && EndsWith("\r\n\r\n"));
+    CHECK_THAT(embedded.response("GET", "/absent.js"), Contains("(see /v1/openapi.yaml)"));
+    CHECK_THAT(Served("/no/such/directory").response("GET", "/"),
+               Contains("404 Not Found") && Contains("the web page is disabled (see http_files)"));
 }
 
 TEST_CASE("Server: a failed start closes the API connections") {

@@ -1,0 +1,71 @@
+"""The web page that is embedded in musterd: what it serves, and what it costs an idle agent."""
+import http.client
+import os
+import re
+import subprocess
+from pathlib import Path
+
+from harness.agents import BINARIES, ROOT
+from harness.cases import case
+from harness.waiting import check, check_equal
+
+HTTP_PORT = 7374
+PAGE = Path(ROOT, "agent/http/page")
+
+
+def add_agent(cluster, **options):
+    agent = cluster.add("muster", **options)
+    agent.extra.append(f"--http-addr={agent.ip}:{HTTP_PORT}")
+    return agent
+
+
+def get(agent, path):
+    """Returns the status and the body."""
+    connection = http.client.HTTPConnection(agent.ip, HTTP_PORT, timeout=20)
+    try:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return response.status, response.read()
+    finally:
+        connection.close()
+
+
+def resident_page_kb(agent):
+    """Returns the resident size of the page's mapping, which is the program's only one marked for random reads."""
+    process = Path(f"/proc/{agent.process.pid}")
+    program = os.readlink(process / "exe")
+    mappings = re.split(r"\n(?=[0-9a-f]+-)", (process / "smaps").read_text())
+    found = [each for each in mappings if program in each and re.search(r"^VmFlags:.* rr\b", each, re.M)]
+    check_equal(len(found), 1, "the number of separate mappings for the page")
+    return int(re.search(r"^Rss: +(\d+)", found[0], re.M)[1])
+
+
+@case(budget=60)
+def a_copied_musterd_serves_every_file_of_the_page_unless_http_files_overrides_it(run):
+    cluster = run.cluster()
+    agent = add_agent(cluster)
+    copy = os.path.join(agent.directory, "musterd")
+    subprocess.run(["cp", BINARIES["musterd"], copy], check=True, timeout=60)
+    command = agent.command
+    agent.command = lambda seeds: [copy if word == BINARIES["musterd"] else word for word in command(seeds)]
+    agent.start()
+    files = {f"/{file.name}": file for file in PAGE.iterdir() if not file.name.startswith(".")}
+    files |= {"/": PAGE / "index.html", "/v1/openapi.yaml": PAGE / "openapi.yaml"}
+    for path, file in files.items():
+        check(get(agent, path) == (200, file.read_bytes()), f"{path} is {file}")
+    check("web page is disabled" not in agent.log(), agent.log())
+
+    own = Path(agent.directory, "own")
+    own.mkdir()
+    (own / "index.html").write_text("another page")
+    overridden = add_agent(cluster, config=f'http_files = "{own}"\n').start()
+    check_equal(get(overridden, "/"), (200, b"another page"), "the directory's page")
+    check_equal(get(overridden, "/main.js")[0], 404, "a file that the directory lacks")
+
+
+@case(budget=60, needs=("root", "lean"))  # only root can read the memory map of a process that disables dumps
+def the_embedded_page_is_not_resident_until_it_is_requested(run):
+    agent = add_agent(run.cluster()).start()
+    check_equal(get(agent, "/metrics")[0], 200, "the status of /metrics")
+    check_equal(resident_page_kb(agent), 0, "the page's resident size in kB")
+    check_equal(get(agent, "/")[0], 200, "the status of the page")
