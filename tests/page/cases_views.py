@@ -9,7 +9,7 @@ from contrast import faint
 from harness import services
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
-from simulated import SimulatedMembers, fleet
+from simulated import PATIENT, SimulatedMembers, fleet
 
 MEMBERS = {
     "web-1": {"role": "web", "zone": "a"},
@@ -47,7 +47,7 @@ return [...document.querySelectorAll('#member-rows :is(.open, .tag)')]
 def simulate(run, members):
     """Returns an agent that serves the page, and its simulated members."""
     cluster = run.cluster()
-    agent = serving(cluster, "n1", profile="lan").start()
+    agent = serving(cluster, "n1", config=PATIENT).start()
     simulated = run.closing(SimulatedMembers(agent, cluster.address()))
     simulated.announce(members)
     return agent, simulated
@@ -291,7 +291,8 @@ def locks_are_listed_with_their_holders_and_waiters(run):
         return browser.texts("#locks :is(.item-name, .item-count, .holders li, .waiters li)")
 
     def acquire(agent, number):
-        return wait_until(lambda: (reply := hold(agent, number)).get("State") == "held" and reply["Token"], 60, "a grant")
+        wait_until(lambda: hold(agent, number).get("State") == "held", 60, "a grant")
+        return wait_until(lambda: int(hold(agent, number)["Token"]), 60, "the token")
 
     token = acquire(first, 1)
     expect(lambda: listed((first, 1), (second, 2)), [name, "held, 1 waiting", f"n1 token {token}", "n2"], "the queue")

@@ -2,7 +2,7 @@
 
     PYTHONPATH=tests/interop unshare --net /usr/bin/python3 tests/page/screenshots.py DIRECTORY
 
-docs/page.png is the file 12-readme.png, reduced with `convert 12-readme.png -colors 255 +dither PNG8:docs/page.png`.
+docs/page.png is made with `pngquant --nofs --force --output docs/page.png DIRECTORY/12-readme.png`.
 """
 import argparse
 import base64
@@ -18,19 +18,19 @@ from browser import Browser, serving
 from harness import services
 from harness.cluster import Cluster
 from harness.waiting import wait_until
-from simulated import SimulatedMembers, fleet
+from simulated import PATIENT, SimulatedMembers, fleet
 
 HOSTS = ["db-1", "db-2", "db-3", "web-1", "web-2", "web-3", "web-4", "cache-1", "cache-2", "worker-1", "worker-2",
          "worker-3"]
 PORTS = {"db": ("postgres", 5432), "web": ("web", 8080), "cache": ("redis", 6379)}
 VERSIONS = {"db": "16.4", "web": "2.14.0", "cache": "7.2.5", "worker": "2.14.0"}
-DESKTOP, LAPTOP, PHONE = (1440, 1000), (1280, 800), (390, 844)
+DESKTOP, LAPTOP, PHONE = (1440, 1040), (1280, 800), (390, 844)
 
 
 def add_agent(cluster, name):
     role, number = name.split("-")
     zone = (int(number) - 1) % 3
-    options = {"ip": f"10.0.{zone + 1}.{11 + HOSTS.index(name)}", "log_level": "info",
+    options = {"ip": f"10.0.{zone + 1}.{11 + HOSTS.index(name)}", "log_level": "info", "rpc": False,
                "tags": {"role": role, "zone": f"eu-1{'abc'[zone]}", "version": VERSIONS[role]},
                "config": services.provide(*PORTS[role], check="none") if role in PORTS else ""}
     if role == "db":
@@ -77,7 +77,7 @@ def small_cluster(cluster, stack):
 
 
 def large_cluster(cluster, stack):
-    agent = serving(cluster, "bastion-1.prod.example.net", profile="lan", log_level="info").start()
+    agent = serving(cluster, "bastion-1.prod.example.net", config=PATIENT, log_level="info", rpc=False).start()
     simulated = stack.enter_context(contextlib.closing(SimulatedMembers(agent, cluster.address())))
     members = list(fleet(999).items())
     for start in range(0, len(members), 200):
@@ -111,8 +111,7 @@ def capture_all(agent, prefix):
         capture(browser, agent.url, f"{prefix}-desktop.png", DESKTOP)
         capture(browser, agent.url + "?group=zone", f"{prefix}-grouped-dark.png", DESKTOP, "dark")
         member = next(iter(browser.rows()))
-        capture(browser, f"{agent.url}?member={member}&at=15s&tag.zone={'eu-1a' if '.' not in member else 'eu-west-1a'}",
-                f"{prefix}-past.png", LAPTOP)
+        capture(browser, f"{agent.url}?member={member}&at=10s&tag.version=2.14.0", f"{prefix}-past.png", LAPTOP)
         capture(browser, agent.url, f"{prefix}-phone.png", PHONE)
         capture(browser, agent.url + "?group=role", f"{prefix}-phone-grouped-dark.png", PHONE, "dark")
 

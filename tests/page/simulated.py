@@ -7,6 +7,14 @@ from harness.agents import PORT
 from harness.peer import ask
 from harness.waiting import check, wait_until
 
+# Simulated members cannot refute a suspicion. With this configuration, a stalled test process causes none.
+PATIENT = '[swim]\nprobe_interval = "60s"\nprobe_timeout = "50s"\n'
+
+
+def as_in_json(name) -> str:
+    """Replaces the bytes that are not UTF-8, as the agent does."""
+    return name.encode(errors="surrogateescape").decode(errors="replace")
+
 
 class SimulatedMembers:
     """One UDP socket on `ip` answers for all members. Every change returns once the agent has applied it."""
@@ -48,7 +56,7 @@ class SimulatedMembers:
 
         def applied():
             known = {member["name"]: member["incarnation"] for member in self._agent.json("members")["members"]}
-            return all(known.get(name) == self._states[name]["Incarnation"] for name in members)
+            return all(known.get(as_in_json(name)) == self._states[name]["Incarnation"] for name in members)
 
         wait_until(applied, 60, "the simulated members in the agent's list")
 

@@ -32,7 +32,8 @@ const ranks = {failed: 0, problem: 1, left: 2, changed: 3, joined: 4};
 function kind_of(change) {
     if (change.event === "member-failed")
         return "failed";
-    if (is_trouble(change) || change.event === "service-down")
+    // The other reasons for service-down repeat a member event, such as a drain.
+    if (is_trouble(change) || (change.event === "service-down" && change.reason === "down"))
         return "problem";
     if (change.event === "member-leave" || change.event === "member-reap")
         return "left";

@@ -19,7 +19,10 @@ import {moment, plural, sentence} from "./words.js";
 
 const initial_lanes = 6;
 const lanes_per_page = 50;
-const tick_spacing_px = 90;
+const tick_spacing_px = 64;
+// A longer member name widens the column of names.
+const max_short_name = 16;
+const max_ticks = 12;
 const tick_label_margin_px = 28;
 const mark_spacing_px = 9;
 
@@ -162,7 +165,7 @@ const merged_marks = (lanes) => lanes.flatMap((lane) => lane.marks).sort((a, b) 
  * @param {number} first The time of the first loaded change.
  */
 function draw_axis(shown_period, first) {
-    const all = ticks(shown_period, Math.floor(width / tick_spacing_px)).map((tick) => ({...tick, x: position(shown_period, tick.time)}));
+    const all = ticks(shown_period, Math.min(max_ticks, Math.floor(width / tick_spacing_px))).map((tick) => ({...tick, x: position(shown_period, tick.time)}));
     const fits = (/** @type {{x: number}} */ {x}) => Math.min(x, 1 - x) * width >= tick_label_margin_px;
     render(by_id("axis"), all.filter(fits).map(({x, label}) => svg("text", {x: percent(x), y: 13}, label)));
     const line = (/** @type {number} */ x, /** @type {string} */ name, /** @type {number} */ thickness) =>
@@ -181,6 +184,7 @@ export function draw() {
     const end = Math.max(now(), Date.parse(state.changes.at(-1)?.time ?? "") || 0);
     const first = Date.parse(state.changes[0]?.time ?? "") || end;
     period = choose_period(view.range, {first, now: end, selected: state.past?.time}, period);
+    by_id("timeline-chart").toggleAttribute("data-long-names", state.members.some((member) => member.name.length > max_short_name));
     width = Math.max(1, by_id("axis").getBoundingClientRect().width);
     draw_axis(period, first);
     draw_lanes(period);

@@ -26,6 +26,7 @@
  * @property {string} [member]
  * @property {string} [from] The member's status before a member event.
  * @property {string} [to] Its status afterwards.
+ * @property {?string} [reason]
  * @property {Tags} [tags]
  * @property {Tags} [tags_before]
  */
