@@ -490,7 +490,7 @@ def bind_mount(w):
              "sleep", "infinity")
     in_container = ("nsenter", "--mount", "--target", w.m2.show("container", "MainPID"))
     for restart in ("systemctl restart musterd", "systemctl stop musterd && systemctl start musterd",
-                    "systemctl kill --signal=KILL musterd", "dpkg -i /root/muster.deb"):
+                    "systemctl kill --kill-whom=main --signal=KILL musterd", "dpkg -i /root/muster.deb"):
         before = pid_of(w.m2)
         w.m2.run("sh", "-c", restart)
         wait_until(f"a new agent after `{restart}`", lambda old=before: pid_of(w.m2) not in (0, old))
