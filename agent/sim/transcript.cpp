@@ -137,6 +137,18 @@ void Transcript::event(TimePoint at, HostId host, const MemberEvent& event) {
     }
 }
 
+void Transcript::lock_reply(TimePoint at, HostId host, const locks::Reply& reply) {
+    begin(at, host);
+    mix(reply.request);
+    mix(static_cast<std::uint64_t>(reply.state));
+    mix(reply.token);
+    if (keep_text_) {
+        text_ += "replies to lock request " + std::to_string(reply.request) + ": " +
+                 locks::to_string(reply.state) + " " + locks::to_string(reply.reason) + " token " +
+                 std::to_string(reply.token) + " slot " + std::to_string(reply.slot) + "\n";
+    }
+}
+
 void Transcript::line(TimePoint at, HostId host, std::string_view text) {
     begin(at, host);
     mix(text);

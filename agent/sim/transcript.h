@@ -22,6 +22,7 @@ public:
     // Records the bytes written to a stream, or its closing.
     void stream(TimePoint at, std::string_view label, HostId from, HostId to, BytesView content);
     void event(TimePoint at, HostId host, const MemberEvent& event);
+    void lock_reply(TimePoint at, HostId host, const locks::Reply& reply);
     // Records anything else that happened to a host.
     void line(TimePoint at, HostId host, std::string_view text);
 

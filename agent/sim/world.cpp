@@ -430,7 +430,15 @@ const election::Reply* World::leader_reply(RequestId request) const {
     return found != leader_replies_.end() && found->second ? &*found->second : nullptr;
 }
 
+void World::lock_request(HostId id, RequestId number, const locks::Request& request) {
+    input(at(id),
+          [&](Node& node, TimePoint now) { return node.lock_request(now, number, request); });
+}
+
 void World::observe_election(Host& host, Effects& effects) {
+    for (const locks::Reply& reply : effects.lock_replies) {
+        transcript_.lock_reply(now_, host.id, reply);
+    }
     for (election::Reply& answer : effects.leader_replies) {
         const auto found = leader_replies_.find(answer.request);
         MUSTER_ASSERT(found != leader_replies_.end() && !found->second);

@@ -110,6 +110,9 @@ public:
     RequestId leader_request(HostId id, const election::Request& request);
     const election::Reply* leader_reply(
         RequestId request) const;  // null while the request is pending
+    // The reply is passed to the watch() callbacks, possibly before this call returns. The caller
+    // therefore chooses the request's number.
+    void lock_request(HostId id, RequestId number, const locks::Request& request);
     // Simulates an application that responds to queries. It returns nullopt to send no response.
     using Responder = std::function<std::optional<Bytes>(HostId, const cluster::IncomingQuery&)>;
     void respond_with(Responder responder) { responder_ = std::move(responder); }
@@ -140,6 +143,9 @@ public:
 
     TimePoint now() const { return now_; }
     Duration elapsed() const { return now_.time_since_epoch(); }
+    // Return what the host's monotonic clock and its wall clock show now.
+    TimePoint local_time(HostId host) const { return at(host).clock.local(now_); }
+    Duration wall_time(HostId host) const { return elapsed() + at(host).wall_error; }
     void run_for(Duration time);
     // Runs until `condition` holds, for at most `bound`. Evaluates it first and after every event.
     // Returns whether it holds.
@@ -176,6 +182,8 @@ public:
     std::uint64_t steps() const { return steps_; }  // number of events handled so far
 
     const Transcript& transcript() const { return transcript_; }
+    // Adds a line to the transcript, such as the action of a simulated client.
+    void note(HostId host, std::string_view text) { transcript_.line(now_, host, text); }
     std::uint64_t seed() const { return options_.seed; }
 
 private:

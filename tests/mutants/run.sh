@@ -1,6 +1,6 @@
 #!/bin/bash
 # run.sh [--jobs N] [--only NAME]... [--sample N [--seed S]]: faults planted on purpose. Each *.patch here and
-# in election/ is a plausible bug in deciding code; its first line says which. Applied alone to a
+# in election/ and locks/ is a plausible bug in deciding code; its first line says which. Applied alone to a
 # copy of the tree, it must make the simulator fail: a scenario (tests/sim/*_test.cpp), or a storm
 # (tests/sim/storms.cpp). Unit tests do not count. The tree itself is never touched; copies and their
 # builds are in build/mutants, one for each of the N (1) jobs, which take every Nth mutant.
@@ -10,7 +10,9 @@
 # (tests/sim/election), or by whole nodes that elect (tests/sim/leader_test.cpp). Most of them need an
 # exact order of events, that storms meet once in a thousand runs: so schedules count.
 #
-# --only: a patch's name, `election/NAME`, or `election` for all of those.
+# Those in locks/ must be caught by a scenario or a storm in tests/sim/locks.
+#
+# --only: a patch's name, `FOLDER/NAME`, or `election` or `locks` for a whole folder.
 #
 # The unmutated tree must pass first. --sample: N of them, drawn by a seed that is printed. Last
 # line: `mutants: N caught, 0 missed`. Status 1 if one is missed, does not apply or does not compile.
@@ -51,7 +53,7 @@ patches() {
     (cd tests/mutants && printf '%s\n' "$1"*.patch | sed 's/\.patch$//' | sort)
 }
 
-mapfile -t names < <(patches "" && patches election/)
+mapfile -t names < <(patches "" && patches election/ && patches locks/)
 if [ "${#only[@]}" != 0 ]; then
     chosen=()
     for name in "${only[@]}"; do
@@ -150,6 +152,12 @@ simulate_election() {
     cases sim/leader_sim_tests "$rounds"
 }
 
+simulate_locks() {
+    compile lock_sim_tests || return 2
+    cases sim/locks/lock_sim_tests || return 1
+    cases sim/locks/lock_sim_tests "$storms" '[#storm_test]'
+}
+
 # cases PROGRAM [SEEDS [FILTER]]: its test cases, each with as many seeds as it says itself, or with
 # so many.
 cases() {
@@ -197,6 +205,7 @@ case_verdict() {
 world() {
     case $1 in
         election/*) echo election ;;
+        locks/*) echo locks ;;
         *) echo cluster ;;
     esac
 }

@@ -50,5 +50,6 @@ endforeach()
 
 # Storms by the thousand, without a test framework: tests/sim/run.sh and tests/mutants/run.sh.
 add_executable(storms storms.cpp)
-target_link_libraries(storms PRIVATE muster_storm muster_options)
+target_link_libraries(storms PRIVATE muster_storm muster_lock_sim muster_options)
 add_subdirectory(election)
+add_subdirectory(locks)

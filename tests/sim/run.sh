@@ -1,9 +1,11 @@
 #!/bin/bash
 # Runs storms (random fault schedules) in the simulator. tests/run.sh builds the programs first.
 #
-#   run.sh [SEED | FIRST..LAST]   these seeds (1..600); also checks that a seed repeats exactly
+#   run.sh [SEED | FIRST..LAST]   these seeds (1..600) of the membership and lock storms; also checks
+#                                 that a seed repeats exactly
+#   run.sh --locks FIRST..LAST    these seeds of the lock storms only
 #   run.sh --compare-builds       checks that the release and sanitizer builds give the same transcripts
-#   run.sh --deep                 12,000 seeds, and 2,000 of each of the election's own storms
+#   run.sh --deep                 12,000 seeds, 20,000 lock storms, and 2,000 of each election storm
 #
 # The last line is `N passed, N failed`.
 set -u
@@ -22,30 +24,42 @@ check() {
     fi
 }
 
+# hashes BUILD
+hashes() {
+    "build/$1/tests/sim/storms" --hashes --seeds 1..12 && "build/$1/tests/sim/storms" --locks --hashes --seeds 1..12
+}
+
 # same_transcripts BUILD BUILD
 same_transcripts() {
     local first
-    first=$("build/$1/tests/sim/storms" --hashes --seeds 1..12) &&
-        [ "$(wc -l <<<"$first")" -ge 12 ] &&
-        diff - <("build/$2/tests/sim/storms" --hashes --seeds 1..12) <<<"$first"
+    first=$(hashes "$1") && [ "$(wc -l <<<"$first")" -ge 24 ] && diff - <(hashes "$2") <<<"$first"
 }
 
 storms() {
     check "the storms of seeds $1" build/release/tests/sim/storms --seeds "$1" --jobs "$(nproc)"
 }
 
+lock_storms() {
+    check "the lock storms of seeds $1" build/release/tests/sim/storms --locks --seeds "$1" --jobs "$(nproc)"
+}
+
 case ${1:-} in
+    --locks)
+        lock_storms "${2:-1..600}"
+        ;;
     --compare-builds)
         check "12 seeds give the same transcripts in the release and sanitizer builds" same_transcripts release dev
         ;;
     --deep)
         storms 1..12000
+        lock_storms 1..20000
         check "2,000 seeds of each election storm" env MUSTER_SIM_SEEDS=2000 \
             build/release/tests/sim/election/election_sim_tests --filenames-as-tags '[#storm_test]'
         ;;
     *)
         check "12 seeds give the same transcripts in two runs" same_transcripts release release
         storms "${1:-1..600}"
+        lock_storms "${1:-1..600}"
         ;;
 esac
 echo "$passed passed, $failed failed"

@@ -1,5 +1,5 @@
-// storms --seeds A..B [--jobs N] [--hashes] [--text FILE]: storms from many seeds, and what must
-// be true after each.
+// storms --seeds A..B [--locks] [--jobs N] [--hashes] [--text FILE]: storms from many seeds, and
+// what must be true after each.
 //
 // Jobs are processes: a seed that ends its process (an assertion inside a node) is found out and
 // named like any other. Prints its progress; of the first seed that fails, what was broken and the
@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cinttypes>
@@ -22,16 +23,18 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/sim/locks/storm.h"
 #include "tests/sim/storm_run.h"
 
 namespace {
 
-using muster::sim::run_storm;
+using muster::sim::lock_count_names;
 using muster::sim::StormReport;
 
 constexpr const char* usage =
-    "usage: storms --seeds A..B [--jobs N] [--hashes] [--text FILE]\n"
+    "usage: storms --seeds A..B [--locks] [--jobs N] [--hashes] [--text FILE]\n"
     "  --seeds A..B   from A to B, both included; or one seed\n"
+    "  --locks        test locks and jobs instead of membership\n"
     "  --jobs N       processes at a time (1)\n"
     "  --hashes       print seed and transcript's hash of each, in this process\n"
     "  --text FILE    the same, and write the last one's transcript there\n";
@@ -40,7 +43,13 @@ struct Wanted {
     std::uint64_t first = 0, last = 0;
     unsigned jobs = 1;
     bool hashes = false;
+    bool locks = false;
     const char* text = nullptr;
+
+    StormReport run(std::uint64_t seed, std::string* transcript = nullptr) const {
+        return locks ? muster::sim::run_lock_storm(seed, transcript)
+                     : muster::sim::run_storm(seed, transcript);
+    }
 };
 
 bool read_number(std::string_view text, std::uint64_t& number) {
@@ -62,6 +71,10 @@ std::optional<Wanted> read_arguments(int argc, char** argv) {
         const char* const value = i + 1 < argc ? argv[i + 1] : nullptr;
         if (word == "--hashes") {
             wanted.hashes = true;
+            continue;
+        }
+        if (word == "--locks") {
+            wanted.locks = true;
             continue;
         }
         if (value == nullptr) {
@@ -97,6 +110,7 @@ struct Job {
     std::atomic<std::uint64_t> done = 0;
     std::atomic<std::uint64_t> steps = 0;
     std::atomic<double> agreement = 0;  // the longest, in seconds
+    std::array<std::atomic<std::uint64_t>, lock_count_names.size()> lock_counts{};
 };
 
 constexpr unsigned patience = 300;  // seconds for one seed, which takes some hundredths
@@ -149,7 +163,7 @@ public:
             }
         }
         tell();
-        return passed;
+        return passed && (!wanted_.locks || report_lock_counts());
     }
 
 private:
@@ -161,13 +175,16 @@ private:
              seed += wanted_.jobs) {
             job.seed = seed;
             alarm(patience);
-            const StormReport report = run_storm(seed);
+            const StormReport report = wanted_.run(seed);
             if (!report.broken.empty()) {
                 complain(report);
                 _exit(1);
             }
             ++job.done;
             job.steps += report.steps;
+            for (std::size_t i = 0; i < lock_count_names.size(); ++i) {
+                job.lock_counts[i] += report.lock_counts[i];
+            }
             job.agreement = std::max(job.agreement.load(),
                                      std::chrono::duration<double>(report.agreement).count());
             if (number == 0 && std::chrono::steady_clock::now() > next_line) {
@@ -196,7 +213,25 @@ private:
                         name != nullptr ? name : "?",
                         signal == SIGALRM ? ": it did not end in time" : "");
         }
-        std::printf("to replay: %s --seeds %" PRIu64 " --text storm.txt\n", program_, seed);
+        std::printf("to replay: %s%s --seeds %" PRIu64 " --text storm.txt\n", program_,
+                    wanted_.locks ? " --locks" : "", seed);
+    }
+
+    // Prints the totals. Returns false if hundreds of seeds never did one of these things, because
+    // the storms then prove nothing about it.
+    bool report_lock_counts() const {
+        bool complete = true;
+        for (std::size_t i = 0; i < lock_count_names.size(); ++i) {
+            std::uint64_t total = 0;
+            for (unsigned job = 0; job < wanted_.jobs; ++job) {
+                total += jobs_[job].lock_counts[i];
+            }
+            const bool missing = total == 0 && wanted_.last - wanted_.first >= 199;
+            std::printf("  %s: %" PRIu64 "%s\n", lock_count_names[i], total,
+                        missing ? " (expected some)" : "");
+            complete = complete && !missing;
+        }
+        return complete;
     }
 
     void tell() const {
@@ -211,9 +246,9 @@ private:
         }
         const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin_;
         std::printf("%" PRIu64 " of %" PRIu64 " seeds in %.1f s, %.1f a second; %" PRIu64
-                    " inputs checked; longest until all agreed: %.1f s\n",
+                    " inputs checked; longest until %s: %.1f s\n",
                     done, wanted, took.count(), static_cast<double>(done) / took.count(), steps,
-                    agreement);
+                    wanted_.locks ? "every lock was granted" : "all agreed", agreement);
         std::fflush(stdout);
     }
 
@@ -229,7 +264,7 @@ int run_here(const Wanted& wanted) {
     int status = 0;
     for (std::uint64_t seed = wanted.first; seed <= wanted.last; ++seed) {
         std::string text;
-        const StormReport report = run_storm(seed, wanted.text != nullptr ? &text : nullptr);
+        const StormReport report = wanted.run(seed, wanted.text != nullptr ? &text : nullptr);
         std::printf("%" PRIu64 " %016" PRIx64 "\n", seed, report.hash);
         for (const std::string& sentence : report.broken) {
             std::printf("  %s\n", sentence.c_str());

@@ -1,5 +1,6 @@
 muster_test(locks_tests
     codec_test.cpp
+    holder_test.cpp
     node_test.cpp
     relay_test.cpp
     server_test.cpp

@@ -1,0 +1,80 @@
+// Kept holds, as a rolling reboot uses them.
+#include "tests/sim/locks/cluster.h"
+
+namespace muster::sim {
+namespace {
+
+using locks::State;
+
+TEST_CASE("Kept holds: a hold outlasts its host, any TTL and a restart of all voters") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const locks::Holder::Options options{.name = "x", .limit = 2, .ttl_ms = 4000, .keep = true};
+    c.hold(3, options);
+    c.hold(4, options);
+    c.sim.kill(3);
+    const LockClient& third = c.queue(5, options);
+    for (HostId voter = 0; voter < 3; ++voter) {
+        c.sim.crash(voter);
+        c.sim.boot(voter);
+    }
+    c.sim.run_for(20s);
+    CHECK(third.phase() == LockPhase::Acquiring);
+
+    c.sim.boot(3);
+    c.sim.run_for(1s);
+    CHECK(c.unkeep(3, "x", 3).state == State::Released);
+    c.await([&] { return third.phase() == LockPhase::Kept; }, 1s);
+    CHECK(third.holder().slot() == 0);
+}
+
+TEST_CASE("Kept holds: another member can end one, and ending none succeeds") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const LockClient& a = c.hold(3, {.name = "x", .keep = true});
+    c.sim.kill(3);
+    const locks::Reply none = c.unkeep(4, "x", 4);
+    CHECK(none.state == State::Released);
+    CHECK(none.token == 0);
+    CHECK(c.unkeep(4, "x", 3).token == a.holder().token());
+    c.hold(4, {.name = "x"});
+}
+
+TEST_CASE("Kept holds: keeping again takes the hold over, and a late unkeep does not end it") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const LockClient& first = c.hold(3, {.name = "x", .limit = 2, .keep = true});
+    c.withhold<locks::Unkeep>([](const locks::Unkeep& request) { return request.token != 0; });
+    CHECK(c.unkeep(3, "x", 3).state == State::Unavailable);
+    c.pass_all();
+
+    const LockClient& second = c.hold(3, {.name = "x", .limit = 2, .keep = true});
+    CHECK(second.holder().slot() == first.holder().slot());
+    CHECK(second.holder().token() > first.holder().token());
+    c.deliver_withheld();
+    c.sim.run_for(1s);
+    CHECK(c.extension(c.leader()).kept.size() == 1);
+}
+
+TEST_CASE("Kept holds: a late keep does not bring an ended hold back") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const LockClient& a = c.hold(3, {.name = "x", .keep = true});
+    REQUIRE(c.unkeep(3, "x", 3).state == State::Released);
+    const bool fails_over = GENERATE(false, true);
+    if (fails_over) {
+        c.fail_over();
+    }
+    CHECK(c.ask(3, locks::Keep{renewal_of(a)}).state != State::Kept);
+    c.sim.run_for(11s);
+    CHECK(c.extension(c.leader()).kept.empty());
+}
+
+TEST_CASE("Kept holds: a keep succeeds whenever the leader dies during it") {
+    const Duration delay = 1ms * GENERATE(1, 4, 8, 12, 16);
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const LockClient& a = c.clients.acquire(3, {.name = "x", .ttl_ms = 4000, .keep = true});
+    c.sim.run_for(delay);
+    c.fail_over();
+    c.await([&] { return a.phase() == LockPhase::Kept; }, 6s);
+    CHECK(c.extension(c.leader()).kept.size() == 1);
+}
+
+}  // namespace
+}  // namespace muster::sim

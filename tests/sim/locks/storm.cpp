@@ -1,0 +1,165 @@
+#include "tests/sim/locks/storm.h"
+
+#include <algorithm>
+
+#include "tests/sim/locks/faults.h"
+#include "tests/sim/locks/workload.h"
+
+namespace muster::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// An election, a grace period, and the expiry of a lease that was reclaimed at its end.
+constexpr Duration progress_bound = 40s;
+// After a recovery, the grace period lasts for the longest TTL on a slow clock.
+constexpr Duration recovery_bound = progress_bound + 85s;
+
+Options lock_storm_options(std::uint64_t seed, Random& random) {
+    Options options;
+    options.seed = seed;
+    options.keep_events = false;
+    election::Timing& timing = options.node.election.emplace().config.timing;
+    timing.lease_ms = random.chance(0.3) ? 800 : 1400;
+    // A wide bound turns an error in the drift arithmetic into an overlap that is easy to hit.
+    timing.drift_ppm = random.chance(0.5) ? 10'000 : 100'000;
+    options.node.election->config.change_pause = 1s;
+    // Gossip only finds the members here, so it is slowed down to leave the time to the locks.
+    options.node.swim.probe_interval = 3s;
+    options.node.swim.gossip_interval = 1s;
+    options.node.swim.compression = false;
+    return options;
+}
+
+// Totals the leaders' counters, which start at 0 in each process.
+class LeaderCounters {
+public:
+    explicit LeaderCounters(const Agents& agents) : agents_(agents), world_(agents.world()) {
+        sample();
+    }
+
+    std::uint64_t total(std::uint64_t locks::Stats::*counter) const {
+        std::uint64_t sum = 0;
+        for (const auto& [run, stats] : latest_) {
+            sum += stats.*counter;
+        }
+        return sum;
+    }
+
+private:
+    void sample() {
+        if (const std::optional<HostId> host = agents_.leader()) {
+            latest_[{*host, world_.run_id(*host)}] =
+                world_.node(*host).lock_stats(world_.local_time(*host));
+        }
+        world_.after(500ms, [this] { sample(); });
+    }
+
+    const Agents& agents_;
+    World& world_;
+    std::map<std::pair<HostId, RunId>, locks::Stats> latest_;
+};
+
+// Acquires every lock with a limit of 1 and claims a job, from `host`. Kept holds are ended first,
+// and again in each round, because a Keep may still be on its way. Returns whether all succeed.
+bool makes_progress(World& world, LockClients& clients, const LockWorkload& workload, HostId host,
+                    Duration bound) {
+    std::vector<const LockClient*> last;
+    for (const LockWorkload::Lock& lock : workload.locks()) {
+        last.push_back(&clients.acquire(host, {.name = lock.name, .ttl_ms = 6000}));
+    }
+    const JobClient* job = &clients.claim(host, "last-job");
+    for (const TimePoint end = world.now() + bound; world.now() < end;) {
+        for (const auto& [name, member] : workload.keepers()) {
+            clients.unkeep(host, name, member, [](const auto& /*reply*/) {});
+        }
+        if (job->ended_as(locks::State::Refused)) {  // the period has passed
+            job = &clients.claim(host, "last-job");
+        }
+        const auto all_done = [&] {
+            return job->ended_as(locks::State::Claimed) &&
+                   std::all_of(last.begin(), last.end(),
+                               [](const LockClient* client) { return client->holds(); });
+        };
+        if (world.run_until(all_done, 3s)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+LockCounts count_outcomes(const LockClients& clients, const LeaderCounters& leaders,
+                          bool recovered) {
+    std::uint64_t grants = 0;
+    std::uint64_t survived = 0;
+    std::uint64_t kept = 0;
+    for (const LockClient& client : clients.holders()) {
+        grants += client.holder().token() != 0 ? 1U : 0U;
+        survived += client.survived();
+        kept += client.holder().last_reply().state == locks::State::Kept ? 1U : 0U;
+    }
+    const auto claims =
+        std::count_if(clients.jobs().begin(), clients.jobs().end(),
+                      [](const JobClient& job) { return job.ended_as(locks::State::Claimed); });
+    return {grants,
+            survived,
+            leaders.total(&locks::Stats::reclaims),
+            leaders.total(&locks::Stats::tables_adopted),
+            kept,
+            static_cast<std::uint64_t>(claims),
+            recovered ? 1U : 0U};
+}
+
+}  // namespace
+
+StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
+    Random random(seed ^ 0x10C5570AU);
+    Options options = lock_storm_options(seed, random);
+    options.keep_text = text != nullptr;
+    const DriftPpb drift = DriftPpb{1000} * options.node.election->config.timing.drift_ppm;
+    constexpr std::size_t voter_counts[] = {1, 2, 3, 3, 3, 3, 3, 3, 3, 5};
+    const std::size_t voters = voter_counts[random.below(std::size(voter_counts))];
+
+    World world(options);
+    Agents agents(world, voters + 1 + random.below(std::uint64_t{2}), voters);
+    LockChecker checker(agents);
+    LockClients clients(agents, checker);
+    const LeaderCounters leaders(agents);
+    const Duration date = std::chrono::hours(24 * 365 * 50) + random.below(1min);
+    for (HostId host = 0; host < world.size(); ++host) {
+        world.step_wall(host, date);
+    }
+    if (!world.run_until([&] { return agents.leader().has_value(); }, 1min)) {
+        checker.complain("the voters did not bootstrap");
+    }
+
+    LockFaults faults(agents, checker, random.split(), drift);
+    LockWorkload workload(world, clients, random.split());
+    world.run_for(12s + random.below(16s));
+    StormReport report;
+    report.seed = seed;
+    report.lock_counts = count_outcomes(clients, leaders, faults.recovers());
+
+    faults.stop();
+    workload.stop();
+    const TimePoint calm_since = world.now();
+    auto host = static_cast<HostId>(random.below(world.size()));
+    while (faults.is_lost(host)) {
+        ++host;  // the last host is not a voter, so it is never lost
+    }
+    if (!makes_progress(world, clients, workload, host,
+                        faults.recovers() ? recovery_bound : progress_bound)) {
+        checker.complain(world.name(host) + " did not get every lock and a job after the faults");
+    }
+    report.agreement = world.now() - calm_since;
+    report.broken = checker.broken();
+    report.steps = world.steps();
+    report.hash = world.transcript().hash();
+    if (text != nullptr) {
+        *text = world.transcript().text();
+    }
+    return report;
+}
+
+}  // namespace muster::sim
