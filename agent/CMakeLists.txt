@@ -27,6 +27,7 @@ add_library(muster_agent STATIC
     controllers/config_reloader.cpp
     controllers/history_controller.cpp
     controllers/leader_controller.cpp
+    controllers/lock_controller.cpp
     controllers/member_controller.cpp
     controllers/messaging_controller.cpp
     controllers/pending_join.cpp

@@ -15,6 +15,7 @@
 #include "agent/controllers/history_controller.h"
 #include "agent/controllers/hook_controller.h"
 #include "agent/controllers/leader_controller.h"
+#include "agent/controllers/lock_controller.h"
 #include "agent/controllers/member_controller.h"
 #include "agent/controllers/messaging_controller.h"
 #include "agent/controllers/ring_controller.h"
@@ -127,6 +128,7 @@ struct Agent::Impl {
     MessagingController messaging{loop, driver, keyring, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices};
+    LockController lock_relay{loop, driver, recorder};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{loop, dispatcher, journal};
@@ -138,12 +140,28 @@ struct Agent::Impl {
                             std::move(config.reload),
                             std::move(config.entries),
                             config.node.tags};
-    StatusController status{{loop, driver, seal, transport, discovery, snapshotter, journal,
-                             dispatcher, health, shutdown, leader, server, log, config.version,
-                             config.api.path, config.keyring_file, losses.log(), config.api,
-                             instances}};
-    api::Backend backend{members, messaging, rings,  leader, history,
-                         hooks,   reloader,  status, bus,    instances};
+    StatusController status{{loop,
+                             driver,
+                             seal,
+                             transport,
+                             discovery,
+                             snapshotter,
+                             journal,
+                             dispatcher,
+                             health,
+                             shutdown,
+                             leader,
+                             server,
+                             log,
+                             config.version,
+                             config.api.path,
+                             config.keyring_file,
+                             losses.log(),
+                             config.api,
+                             instances,
+                             lock_relay}};
+    api::Backend backend{members,  messaging, rings, leader,    history,   hooks,
+                         reloader, status,    bus,   instances, lock_relay};
 
     std::optional<api::Server> server;
     http::Server http;
@@ -302,11 +320,10 @@ http::Config Agent::Impl::http_settings() {
     settings.warn = [this](const std::string& text) {
         loop.post([this, text] { notices.write({Notice::Level::Warning, text}); });
     };
-    if (std::error_code ignored; !std::filesystem::is_directory(settings.files, ignored)) {
+    if (std::error_code ignored;
+        !settings.files.empty() && !std::filesystem::is_directory(settings.files, ignored))
         log.warn("the web page is disabled: " + settings.files +
                  " is not a directory (see http_files)");
-        settings.files.clear();
-    }
     return settings;
 }
 
@@ -351,6 +368,7 @@ void Agent::Impl::tick() {
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
     heap.tick(now);
+    lock_relay.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
     checks.tick(now);
@@ -364,7 +382,8 @@ TimePoint Agent::Impl::next_deadline() const {
     return std::min({driver.node().next_deadline(), transport.next_deadline(),
                      discovery.next_deadline(), shutdown.next_deadline(), heap.next_deadline(),
                      snapshotter.next_deadline(), journal.next_deadline(),
-                     dispatcher.next_deadline(), checks.next_deadline()});
+                     dispatcher.next_deadline(), checks.next_deadline(),
+                     lock_relay.next_deadline()});
 }
 
 // ---- Effects ----

@@ -3,6 +3,7 @@ add_library(muster_api_protocol STATIC
     protocol/command.cpp
     protocol/history.cpp
     protocol/history_range.cpp
+    protocol/locks.cpp
     protocol/member_filter.cpp
     protocol/member_record.cpp
     protocol/members.cpp
@@ -22,7 +23,11 @@ target_link_libraries(muster_api_protocol
     PRIVATE muster_msgpack)
 
 # A blocking client, for the CLI and for the installed library.
-add_library(muster_api_client STATIC client/client.cpp client/connection.cpp client/lease.cpp)
+add_library(muster_api_client STATIC
+    client/client.cpp
+    client/connection.cpp
+    client/lease.cpp
+    client/lock_exchange.cpp)
 target_link_libraries(muster_api_client PUBLIC muster_api_protocol)
 
 # The server, and the handlers that connect it to the interfaces in backend/.
@@ -34,6 +39,7 @@ add_library(muster_api STATIC
     handlers/hooks.cpp
     handlers/key_text.cpp
     handlers/leader.cpp
+    handlers/locks.cpp
     handlers/member_list_cache.cpp
     handlers/member_search.cpp
     handlers/members.cpp

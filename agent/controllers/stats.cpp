@@ -248,6 +248,8 @@ api::Stats describe(const StatsSource& source) {
         add_ring_sections(*source.rings, stats);
     if (!source.services.empty())
         stats["services"] = source.services;
+    if (!source.locks.empty())
+        stats["locks"] = source.locks;
     stats["packets"] = packets(node, source.udp, source.receive_queue);
     stats["streams"] = streams(source.streams);
     stats["api"] = api_section(source);

@@ -144,7 +144,8 @@ api::Stats StatusController::stats() const {
                                 .encrypted = agent_.seal.has_keys(),
                                 .view_fingerprint = node.view_fingerprint(),
                                 .rings = &node.rings(),
-                                .services = agent_.instances.stats()});
+                                .services = agent_.instances.stats(),
+                                .locks = agent_.locks.stats()});
 }
 
 void StatusController::replay_log(events::Subscriber& subscriber) const {
@@ -235,6 +236,7 @@ std::vector<api::Finding> StatusController::findings() const {
     add_network_facts(facts);
     add_election_facts(facts);
     facts.instances = agent_.instances.local_instances();
+    facts.locks = agent_.locks.facts();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now()))

@@ -10,6 +10,7 @@
 #include "agent/api/server/server.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/leader_controller.h"
+#include "agent/controllers/lock_controller.h"
 #include "agent/controllers/service_controller.h"
 #include "agent/diagnostics/doctor.h"
 #include "agent/runtime/discovery.h"
@@ -43,6 +44,7 @@ public:
         const store::LossLog& losses;
         const api::ServerConfig& api_config;
         const ServiceController& instances;
+        const LockController& locks;
     };
 
     explicit StatusController(const Sources& sources) : agent_(sources) {}

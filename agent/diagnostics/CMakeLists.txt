@@ -3,6 +3,7 @@ add_library(muster_diagnostics STATIC
     decrypt_failures.cpp
     doctor.cpp
     health_window.cpp
+    lock_findings.cpp
     loop_lag.cpp
     partition_detector.cpp)
 target_link_libraries(muster_diagnostics PUBLIC muster_events muster_hooks muster_node)

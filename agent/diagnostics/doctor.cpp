@@ -366,6 +366,11 @@ void check_voter_clusters(const Facts& facts, Report& out) {
                  "reset"});
 }
 
+void check_locks(const Facts& facts, Report& out) {
+    for (api::Finding& finding : lock_findings(facts.locks))
+        out.add(std::move(finding));
+}
+
 void check_name_conflicts(const Facts& facts, Report& out) {
     for (const Facts::Conflict& conflict : facts.conflicts)
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
@@ -530,6 +535,7 @@ Report apply_rules(const Facts& facts) {
                             check_missing_voters,
                             check_stranded_commands,
                             check_voter_clusters,
+                            check_locks,
                             check_name_conflicts,
                             check_missed_events,
                             check_clock,

@@ -14,6 +14,7 @@
 #include "agent/api/protocol/status.h"
 #include "agent/diagnostics/decrypt_failures.h"
 #include "agent/diagnostics/health_window.h"
+#include "agent/diagnostics/lock_findings.h"
 #include "agent/hooks/scheduler.h"
 #include "agent/node/node.h"
 #include "swim/base/time.h"
@@ -112,6 +113,7 @@ struct Facts {
     std::vector<Conflict> conflicts;  // recent name conflicts
     std::vector<hooks::HookStatus> hooks;
     std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
+    LockFacts locks;
 };
 
 // Applies all rules. Findings that can explain other findings come first.

@@ -12,6 +12,7 @@
 #include "agent/election/event.h"
 #include "agent/events/reachability.h"
 #include "agent/history/change.h"
+#include "agent/history/lock_event.h"
 #include "swim/base/bytes.h"
 
 namespace muster::events {
@@ -25,7 +26,7 @@ struct RingChange {
 };
 
 using Event = std::variant<MemberEvent, cluster::IncomingEvent, cluster::IncomingQuery,
-                           election::Event, RingChange, Reachability>;
+                           election::Event, RingChange, Reachability, history::LockEvent>;
 
 // Returns the event's kind, or nullopt for a query, which is not journaled.
 inline std::optional<history::Kind> kind_of(const Event& event) {
@@ -40,6 +41,7 @@ inline std::optional<history::Kind> kind_of(const Event& event) {
         Found operator()(const Reachability& e) const {
             return e.fewer_than_half() ? Kind::MembersMissing : Kind::MembersBack;
         }
+        Found operator()(const history::LockEvent& e) const { return e.kind; }
     };
     return std::visit(Visitor(), event);
 }

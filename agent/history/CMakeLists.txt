@@ -4,6 +4,8 @@ add_library(muster_history STATIC
     change_record.cpp
     describe.cpp
     explain.cpp
+    lock_event_limiter.cpp
+    lock_tracker.cpp
     member_snapshot.cpp
     retention.cpp
     ring_diff.cpp

@@ -1,5 +1,6 @@
 #include "agent/history/change.h"
 
+#include "agent/history/lock_event.h"
 #include "agent/history/ring_diff.h"
 #include "agent/ring/member_set.h"
 #include "swim/base/assert.h"
@@ -33,6 +34,14 @@ constexpr Field service_fields[] = {{Source::Subject, "member", "MUSTER_MEMBER"}
                                     {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
                                     {Source::Address, "address", "MUSTER_ADDR"},
                                     {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
+constexpr Field acquisition_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
+                                        {Source::PayloadText, "token", "MUSTER_LOCK_TOKEN"},
+                                        {Source::Number, "slot", "MUSTER_LOCK_SLOT"},
+                                        {Source::NumberBefore, "omitted", nullptr}};
+constexpr Field lock_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
+                                 {Source::PayloadText, "token", "MUSTER_LOCK_TOKEN"},
+                                 {Source::Number, "slot", "MUSTER_LOCK_SLOT"},
+                                 {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
 
 constexpr KindInfo kind_table[] = {
     {Kind::Start, "start", Category::Other, Streams::None, start_fields},
@@ -58,6 +67,10 @@ constexpr KindInfo kind_table[] = {
      reachability_fields},
     {Kind::ServiceUp, "service-up", Category::Service, Streams::None, service_fields},
     {Kind::ServiceDown, "service-down", Category::Service, Streams::None, service_fields},
+    {Kind::LockAcquired, "lock-acquired", Category::Lock, Streams::ByName, acquisition_fields},
+    {Kind::LockReleased, "lock-released", Category::Lock, Streams::ByName, lock_fields},
+    {Kind::LockLost, "lock-lost", Category::Lock, Streams::ByName, lock_fields},
+    {Kind::LockKept, "lock-kept", Category::Lock, Streams::ByName, lock_fields},
 };
 
 constexpr bool has_each_kind_in_order() {
@@ -136,6 +149,10 @@ bool is_service_event(Kind kind) {
     return info_of(kind).category == Category::Service;
 }
 
+bool is_lock_event(Kind kind) {
+    return info_of(kind).category == Category::Lock;
+}
+
 BytesView service_name_in(BytesView payload) {
     return payload.substr(0, payload.find('.'));
 }
@@ -207,6 +224,17 @@ Change change_of(const ring::Change& ring_change) {
     change.number_before = ring_change.before->fingerprint();
     change.number = ring_change.after->fingerprint();
     change.others = encode_ring_diff(ring_diff_of(ring_change));
+    return change;
+}
+
+Change change_of(const LockEvent& event, std::uint64_t omitted) {
+    Change change;
+    change.kind = event.kind;
+    change.subject = event.name;
+    change.payload = std::to_string(event.token);
+    change.number = event.slot;
+    change.number_before = omitted;
+    change.cause = event.reason;
     return change;
 }
 

@@ -47,8 +47,12 @@ enum class Kind : std::uint8_t {
     MembersBack,     // at least half are reachable again
     ServiceUp,       // an instance became healthy
     ServiceDown,
+    LockAcquired,  // by a client of this agent
+    LockReleased,
+    LockLost,
+    LockKept,
 };
-inline constexpr Kind last_kind = Kind::ServiceDown;
+inline constexpr Kind last_kind = Kind::LockKept;
 
 // A set of kinds, with one bit for each.
 using KindBits = std::uint32_t;
@@ -64,6 +68,7 @@ enum class Category : std::uint8_t {
     // `subject` is the member, `payload` is NAME or NAME.ID, and `endpoint` is the instance's.
     // `tags` are those of the member while the instance was healthy.
     Service,
+    Lock,  // `subject` is the lock, `payload` is the token in decimal, and `number` is the slot
     Other,
 };
 
@@ -72,7 +77,7 @@ enum class Streams : std::uint8_t {
     None,
     Serf,      // Serf has this kind, so all clients get it, and a hook's `*` includes it
     Extended,  // only clients that use an extended encoding
-    ByName,    // like Extended, but `*` excludes it because it is expensive to compute
+    ByName,    // like Extended, but `*` excludes it because it is expensive or frequent
 };
 
 // One value of a change, with its names in JSON and in a hook's environment.
@@ -120,7 +125,7 @@ struct Change {
     std::int64_t wall_ns = 0;   // Unix time
     std::int64_t clock_ns = 0;  // the node's clock, which wall clock steps do not affect
     Kind kind = Kind::Start;
-    Bytes subject;  // name of the member, leader, ring, user event or (for a gap) hook
+    Bytes subject;  // name of the member, leader, ring, lock, user event or (for a gap) hook
     MemberState from = MemberState::None;
     MemberState to = MemberState::None;
     std::uint32_t incarnation = 0;
@@ -156,6 +161,7 @@ inline constexpr std::string_view cause_missed_events = "missed-events";
 bool is_member_event(Kind kind);
 bool is_leader_event(Kind kind);
 bool is_service_event(Kind kind);
+bool is_lock_event(Kind kind);
 // These split the payload of a service event.
 BytesView service_name_in(BytesView payload);
 BytesView instance_id_in(BytesView payload);

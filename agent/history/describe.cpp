@@ -6,6 +6,7 @@
 
 #include "agent/cluster/muster_tag.h"
 #include "agent/election/gossip_hints.h"
+#include "agent/history/lock_event.h"
 
 namespace muster::history {
 
@@ -126,6 +127,27 @@ std::string describe_ring_change(BytesView ring, const RingDiff& diff) {
     if (diff.omitted > 0)
         phrases.push_back(format::pluralize(diff.omitted, "more change", "more changes"));
     return subject + ": " + join_phrases(phrases, "; ");
+}
+
+std::string describe_lock_change(const Change& change, std::string_view name) {
+    const char* verb = change.kind == Kind::LockAcquired ? "acquired"
+                       : change.kind == Kind::LockLost   ? "lost"
+                       : change.kind == Kind::LockKept   ? "kept"
+                       : change.cause == lock_unlocked   ? "unlocked"
+                                                         : "released";
+    std::string text = std::string(verb) + " lock " + std::string(name) + " (slot " +
+                       std::to_string(change.number) + ", token " + change.payload + ")";
+    if (change.cause == lock_expired)
+        text += ": its client stopped renewing it";
+    else if (change.cause == lock_unavailable)
+        text += ": no leader renewed it in time";
+    else if (change.cause == lock_revoked)
+        text += ": the leader refused to renew it";
+    if (change.number_before > 0)
+        text += "; " +
+                format::pluralize(change.number_before, "earlier hold was", "earlier holds were") +
+                " not recorded";
+    return format::printable(text);
 }
 
 }  // namespace muster::history

@@ -26,4 +26,8 @@ std::string describe_metadata_change(BytesView before, BytesView after);
 std::string describe_ring_change(const ChangeRecord& change);
 std::string describe_ring_change(BytesView ring, const RingDiff& diff);
 
+// Returns a line about a lock event, such as "acquired lock backup (slot 0, token 4294967297)".
+// `name` is the lock's name as it should appear.
+std::string describe_lock_change(const Change& change, std::string_view name);
+
 }  // namespace muster::history

@@ -16,6 +16,7 @@ constexpr std::size_t max_tracked_members = 16384;
 Bytes subject_of(history::Kind kind, BytesView name) {
     const char group = history::is_member_event(kind)     ? 'm'
                        : history::is_service_event(kind)  ? 's'
+                       : history::is_lock_event(kind)     ? 'k'
                        : kind == history::Kind::UserEvent ? 'u'
                        : kind == history::Kind::Ring      ? 'r'
                        : kind == history::Kind::Conflict  ? 'c'

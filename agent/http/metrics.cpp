@@ -95,6 +95,21 @@ constexpr std::array scalar_metrics{
     ScalarMetric{"muster_service_announcements_total", Type::Counter,
                  "Times that this agent announced a change of its instances.", "services",
                  "announcements"},
+    ScalarMetric{"muster_locks_held", Type::Gauge,
+                 "Locks that this agent's clients hold, excluding kept holds.", "locks", "held"},
+    ScalarMetric{"muster_lock_requests_total", Type::Counter,
+                 "Requests about locks and jobs from this agent's clients, excluding listings.",
+                 "locks", "requests"},
+    ScalarMetric{"muster_lock_events_omitted_total", Type::Counter,
+                 "Lock events that the rate limit kept out of the history.", "locks",
+                 "events_omitted"},
+    ScalarMetric{"muster_jobs_claimed_total", Type::Counter,
+                 "Successful claims of a job's period by this agent's clients.", "locks",
+                 "jobs_claimed"},
+    ScalarMetric{"muster_lock_record_bytes", Type::Gauge,
+                 "Size of the voters' record, which locks may grow to 900 bytes. 0 unless this "
+                 "host is the leader.",
+                 "locks", "leader_record_bytes"},
 };
 
 // A metric family whose samples are several statistics, distinguished by one label.
@@ -163,6 +178,34 @@ constexpr std::array labelled_metrics{
                      {"intents", "serf", "intent_queue"},
                      {"events", "serf", "event_queue"},
                      {"queries", "serf", "query_queue"}}}},
+    LabelledMetric{"muster_lock_events_total",
+                   Type::Counter,
+                   "Locks that this agent's clients acquired, released and lost.",
+                   "event",
+                   {{{"acquired", "locks", "acquired"},
+                     {"released", "locks", "released"},
+                     {"lost", "locks", "lost"}}}},
+    LabelledMetric{"muster_lock_failures_total",
+                   Type::Counter,
+                   "Requests about locks and jobs that no leader served, or that it refused.",
+                   "reason",
+                   {{{"unavailable", "locks", "unavailable"}, {"refused", "locks", "refused"}}}},
+    LabelledMetric{"muster_lock_table_entries",
+                   Type::Gauge,
+                   "Entries in the cluster's lock table. 0 unless this host is the leader.",
+                   "kind",
+                   {{{"holder", "locks", "leader_holders"},
+                     {"waiter", "locks", "leader_waiters"},
+                     {"kept", "locks", "leader_kept"},
+                     {"job", "locks", "leader_jobs"}}}},
+    LabelledMetric{"muster_lock_table_changes_total",
+                   Type::Counter,
+                   "Holds that this host granted, restored after a failover and expired as the "
+                   "leader.",
+                   "change",
+                   {{{"granted", "locks", "leader_grants"},
+                     {"reclaimed", "locks", "leader_reclaims"},
+                     {"expired", "locks", "leader_expirations"}}}},
 };
 
 std::string seconds(std::chrono::nanoseconds time) {
@@ -376,6 +419,14 @@ void service_checks(const MetricsInput& input, MetricsText& out) {
     }
 }
 
+void lock_grace(const MetricsInput& input, MetricsText& out) {
+    if (const auto grace = api::stat_number(input.stats, "locks", "leader_grace_ms")) {
+        out.family("muster_lock_grace_seconds", Type::Gauge,
+                   "Time until this host, as a new leader, grants all locks again.");
+        out.sample(static_cast<double>(*grace) / 1000);
+    }
+}
+
 void dns_responses(const MetricsInput& input, MetricsText& out) {
     if (!input.dns_counters)
         return;
@@ -440,6 +491,8 @@ std::string metrics(const MetricsInput& input) {
         out.sample(static_cast<double>(*value));
     }
     for (const LabelledMetric& each : labelled_metrics) {
+        if (each.parts.front().section == "locks" && !input.stats.sections.contains("locks"))
+            continue;
         out.family(each.metric, each.type, each.help);
         for (const LabelledMetric::Part& part : each.parts) {
             if (!part.value.empty())
@@ -463,6 +516,7 @@ std::string metrics(const MetricsInput& input) {
     per_key(input, "api", "refused_", "reason", out);
     loop_lag(input, out);
     leadership(input, out);
+    lock_grace(input, out);
     writable(input, out);
     hooks(input, out);
     service_instances(input, out);

@@ -22,6 +22,8 @@ constexpr std::size_t max_cached_requests = 64;
 // ApiClient::request_timeout.
 constexpr Duration ring_status_timeout = std::chrono::seconds(2);
 constexpr Duration ring_status_ttl = std::chrono::seconds(5);
+// Listing the locks takes one round trip to the leader for each page.
+constexpr Duration locks_ttl = std::chrono::seconds(1);
 // After this long an agent counts as started even if it has not joined. Its seeds may be gone.
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
@@ -45,6 +47,17 @@ std::string to_json(const api::HistoryReply& page) {
 Response failure_response(const api::CommandInfo& command, const Error& error) {
     const bool is_absent = command.has_request_body && error.code == ErrorCode::Other;
     return error_response(is_absent ? not_found : unavailable, error.text);
+}
+
+// A cluster that cannot have locks has none, so the list is empty and says why.
+Response locks_failure_response(const Error& error) {
+    if (error.code != ErrorCode::NoVoters && error.code != ErrorCode::LocksUnsupported)
+        return error_response(unavailable, error.text);
+    return make_response(api::json_object([&](format::JsonEncoder& json) {
+        api::json_field(json, "locks", std::vector<api::LockInfo>());
+        json.text_field("reason", error.text);
+        json.text_field("code", api::error_code_name(error.code));
+    }));
 }
 
 // Returns why the agent is not ready, or an empty string if it is.
@@ -94,6 +107,8 @@ void Routes::add_routes() {
         {"/v1/ring/status",
          custom<RingStatusRequest>({param("ring", &RingStatusRequest::ring)},
                                    std::bind_front(&Routes::serve_ring_status, this))},
+        {"/v1/locks", custom<api::LocksRequest>({param("name", &api::LocksRequest::name)},
+                                                std::bind_front(&Routes::serve_locks, this))},
         {"/v1/members", std::bind_front(&Routes::serve_members, this)},
         {"/v1/services", std::bind_front(&Routes::serve_services, this)},
         {"/v1/sd", std::bind_front(&Routes::serve_discovery, this)},
@@ -331,6 +346,27 @@ void Routes::serve_ring(const api::RingRequest& request, const Done& done) {
 void Routes::serve_ring_status(api::RingStatusRequest request, const Done& done) {
     request.timeout = ring_status_timeout;
     serve_cached(connections_.broadcast, commands::ring_status, request, done, ring_status_ttl);
+}
+
+// ---- locks ----
+
+// All clients share one list of all locks, so the load on the leader does not depend on the names
+// that they ask for.
+void Routes::serve_locks(const api::LocksRequest& request, const Done& done) {
+    if (const std::string problem = request.validate(); !problem.empty())
+        return done(error_response(bad_request, problem));
+    const auto respond = [name = request.name, done](const Result<Cache::Shared>& cached) {
+        if (!cached)
+            return done(locks_failure_response(cached.error()));
+        if (name.empty())
+            return done((*cached)->response<api::LocksReply>());
+        const auto& all = (*cached)->as<api::LocksReply>();
+        api::LocksReply selected;
+        std::copy_if(all.locks.begin(), all.locks.end(), std::back_inserter(selected.locks),
+                     [&name](const api::LockInfo& lock) { return lock.name == name; });
+        done(make_response(to_json(selected)));
+    };
+    cache(connections_.locks, commands::locks, {}, locks_ttl).get(clock_.now(), respond);
 }
 
 // ---- history ----

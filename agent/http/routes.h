@@ -16,6 +16,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/ring.h"
 #include "agent/dns/counters.h"
 #include "agent/http/api_client.h"
@@ -40,6 +41,7 @@ public:
         ApiClient& rings;      // rings, which may have to be built first
         ApiClient& broadcast;  // queries to other agents, which may not reply
         ApiClient& changes;    // the watch; starting it waits for the disk
+        ApiClient& locks;      // the list of locks, which comes from the leader
     };
     // `on_changes` is called when the change buffer grows or is reset, and when the watch starts.
     // `dns_counters` is null if DNS is off. REQUIRES: `clock`, the connections and the counters
@@ -130,6 +132,7 @@ private:
     void serve_discovery(const QueryParams& parameters, const Done& done);
     void serve_ring(const api::RingRequest& request, const Done& done);
     void serve_ring_status(api::RingStatusRequest request, const Done& done);
+    void serve_locks(const api::LocksRequest& request, const Done& done);
     void serve_metrics(const Done& done);
     void add_service_metrics(const std::shared_ptr<MetricsInput>& input, const Done& done);
     enum class Health : std::uint8_t { Live, Ready, Startup };

@@ -123,4 +123,22 @@ void EventRecorder::record(const events::Reachability& reachability) {
     bus_.publish_event(reachability);
 }
 
+bool EventRecorder::record(TimePoint now, const history::LockEvent& event) {
+    std::optional<history::Change> change = lock_limiter_.admit(now, event);
+    const bool is_recorded = change.has_value();
+    if (change) {
+        const bool is_routine = event.kind != history::Kind::LockKept && event.reason.empty();
+        const Notice::Level level = event.kind == history::Kind::LockLost ? Notice::Level::Warning
+                                    : is_routine                          ? Notice::Level::Debug
+                                                                          : Notice::Level::Info;
+        notices_.write({level,
+                        history::describe_lock_change(*change, events::quote_name(event.name)),
+                        history::to_string(event.kind)});
+        append(*std::move(change));
+        journal_.flush(now);
+    }
+    bus_.publish_event(event);
+    return is_recorded;
+}
+
 }  // namespace muster

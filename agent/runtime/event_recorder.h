@@ -8,6 +8,7 @@
 
 #include "agent/events/event_bus.h"
 #include "agent/history/change.h"
+#include "agent/history/lock_event_limiter.h"
 #include "agent/journal/journal.h"
 #include "agent/log/log.h"
 #include "agent/runtime/node_driver.h"
@@ -33,6 +34,8 @@ public:
     // Does not publish the change. RingController does, once it knows how many keys moved.
     void record(const ring::Change& change);
     void record(const events::Reachability& reachability);
+    // Streams get every lock event. Returns false if the rate limit kept it out of the history.
+    bool record(TimePoint now, const history::LockEvent& event);
 
 private:
     void append(history::Change change);
@@ -42,6 +45,7 @@ private:
     NoticeLog& notices_;
     journal::Journal& journal_;
     events::EventBus& bus_;
+    history::LockEventLimiter lock_limiter_;
 };
 
 }  // namespace muster

@@ -214,6 +214,18 @@ void NodeDriver::leader_request(const election::Request& request, LeaderCallback
     apply(node_->leader_request(loop_.now(), id, request));
 }
 
+RequestId NodeDriver::lock_request(const locks::Request& request, LockCallback done) {
+    const RequestId id = ++last_request_;
+    lock_requests_.emplace(id, std::move(done));
+    apply(node_->lock_request(loop_.now(), id, request));
+    return id;
+}
+
+void NodeDriver::cancel_lock_request(RequestId request) {
+    if (lock_requests_.contains(request))
+        apply(node_->lock_request(loop_.now(), ++last_request_, locks::Cancel{request}));
+}
+
 // ---- Replies ----
 
 void NodeDriver::deliver_replies(Effects& effects) {
@@ -227,6 +239,8 @@ void NodeDriver::deliver_replies(Effects& effects) {
         complete(key_requests_, report);
     for (const election::Reply& reply : effects.leader_replies)
         complete(leader_requests_, reply);
+    for (const locks::Reply& reply : effects.lock_replies)
+        complete(lock_requests_, reply);
 }
 
 void NodeDriver::deliver_response(const cluster::QueryReply& response) {

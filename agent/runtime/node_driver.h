@@ -26,6 +26,7 @@ public:
     using QueryCallback = std::function<void(const cluster::QueryReply&)>;
     using KeyCallback = std::function<void(const cluster::KeyReport&)>;
     using LeaderCallback = std::function<void(const election::Reply&)>;
+    using LockCallback = std::function<void(const locks::Reply&)>;
 
     // `sink` performs the effects. It must call deliver_replies() and then recycle().
     NodeDriver(EventLoop& loop, std::function<void(Effects)> sink);
@@ -85,6 +86,9 @@ public:
     std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload);
     void keys(cluster::KeyAction action, const Bytes& key, KeyCallback done);
     void leader_request(const election::Request& request, LeaderCallback done);
+    RequestId lock_request(const locks::Request& request, LockCallback done);
+    // Completes a lock request at once as unavailable. Does nothing if it has completed.
+    void cancel_lock_request(RequestId request);
 
     // ---- For the sink ----
 
@@ -109,6 +113,7 @@ private:
     std::map<RequestId, QueryCallback> queries_;
     std::map<RequestId, KeyCallback> key_requests_;
     std::map<RequestId, LeaderCallback> leader_requests_;
+    std::map<RequestId, LockCallback> lock_requests_;
 };
 
 }  // namespace muster

@@ -128,6 +128,10 @@ std::string raw_description(const ChangeRecord& change) {
         return "service " + change.payload + " on " + subject + " at " +
                history::claimant_address(change) +
                (event == "service-up" ? " is healthy" : " is unhealthy (" + change.cause + ")");
+    if (event.starts_with("lock-")) {
+        if (const std::optional<history::Change> known = history::change_from(change))
+            return history::describe_lock_change(*known, subject);
+    }
     if (event == "conflict")
         return "the name " + subject + " is also claimed by " + history::claimant_address(change);
     if (history::is_reachability_event(change))

@@ -27,6 +27,10 @@ enum class ErrorCode : std::uint8_t {
     NotJoined,          // the agent cannot list services before it has joined
     NoInstance,         // no healthy instance matches a pick
     AlreadyAttached,    // another connection is attached to the instance
+    NoVoters,           // locks need voters, and the cluster has none
+    NoLeader,           // no leader responded in time
+    LocksUnsupported,   // the leader runs a version without locks
+    LockLimit,          // there is no room for another lock entry, kept hold or job
 };
 
 // `text` is for people: it states what went wrong and what was affected. Code branches on `code`,

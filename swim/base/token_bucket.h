@@ -22,6 +22,9 @@ public:
     explicit TokenBucket(Limits limits)
         : limits_(limits),
           per_token_(Duration(std::chrono::seconds(1)) / std::max(1U, limits.rate)) {}
+    // For rates below one token per second. limits().rate is then only an upper bound.
+    TokenBucket(Duration per_token, std::uint32_t burst)
+        : limits_{.rate = 1, .burst = burst}, per_token_(per_token) {}
 
     // Takes a token and returns nullopt. If the bucket is empty, returns the time until the next
     // token is available.

@@ -11,6 +11,7 @@
 #include "agent/api/backend/history.h"
 #include "agent/api/backend/hooks.h"
 #include "agent/api/backend/leader.h"
+#include "agent/api/backend/locks.h"
 #include "agent/api/backend/members.h"
 #include "agent/api/backend/messaging.h"
 #include "agent/api/backend/ring.h"
@@ -31,6 +32,7 @@ struct Backend {
     StatusBackend& status;
     events::EventSource& events;
     ServiceBackend& services;
+    LockBackend& locks;
 };
 
 }  // namespace muster::api

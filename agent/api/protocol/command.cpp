@@ -15,6 +15,10 @@ constexpr std::pair<ErrorCode, std::string_view> code_names[] = {
     {ErrorCode::NotJoined, "not-joined"},
     {ErrorCode::NoInstance, "no-instance"},
     {ErrorCode::AlreadyAttached, "already-attached"},
+    {ErrorCode::NoVoters, "no-voters"},
+    {ErrorCode::NoLeader, "no-leader"},
+    {ErrorCode::LocksUnsupported, "locks-unsupported"},
+    {ErrorCode::LockLimit, "lock-limit"},
 };
 
 }  // namespace

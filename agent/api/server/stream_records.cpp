@@ -127,6 +127,17 @@ struct EventWriter {
         encoder.integer_field("Time", context.wall_ns);
         encoder.end_body();
     }
+
+    void operator()(const history::LockEvent& event) const {
+        encoder.begin_body(6);
+        encoder.text_field("Event", name);
+        encoder.text_field("Name", event.name);
+        encoder.text_field("Reason", event.reason);
+        encoder.uint_field("Slot", event.slot);
+        encoder.integer_field("Time", context.wall_ns);
+        encoder.text_field("Token", std::to_string(event.token));
+        encoder.end_body();
+    }
 };
 
 // Formats a line as Serf's agent logs it: local time, level, text.

@@ -3,6 +3,8 @@
 #include <functional>
 #include <utility>
 
+#include "agent/format/input.h"
+
 namespace muster::api {
 
 namespace {
@@ -85,6 +87,12 @@ void RecordReader::read(std::string_view key, bool& target) {
 
 void RecordReader::read(std::string_view key, std::uint64_t& target) {
     read_scalar(key, target, "a whole number of at least 0", &Value::uint);
+}
+
+void RecordReader::read_decimal(std::string_view key, std::uint64_t& target) {
+    read_scalar(key, target, "a decimal number below 2^64", [](const Value& value) {
+        return value.text() != nullptr ? format::parse_uint(*value.text()) : value.uint();
+    });
 }
 
 void RecordReader::read(std::string_view key, std::int64_t& target) {

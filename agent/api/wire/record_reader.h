@@ -58,6 +58,8 @@ public:
         target =
             static_cast<Narrow>(std::min<std::uint64_t>(wide, std::numeric_limits<Narrow>::max()));
     }
+    // Reads a number that is given as such or as decimal digits.
+    void read_decimal(std::string_view key, std::uint64_t& target);
     // Reads a list of byte strings, from its base64 sibling if there is one.
     void read_binary(std::string_view key, std::vector<Bytes>& target);
 

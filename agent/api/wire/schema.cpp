@@ -76,7 +76,10 @@ void write_value(const FieldWriter& writer, bool value) {
 }
 
 void write_value(const FieldWriter& writer, std::uint64_t value) {
-    writer.encoder.uint(value);
+    if (has_option(writer, Field::Decimal))
+        writer.encoder.text(std::to_string(value));
+    else
+        writer.encoder.uint(value);
 }
 
 void write_value(const FieldWriter& writer, std::int64_t value) {

@@ -49,6 +49,7 @@ struct Field {
         Binary = 1U << 5U,           // a list of byte strings rather than texts
         Timestamp = 1U << 6U,        // nanoseconds since 1970, which JSON shows in RFC 3339
         WholeMillis = 1U << 7U,      // JSON shows a Duration in ms; this drops the fraction
+        Decimal = 1U << 8U,          // a std::uint64_t as text, which JSON parsers cannot round
     };
 
     template <class T>
@@ -143,6 +144,9 @@ void read_value(RecordReader& reader, std::string_view key, T& target, unsigned 
             read_value(reader, key, target.emplace(typename T::value_type{}), options);
     } else if constexpr (std::same_as<T, std::vector<Bytes>>) {
         (options & Field::Binary) != 0 ? reader.read_binary(key, target) : reader.read(key, target);
+    } else if constexpr (std::same_as<T, std::uint64_t>) {
+        (options & Field::Decimal) != 0 ? reader.read_decimal(key, target)
+                                        : reader.read(key, target);
     } else if constexpr (Readable<T>) {
         reader.read(key, target);
     } else if constexpr (requires { target.emplace_back(); }) {

@@ -476,6 +476,10 @@ Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& call
     change.from = change.to = history::MemberState::Alive;
     if (history::is_service_event(change.kind))
         change.payload = test_name;
+    if (history::is_lock_event(change.kind)) {
+        change.subject = test_name;
+        change.payload = "0";  // no lock has this token
+    }
     if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap)
         call.members = members;
     return make_invocation(call, spec, caller);

@@ -50,6 +50,17 @@ paths:
       responses:
         "200": {description: The leader, content: {application/json: {schema: {$ref: "#/components/schemas/Leader"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/locks:
+    get:
+      summary: List the holders and waiters of locks
+      description: >-
+        The list comes from the leader and may be a second old. Returns 503 if no leader responds. If the cluster cannot
+        have locks, the list is empty and `reason` says why.
+      parameters:
+        - {name: name, in: query, description: "Only this lock", schema: {type: string}}
+      responses:
+        "200": {description: Locks, content: {application/json: {schema: {$ref: "#/components/schemas/Locks"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/coordinates:
     get:
       summary: List network coordinates and estimated round-trip times
@@ -192,6 +203,47 @@ components:
       properties:
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+      additionalProperties: false
+    Locks:
+      type: object
+      required: [locks]
+      properties:
+        locks: {type: array, items: {$ref: "#/components/schemas/Lock"}, description: "Sorted by name"}
+        reason: {type: string, description: "Why the cluster cannot have locks, and what to do"}
+        code: {type: string, enum: [no-voters, locks-unsupported], description: "Present together with `reason`"}
+      additionalProperties: false
+    Lock:
+      type: object
+      required: [name, limit, holders, waiters]
+      properties:
+        name: {type: string}
+        name_base64: {type: string}
+        limit: {type: integer}
+        holders:
+          type: array
+          description: Sorted by slot
+          items:
+            type: object
+            required: [member, slot, token, ttl_ms, kept]
+            properties:
+              member: {type: string}
+              member_base64: {type: string}
+              slot: {type: integer}
+              token: {type: string, description: "The fencing token, a decimal number of up to 64 bits"}
+              ttl_ms: {type: integer, description: "The length of the lease; 0 for a kept hold"}
+              kept: {type: boolean}
+            additionalProperties: false
+        waiters:
+          type: array
+          description: The next in line first
+          items:
+            type: object
+            required: [member, place]
+            properties:
+              member: {type: string}
+              member_base64: {type: string}
+              place: {type: string, description: "A decimal number of up to 64 bits; lower places are served first"}
+            additionalProperties: false
       additionalProperties: false
     TargetGroups:
       type: array
@@ -349,19 +401,23 @@ components:
           type: string
           enum: [start, member-join, member-leave, member-failed, member-update, member-reap, member-suspect, member-cleared,
                  conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, quorum-regained, ring-changed, gap,
-                 members-missing, members-back, service-up, service-down]
+                 members-missing, members-back, service-up, service-down, lock-acquired, lock-released, lock-lost,
+                 lock-kept]
         health: {type: integer}
         service: {type: string, description: "service-up, service-down: the service's name"}
         id: {type: string, description: "service-up, service-down: the instance's ID, which may be empty"}
         address: {type: string, description: "service-up, service-down: the instance's address and port"}
+        lock: {type: string, description: "Lock events: the lock's name"}
+        token: {type: string, description: "Lock events: the fencing token, in decimal"}
+        slot: {type: integer, description: "Lock events: the slot"}
         removed: {type: array, items: {type: string}, description: "ring-changed: members that left the ring"}
         added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
         updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}
-        omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name"}
+        omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name. lock-acquired: earlier holds that were not recorded."}
         reason:
           type: string
-          enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved]
-          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable."
+          enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved, expired, unavailable, revoked, unlocked]
+          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable. Lock events: how the hold ended."
     History:
       type: object
       required: [oldest, newest, next, more, changes]

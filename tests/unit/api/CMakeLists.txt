@@ -15,6 +15,7 @@ muster_test(api_tests
     key_text_test.cpp
     leader_handlers_test.cpp
     lease_test.cpp
+    locks_handlers_test.cpp
     member_filter_test.cpp
     members_handlers_test.cpp
     messaging_handlers_test.cpp

@@ -14,6 +14,7 @@
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
 #include "tests/unit/api/fake_hooks.h"
+#include "tests/unit/api/fake_locks.h"
 #include "tests/unit/api/fake_services.h"
 
 namespace muster::api {
@@ -83,10 +84,11 @@ public:
 
     FakeHooks fake_hooks;
     FakeServices fake_services;
+    FakeLocks fake_locks;
 
     // What the server is given.
-    Backend interfaces{*this,      *this,      *this, *this, *this,
-                       fake_hooks, fake_hooks, *this, *this, fake_services};
+    Backend interfaces{*this,      *this, *this, *this,         *this,     fake_hooks,
+                       fake_hooks, *this, *this, fake_services, fake_locks};
 
     // ---- what a test looks at ----
 

@@ -2,6 +2,7 @@ muster_test(diagnostics_tests
     decrypt_failures_test.cpp
     doctor_test.cpp
     health_window_test.cpp
+    lock_findings_test.cpp
     loop_lag_test.cpp
     partition_detector_test.cpp
     LIBS muster_diagnostics)

@@ -51,7 +51,7 @@ TEST_CASE("what is for many") {
           "start member-join member-leave member-failed member-update member-reap member-suspect "
           "member-cleared conflict user leader-acquired leader-lost new-leader quorum-lost "
           "quorum-regained ring-changed gap members-missing members-back service-up service-down "
-          "query");
+          "lock-acquired lock-released lock-lost lock-kept query");
     CHECK(kinds_of(parsed(" member-join ,\tgap")) == "member-join gap");
     CHECK(parsed("*,all") == parsed("all"));
 }

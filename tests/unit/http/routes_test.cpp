@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // In the order of Routes::Connections.
-enum Link : std::size_t { Current, Past, LongPolls, Rings, Broadcast, Changes };
+enum Link : std::size_t { Current, Past, LongPolls, Rings, Broadcast, Changes, Locks };
 
 class RoutesFixture {
 public:
@@ -35,9 +35,10 @@ public:
             CHECK(receive<api::HandshakeRequest>(Link{i}, "handshake").error_codes);
             reply(Link{i}, {}, "");
         }
-        const auto& [current, past, long_poll, rings, broadcast, changes] = clients_;
+        const auto& [current, past, long_poll, rings, broadcast, changes, locks] = clients_;
         routes_.emplace(
-            clock_, Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes},
+            clock_,
+            Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks},
             [] {});
     }
 
@@ -94,8 +95,8 @@ private:
 
     std::unique_ptr<event_base, void (*)(event_base*)> base_{event_base_new(), &event_base_free};
     os::Clock clock_;
-    std::array<os::Descriptor, 6> agent_;
-    std::array<std::unique_ptr<ApiClient>, 6> clients_;
+    std::array<os::Descriptor, 7> agent_;
+    std::array<std::unique_ptr<ApiClient>, 7> clients_;
     std::optional<Routes> routes_;
     std::optional<Response> response_;
     std::uint64_t seq_ = 0;
@@ -215,4 +216,35 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: a long poll of services returns a fresh
     receive<api::ServicesRequest>(Current, "services");
     reply(Current, {}, api::encode(api::ServicesReply{.index = 42}));
     CHECK(*response().body == "{\"index\":42,\"instances\":[]}\n");
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: locks are filtered from one shared list") {
+    get("/v1/locks", {{"name", "b"}});
+    CHECK(receive<api::LocksRequest>(Locks, "locks").name.empty());
+    reply(Locks, {}, api::encode(api::LocksReply{{{.name = "a"}, {.name = "b", .limit = 2}}}));
+    CHECK(*response().body == R"({"locks":[{"name":"b","limit":2,"holders":[],"waiters":[]}]})"
+                              "\n");
+    get("/v1/locks", {{"name", std::string(65, 'x')}});
+    CHECK(response().status == bad_request);
+}
+
+TEST_CASE_METHOD(RoutesFixture,
+                 "Routes: locks are empty without voters, and 503 without a leader") {
+    const auto [code, status] = GENERATE(table<const char*, int>(
+        {{"no-voters", 200}, {"locks-unsupported", 200}, {"no-leader", unavailable}}));
+    get("/v1/locks");
+    receive<api::LocksRequest>(Locks, "locks");
+    reply(Locks, {.error = "why", .code = code}, api::encode(api::NoBody{}));
+    CHECK(response().status == status);
+    CHECK_THAT(*response().body,
+               Contains(status == 200 ? R"({"locks":[],"reason":"why")" : R"({"error":"why")"));
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: a pending list of locks delays no other request") {
+    get("/v1/locks");
+    receive<api::LocksRequest>(Locks, "locks");
+    get("/v1/coordinates");
+    receive<api::NoBody>(Current, "coordinates");
+    reply(Current, {}, api::encode(api::CoordinatesReply{}));
+    CHECK(response().status == 200);
 }

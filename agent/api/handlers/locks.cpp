@@ -1,0 +1,130 @@
+// Each command becomes one request to the leader, and is answered when that request ends.
+#include "agent/api/protocol/locks.h"
+
+#include <chrono>
+#include <utility>
+
+#include "agent/api/handlers/all.h"
+
+namespace muster::api {
+
+namespace {
+
+using LockCall = Call<LockReply>;
+
+// Cancels a connection's unanswered request when it closes, so that a client that has gone is not
+// granted a lock. A hold is never released this way, because its client may reconnect.
+class PendingLockRequest final : public SessionState {
+public:
+    PendingLockRequest() = default;
+    ~PendingLockRequest() override {
+        if (cancel_)
+            cancel_();
+    }
+    PendingLockRequest(const PendingLockRequest&) = delete;
+    PendingLockRequest& operator=(const PendingLockRequest&) = delete;
+
+    void set(std::function<void()> cancel) { cancel_ = std::move(cancel); }
+
+private:
+    std::function<void()> cancel_;
+};
+
+Error lock_error(const locks::Reply& reply) {
+    using enum locks::Reason;
+    switch (reply.reason) {
+        case NoVoters:
+            return {reply.error, ErrorCode::NoVoters};
+        case OldVoters:
+            return {reply.error, ErrorCode::LocksUnsupported};
+        case TableFull:
+        case TooManyKept:
+        case TooManyJobs:
+        case RecordFull:
+            return {reply.error, ErrorCode::LockLimit};
+        default:
+            return {reply.error, reply.state == locks::State::Unavailable ? ErrorCode::NoLeader
+                                                                          : ErrorCode::Other};
+    }
+}
+
+void answer_lock_call(const LockCall& call, const locks::Reply& reply, bool is_holder) {
+    const bool needs_operator =
+        reply.reason == locks::Reason::NoVoters || reply.reason == locks::Reason::OldVoters;
+    if (reply.state == locks::State::Refused || (needs_operator && !is_holder))
+        return call.fail(lock_error(reply));
+    const auto cluster_id = static_cast<std::uint64_t>(reply.cluster);
+    call.reply({.state = to_string(reply.state),
+                .reason = reply.state == locks::State::Unavailable ? reply.error
+                                                                   : Bytes(to_string(reply.reason)),
+                .ttl = std::chrono::milliseconds(reply.ttl_ms),
+                .place = reply.place,
+                .token = reply.token,
+                .slot = reply.slot,
+                .cluster = cluster_id == 0 ? Bytes() : hex16(cluster_id),
+                .grace = std::chrono::milliseconds(reply.grace_ms)});
+}
+
+class LockHandlers {
+public:
+    explicit LockHandlers(LockBackend& backend) : backend_(&backend) {}
+
+    void hold(const LockRequest& request, const LockCall& call) {
+        if (request.token != 0) {
+            submit(request.to_hold(), call, /*is_holder=*/true);
+            return;
+        }
+        const auto pending = call.caller().state<PendingLockRequest>();
+        pending->set(submit(request.to_hold(), call));
+    }
+
+    void keep(const LockRequest& request, const LockCall& call) {
+        submit(locks::Keep{request.to_hold()}, call, /*is_holder=*/request.token != 0);
+    }
+
+    void release(const LockReleaseRequest& request, const LockCall& call) {
+        submit(locks::Release{request.name, request.id}, call);
+    }
+
+    void unkeep(const LockUnkeepRequest& request, const LockCall& call) {
+        submit(locks::Unkeep{request.name, request.member, request.token}, call);
+    }
+
+    void claim(const JobClaimRequest& request, const LockCall& call) {
+        submit(request.to_claim(), call);
+    }
+
+    void list(const LocksRequest& request, const Call<LocksReply>& call) {
+        call.caller().yield();  // the list may be long
+        const auto respond = [call](const locks::Reply& reply) {
+            reply.state == locks::State::Listed ? call.reply(LocksReply::of(reply.entries))
+                                                : call.fail(lock_error(reply));
+        };
+        backend_->lock_request(locks::List{request.name}, call.then(respond));
+    }
+
+private:
+    std::function<void()> submit(const locks::Request& request, const LockCall& call,
+                                 bool is_holder = false) {
+        const auto respond = [call, is_holder](const locks::Reply& reply) {
+            answer_lock_call(call, reply, is_holder);
+        };
+        return backend_->lock_request(request, call.then(respond));
+    }
+
+    LockBackend* backend_;
+};
+
+}  // namespace
+
+void add_lock_handlers(Router& router, Backend& backend) {
+    auto& handlers = router.make<LockHandlers>(backend.locks);
+    router.add(commands::lock_hold, &LockHandlers::hold, handlers);
+    router.add(commands::lock_keep, &LockHandlers::keep, handlers);
+    router.add(commands::lock_release, &LockHandlers::release, handlers);
+    router.add(commands::lock_unkeep, &LockHandlers::unkeep, handlers);
+    router.add(commands::job_claim, &LockHandlers::claim, handlers);
+    router.add(commands::locks, &LockHandlers::list, handlers);
+}
+
+}  // namespace muster::api

@@ -1,0 +1,105 @@
+#include "agent/api/protocol/locks.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+
+namespace muster::api {
+
+namespace {
+
+// Returns nullopt unless `text` is empty or has 16 hex digits.
+std::optional<election::ClusterId> parse_cluster_id(BytesView text) {
+    if (text.empty())
+        return election::no_cluster;
+    std::uint64_t number = 0;
+    const char* const end = text.data() + text.size();
+    if (text.size() != 16 || std::from_chars(text.data(), end, number, 16).ptr != end)
+        return std::nullopt;
+    return election::ClusterId{number};
+}
+
+bool is_whole_seconds(Duration time, Duration min, Duration max) {
+    return time >= min && time <= max && time % std::chrono::seconds(1) == Duration::zero();
+}
+
+}  // namespace
+
+// The numbers are checked here, before to_hold() narrows them.
+std::string LockRequest::validate() const {
+    if (limit > locks::max_limit)
+        return "field Limit: expected 1 to 256, got " + std::to_string(limit);
+    if (ttl != Duration::zero() &&
+        !is_whole_seconds(ttl, std::chrono::milliseconds(locks::min_ttl_ms),
+                          std::chrono::milliseconds(locks::max_ttl_ms)))
+        return "field Ttl: expected 2 to 60 whole seconds, in nanoseconds, got " +
+               std::to_string(ttl.count());
+    if (slot >= locks::max_limit)
+        return "field Slot: expected 0 to 255, got " + std::to_string(slot);
+    if (!parse_cluster_id(cluster))
+        return "field ClusterID: expected the 16 hex digits of the last reply";
+    if (token != 0 && cluster.empty())
+        return "field ClusterID is missing: send it together with Token, as in the last reply";
+    return locks::validate(to_hold());
+}
+
+locks::Hold LockRequest::to_hold() const {
+    return {.name = name,
+            .id = id,
+            .limit = static_cast<std::uint32_t>(std::max<std::uint64_t>(limit, 1)),
+            .ttl_ms = static_cast<std::uint32_t>(ttl / std::chrono::milliseconds(1)),
+            .wait = wait,
+            .place = place,
+            .token = token,
+            .slot = static_cast<std::uint32_t>(slot),
+            .cluster = parse_cluster_id(cluster).value_or(election::no_cluster)};
+}
+
+std::string LockReleaseRequest::validate() const {
+    return locks::validate(locks::Release{name, id});
+}
+
+std::string LockUnkeepRequest::validate() const {
+    return locks::validate(locks::Unkeep{name, member, token});
+}
+
+std::string JobClaimRequest::validate() const {
+    if (!is_whole_seconds(every, std::chrono::seconds(locks::min_period_s),
+                          std::chrono::seconds(locks::max_period_s)))
+        return "field Every: expected 1 minute to 366 days in whole seconds, in nanoseconds, got " +
+               std::to_string(every.count());
+    if (start == 0)
+        return "field Start is missing (the start of the period, in seconds since 1970)";
+    return locks::validate(to_claim());
+}
+
+locks::ClaimJob JobClaimRequest::to_claim() const {
+    return {name, id, start, static_cast<std::uint64_t>(every / std::chrono::seconds(1))};
+}
+
+std::string LocksRequest::validate() const {
+    return locks::validate(locks::List{name});
+}
+
+LocksReply LocksReply::of(const std::vector<muster::locks::Entry>& entries) {
+    using muster::locks::State;
+    LocksReply reply;
+    for (const muster::locks::Entry& entry : entries) {
+        if (reply.locks.empty() || reply.locks.back().name != entry.name)
+            reply.locks.push_back({.name = entry.name, .limit = entry.limit});
+        LockInfo& lock = reply.locks.back();
+        if (entry.state == State::Waiting) {
+            lock.waiters.push_back({entry.member, entry.place});
+            continue;
+        }
+        lock.limit = std::min<std::uint64_t>(lock.limit, entry.limit);
+        lock.holders.push_back({.member = entry.member,
+                                .slot = entry.slot,
+                                .token = entry.token,
+                                .ttl = std::chrono::milliseconds(entry.ttl_ms),
+                                .kept = entry.state == State::Kept});
+    }
+    return reply;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,126 @@
+#include "agent/controllers/lock_controller.h"
+
+#include <chrono>
+#include <utility>
+
+namespace muster {
+
+std::function<void()> LockController::lock_request(const locks::Request& request, Done done) {
+    if (!std::holds_alternative<locks::List>(request))
+        ++counters_.requests;
+    if (const auto* release = std::get_if<locks::Release>(&request)) {
+        const TimePoint now = loop_.now();
+        report(now, tracker_.on_release(now, release->name, release->id));
+    }
+    const RequestId id = driver_.lock_request(
+        request, [this, request, callback = std::move(done)](const locks::Reply& reply) {
+            on_reply(request, reply);
+            callback(reply);
+        });
+    // A connection may close while the node's effects are being performed, so cancel later.
+    return [this, id, alive = std::weak_ptr(alive_)] {
+        if (!alive.expired())
+            loop_.post([this, id] { driver_.cancel_lock_request(id); });
+    };
+}
+
+void LockController::on_reply(const locks::Request& request, const locks::Reply& reply) {
+    using locks::State;
+    if (std::holds_alternative<locks::List>(request))
+        return;  // the web page lists the locks even if the cluster does not use them
+    const TimePoint now = loop_.now();
+    problems_.on_reply(now, reply);
+    counters_.unavailable += reply.state == State::Unavailable ? 1 : 0;
+    counters_.refused += reply.state == State::Refused ? 1 : 0;
+    counters_.jobs_claimed += reply.state == State::Claimed ? 1 : 0;
+    if (const auto* hold = std::get_if<locks::Hold>(&request))
+        on_hold_reply(now, *hold, reply);
+    if (const auto* keep = std::get_if<locks::Keep>(&request))
+        on_hold_reply(now, keep->hold, reply);
+    if (const auto* unkeep = std::get_if<locks::Unkeep>(&request);
+        unkeep != nullptr && reply.state == State::Released && reply.token != 0)
+        report(now, history::LockEvent{history::Kind::LockReleased, unkeep->name, reply.token,
+                                       reply.slot, history::lock_unlocked});
+}
+
+void LockController::on_hold_reply(TimePoint now, const locks::Hold& hold,
+                                   const locks::Reply& reply) {
+    const history::LockTracker::Hold granted{hold.name, hold.id, reply.token, reply.slot};
+    switch (reply.state) {
+        case locks::State::Held:
+            return report(now,
+                          tracker_.on_held(now, granted, std::chrono::milliseconds(reply.ttl_ms),
+                                           /*is_renewal=*/hold.token != 0));
+        case locks::State::Kept:
+            return report(now, tracker_.on_kept(now, granted));
+        case locks::State::Lost:
+            return report(now, tracker_.on_lost(now, {hold.name, hold.id, hold.token, hold.slot}));
+        case locks::State::Unavailable:
+            return tracker_.on_unavailable(hold.name, hold.id);
+        default:
+            return;
+    }
+}
+
+void LockController::tick(TimePoint now) {
+    for (const history::LockEvent& loss : tracker_.expire(now))
+        report(now, loss);
+}
+
+void LockController::report(TimePoint now, const std::optional<history::LockEvent>& event) {
+    if (!event)
+        return;
+    counters_.acquired += event->kind == history::Kind::LockAcquired ? 1 : 0;
+    counters_.released += event->kind == history::Kind::LockReleased ? 1 : 0;
+    if (event->kind == history::Kind::LockLost) {
+        ++counters_.lost;
+        problems_.on_loss(now, *event);
+    }
+    if (!recorder_.record(now, *event))
+        ++counters_.events_omitted;
+}
+
+api::Stats::mapped_type LockController::stats() const {
+    if (counters_.requests == 0 && driver_.leader().mode != election::Mode::Quorum)
+        return {};
+    const locks::Stats table = driver_.node().lock_stats(loop_.now());
+    api::Stats::mapped_type section;
+    for (const auto& [key, value] : std::initializer_list<std::pair<const char*, std::uint64_t>>{
+             {"held", tracker_.held()},
+             {"requests", counters_.requests},
+             {"unavailable", counters_.unavailable},
+             {"refused", counters_.refused},
+             {"acquired", counters_.acquired},
+             {"released", counters_.released},
+             {"lost", counters_.lost},
+             {"jobs_claimed", counters_.jobs_claimed},
+             {"events_omitted", counters_.events_omitted},
+             {"leader_holders", table.holders},
+             {"leader_waiters", table.waiters},
+             {"leader_kept", table.kept},
+             {"leader_jobs", table.jobs},
+             {"leader_grace_ms", table.grace_ms},
+             {"leader_record_bytes", table.record_bytes},
+             {"leader_grants", table.grants},
+             {"leader_reclaims", table.reclaims},
+             {"leader_expirations", table.expirations},
+             {"leader_tables_adopted", table.tables_adopted}})
+        section[key] = std::to_string(value);
+    return section;
+}
+
+diagnostics::LockFacts LockController::facts() const {
+    const TimePoint now = loop_.now();
+    diagnostics::LockFacts found = problems_.facts(now);
+    found.table = driver_.node().lock_stats(now);
+    for (const locks::Entry& hold : found.table.kept_holds) {
+        const std::optional<MemberView> member = driver_.node().member(hold.member);
+        found.keepers.push_back({.lock = hold.name,
+                                 .member = hold.member,
+                                 .status = member ? member->status : cluster::Status::None,
+                                 .status_age = member ? now - member->since : Duration()});
+    }
+    return found;
+}
+
+}  // namespace muster

@@ -1,0 +1,61 @@
+// LockController relays the API's requests about locks and jobs through the node. It also reports
+// what happens to the holds of this agent's clients, as events and as counters.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "agent/api/backend/locks.h"
+#include "agent/api/backend/status.h"
+#include "agent/diagnostics/lock_findings.h"
+#include "agent/history/lock_tracker.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/event_recorder.h"
+#include "agent/runtime/node_driver.h"
+
+namespace muster {
+
+class LockController final : public api::LockBackend {
+public:
+    LockController(EventLoop& loop, NodeDriver& driver, EventRecorder& recorder)
+        : loop_(loop), driver_(driver), recorder_(recorder) {}
+
+    std::function<void()> lock_request(const locks::Request& request, Done done) override;
+
+    // Reports the holds that have expired.
+    void tick(TimePoint now);
+    TimePoint next_deadline() const { return tracker_.next_deadline(); }
+
+    // Returns the `locks` section of `stats`. It is empty if the cluster has no voters and no
+    // client has made a request.
+    api::Stats::mapped_type stats() const;
+    diagnostics::LockFacts facts() const;
+
+private:
+    struct Counters {
+        std::uint64_t requests = 0;
+        std::uint64_t unavailable = 0;
+        std::uint64_t refused = 0;
+        std::uint64_t acquired = 0;
+        std::uint64_t released = 0;
+        std::uint64_t lost = 0;
+        std::uint64_t jobs_claimed = 0;  // counts a repeated claim again
+        std::uint64_t events_omitted = 0;
+    };
+
+    void on_reply(const locks::Request& request, const locks::Reply& reply);
+    void on_hold_reply(TimePoint now, const locks::Hold& hold, const locks::Reply& reply);
+    void report(TimePoint now, const std::optional<history::LockEvent>& event);
+
+    EventLoop& loop_;
+    NodeDriver& driver_;
+    EventRecorder& recorder_;
+    history::LockTracker tracker_;
+    diagnostics::RecentLockProblems problems_;
+    Counters counters_;
+    // A connection may be destroyed after this object.
+    const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace muster

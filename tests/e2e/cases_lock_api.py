@@ -1,0 +1,81 @@
+"""Locks in the history, hooks, HTTP, metrics and doctor."""
+import json
+import os
+
+from cases_http import answer, serving
+from harness.cases import case
+from harness.lock_api import LockApi
+from harness.waiting import check, check_equal, wait_until
+
+STEADY = '[election]\ntiming = "steady"\n'  # the long lease keeps the leader on a busy machine
+VOTER = ["--voter", "--expect=1"]
+
+
+def lock_events(agent, name):
+    changes = map(json.loads, agent.cli("history", "--format", "json").stdout.splitlines())
+    return [(change["event"], change.get("reason")) for change in changes if change.get("lock") == name]
+
+
+def findings(agent):
+    return json.dumps(json.loads(agent.cli("doctor", "--format", "json").stdout)["findings"])
+
+
+@case(needs="muster", budget=90)
+def a_busy_lock_is_sampled_in_the_history_and_a_lost_lock_is_reported(run):
+    lost = os.path.join(run.directory, "lost")
+    hook = f'[[hook]]\nname = "lost"\non = "lock-lost"\nrun = ["sh", "-c", "env > {lost}.new; mv {lost}.new {lost}"]\n'
+    agent = serving(run.cluster(), data=True, config=STEADY + hook, extra=list(VOTER)).start()
+    with LockApi(agent) as api:
+        for identity in range(1, 101):
+            api.acquire("busy", identity)
+            api.release("busy", identity)
+        abandoned = api.acquire("abandoned", 101, ttl=2)
+    wait_until(lambda: os.path.exists(lost), 30, "the hook")
+    with open(lost) as file:
+        variables = set(file.read().splitlines())
+    check({"MUSTER_LOCK=abandoned", f"MUSTER_LOCK_TOKEN={abandoned['Token']}", "MUSTER_REASON=expired"} <= variables,
+          f"the hook's variables: {variables}")
+
+    check_equal(lock_events(agent, "abandoned"), [("lock-acquired", None), ("lock-lost", "expired")], "its events")
+    busy = lock_events(agent, "busy")
+    check(60 <= len(busy) < 70, f"{len(busy)} of 200 events are recorded")
+    check("lost lock abandoned" in agent.cli("history").stdout, "the line in the history")
+    check("lost lock abandoned" in findings(agent), "the finding")
+    metrics = answer(agent, "/metrics").body.decode().splitlines()
+    for line in ('muster_lock_events_total{event="acquired"} 101', 'muster_lock_events_total{event="lost"} 1',
+                 f"muster_lock_events_omitted_total {200 - len(busy)}", "muster_locks_held 0"):
+        check(line in metrics, f"the metric {line}")
+
+
+@case(needs="muster", budget=90)
+def a_kept_hold_is_listed_over_http_and_reported_when_its_member_fails(run):
+    cluster = run.cluster()
+    voter = serving(cluster, data=True, config=STEADY, extra=list(VOTER)).start()
+    worker = serving(cluster).start(voter)
+    cluster.converge()
+    with LockApi(worker) as api:
+        token = api.until("kept", "lock-keep", **api.acquire("reboot", 1))["Token"]
+    check_equal([event for event, _ in lock_events(worker, "reboot")], ["lock-acquired", "lock-kept"], "the events")
+    holder = {"member": worker.name, "slot": 0, "token": token, "ttl_ms": 0, "kept": True}
+    check_equal(answer(worker, "/v1/locks").json,
+                {"locks": [{"name": "reboot", "limit": 1, "holders": [holder], "waiters": []}]}, "the list")
+
+    worker.kill()
+    remedy = f"muster unlock reboot --member {worker.name}"
+    wait_until(lambda: remedy in findings(voter), 40, "the finding", every=0.5)
+    with LockApi(voter) as api:
+        api.until("released", "lock-unkeep", Name="reboot", Member=worker.name)
+    check_equal(lock_events(voter, "reboot"), [("lock-released", "unlocked")], "the event")
+    check(remedy not in findings(voter), "the finding is gone")
+
+
+@case(needs="muster")
+def without_voters_the_lock_api_says_what_to_do(run):
+    agent = serving(run.cluster()).start()
+    listing = answer(agent, "/v1/locks").json
+    check_equal((listing["locks"], listing["code"]), ([], "no-voters"), "the list")
+    check("locks" not in findings(agent), "a listing causes no finding")
+    with LockApi(agent) as api:
+        reply = api.call("lock-hold", Name="a", ID=1)
+    check(reply["Code"] == "no-voters" and "--voter" in reply["Error"], f"the error: {reply}")
+    check("cannot serve locks" in findings(agent), "the finding")

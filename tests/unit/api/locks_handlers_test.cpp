@@ -1,0 +1,134 @@
+#include <catch2/catch.hpp>
+
+#include "agent/api/protocol/locks.h"
+#include "tests/unit/api/fake_backend.h"
+#include "tests/unit/api/talk.h"
+
+using namespace muster;
+using namespace muster::api;
+using Catch::Matchers::Contains;
+
+namespace {
+
+struct LockClient {
+    LockClient() { call("handshake", R"("Version":1,"ErrorCodes":true)"); }
+
+    std::string call(const std::string& command, const std::string& fields) {
+        return talk.say(R"({"Command":")" + command + "\"," + fields + "}\n");
+    }
+    // Makes the backend reply with this state and reason.
+    void script(locks::State state, locks::Reason reason = locks::Reason::None) {
+        backend.fake_locks.respond = [this](const locks::Request&) { return next; };
+        next.state = state;
+        next.reason = reason;
+        next.error = "what to do";
+    }
+
+    FakeBackend backend;
+    Talk talk{backend};
+    locks::Reply next;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(LockClient, "lock-hold: 64-bit values pass through JSON unchanged") {
+    script(locks::State::Held);
+    next.token = UINT64_MAX;
+    next.slot = 2;
+    next.ttl_ms = 5000;
+    next.cluster = election::ClusterId{0xabc};
+    CHECK_THAT(call("lock-hold", R"("Name":"a","ID":"18446744073709551614","Limit":3,"Place":9,)"
+                                 R"("Ttl":5000000000,"Token":"18446744073709551615","Slot":2,)"
+                                 R"("ClusterID":"0000000000000abc")"),
+               Contains(R"("ClusterID":"0000000000000abc","Place":"0","Reason":"","Slot":2,)"
+                        R"("State":"held","Token":"18446744073709551615","Ttl":5000000000})"));
+    const auto& hold = std::get<locks::Hold>(backend.fake_locks.requests.at(0));
+    CHECK(hold.id == UINT64_MAX - 1);
+    CHECK(hold.token == UINT64_MAX);
+    CHECK(hold.place == 9);
+    CHECK(hold.limit == 3);
+    CHECK(hold.ttl_ms == 5000);
+    CHECK(hold.cluster == next.cluster);
+}
+
+TEST_CASE_METHOD(LockClient, "lock commands: invalid fields are rejected before they are relayed") {
+    const auto [command, fields, error] = GENERATE(table<const char*, std::string, const char*>({
+        {"lock-hold", R"("ID":1)", "1 to 64 bytes"},
+        {"lock-hold", R"("ID":1,"Name":")" + std::string(65, 'x') + "\"", "1 to 64 bytes"},
+        {"lock-hold", R"("Name":"a")", "ID must not be 0"},
+        {"lock-hold", R"("Name":"a","ID":"x")", "field ID"},
+        {"lock-hold", R"("Name":"a","ID":"18446744073709551616")", "field ID"},
+        {"lock-hold", R"("Name":"a","ID":1,"Limit":4294967297)", "field Limit"},
+        {"lock-hold", R"("Name":"a","ID":1,"Ttl":10)", "field Ttl"},
+        {"lock-hold", R"("Name":"a","ID":1,"Ttl":2500000000)", "field Ttl"},
+        {"lock-hold", R"("Name":"a","ID":1,"Ttl":61000000000)", "field Ttl"},
+        {"lock-keep", R"("Name":"a","ID":1,"Slot":256)", "field Slot"},
+        {"lock-keep", R"("Name":"a","ID":1,"Token":5)", "field ClusterID"},
+        {"lock-keep", R"("Name":"a","ID":1,"ClusterID":"000000000000000g")", "field ClusterID"},
+        {"lock-release", R"("Name":"a")", "ID must not be 0"},
+        {"lock-unkeep", R"("Member":"b")", "1 to 64 bytes"},
+        {"job-claim", R"("Name":"a","ID":1,"Start":60,"Every":59000000000)", "field Every"},
+        {"job-claim", R"("Name":"a","ID":1,"Every":60000000000)", "field Start"},
+    }));
+    CHECK_THAT(call(command, fields), Contains(error));
+    CHECK(backend.fake_locks.requests.empty());
+}
+
+TEST_CASE_METHOD(LockClient, "lock-hold: only a failure that needs an operator is an error") {
+    using enum locks::Reason;
+    const std::string first = R"("Name":"a","ID":1)";
+    const std::string renewal = first + R"(,"Token":5,"ClusterID":"0000000000000abc")";
+    const auto unavailable = Contains(R"("Error":"")") && Contains(R"("State":"unavailable")") &&
+                             Contains(R"("Reason":"what to do")");
+    script(locks::State::Unavailable, NoLeader);
+    CHECK_THAT(call("lock-hold", first), unavailable);
+    CHECK_THAT(call("locks", R"("Name":"")"), Contains(R"("Code":"no-leader")"));
+    for (const auto& [reason, code] :
+         {std::pair(NoVoters, "no-voters"), std::pair(OldVoters, "locks-unsupported")}) {
+        script(locks::State::Unavailable, reason);
+        CHECK_THAT(call("lock-hold", first), Contains(code) && Contains(R"("Error":"what to do")"));
+        CHECK_THAT(call("lock-hold", renewal), unavailable);
+    }
+    script(locks::State::Refused, TableFull);
+    CHECK_THAT(call("lock-hold", first), Contains(R"("Code":"lock-limit")"));
+}
+
+TEST_CASE("lock-hold: a client that disconnects cancels an acquisition, but not a renewal") {
+    FakeBackend backend;
+    backend.fake_locks.replies_at_once = false;
+    const bool is_renewal = GENERATE(false, true);
+    CHECK(Talk(backend)
+              .say(std::string(R"({"Command":"lock-hold","Name":"a","ID":1,"Wait":true)") +
+                   (is_renewal ? R"(,"Token":5,"ClusterID":"0000000000000abc")" : "") + "}\n")
+              .empty());
+    CHECK(*backend.fake_locks.cancellations == (is_renewal ? 0U : 1U));
+    backend.fake_locks.pending.at(0)({});  // a late reply is dropped
+    CHECK(backend.fake_locks.requests.size() == 1);
+}
+
+TEST_CASE("locks: entries are grouped by name, with the smallest limit of the holders") {
+    using locks::State;
+    const LocksReply reply = LocksReply::of({{"a", "n1", State::Held, 3, 0, 7, 0, 10000},
+                                             {"a", "n2", State::Kept, 2, 1, 8, 0, 0},
+                                             {"a", "n3", State::Waiting, 1, 0, 0, 9, 10000},
+                                             {"b", "n1", State::Waiting, 4, 0, 0, 10, 10000}});
+    CHECK(to_json(reply) ==
+          R"({"locks":[{"name":"a","limit":2,"holders":[)"
+          R"({"member":"n1","slot":0,"token":"7","ttl_ms":10000,"kept":false},)"
+          R"({"member":"n2","slot":1,"token":"8","ttl_ms":0,"kept":true}],)"
+          R"("waiters":[{"member":"n3","place":"9"}]},)"
+          R"({"name":"b","limit":4,"holders":[],"waiters":[{"member":"n1","place":"10"}]}]})"
+          "\n");
+}
+
+TEST_CASE_METHOD(LockClient, "stream: lock events are sent only if they are named") {
+    const history::LockEvent loss{history::Kind::LockLost, "a", 7, 1, history::lock_expired};
+    call("stream", R"("Seq":1,"Type":"*")");
+    talk.publish(loss);
+    CHECK(talk.heard().empty());
+    call("stream", R"("Seq":2,"Type":"lock-lost")");
+    talk.publish(loss);
+    CHECK_THAT(talk.heard(),
+               Contains(R"("Event":"lock-lost","Name":"a","Reason":"expired","Slot":1,)") &&
+                   Contains(R"("Token":"7")"));
+}
