@@ -1,15 +1,15 @@
 #!/bin/bash
-# Builds musterd and muster, then runs a three-agent cluster on this host. One agent is killed and
-# reported as failed. Another leaves gracefully and is reported as left.
+# Builds musterd and muster, then runs a cluster of seven agents on this host. One agent is killed
+# and another leaves. The others elect a leader, offer a service and compete for a lock.
 #
 # The agents use loopback and a temporary directory. Only the Debian packages that the build needs
-# are installed. With --stay, the demo pauses so that you can inspect the cluster. On success, the
-# last line is `demo: ok`.
+# are installed. With --stay, the cluster keeps running at the end so that you can inspect it. On
+# success, the last line is `demo: ok`.
 set -u
-stays=false
-case "${1-}" in
+case "$*" in
+    "") stays=false ;;
     --stay) stays=true ;;
-    ?*) echo "usage: daemon/demo.sh [--stay]" >&2; exit 2 ;;
+    *) echo "usage: daemon/demo.sh [--stay]" >&2; exit 2 ;;
 esac
 cd "$(dirname "$0")/.." || exit 1
 source tests/support/packages.sh
@@ -19,20 +19,47 @@ for name in ${!MUSTER_@}; do
     unset "$name"
 done
 
+musterd=build/release/daemon/musterd
+muster=build/release/cli/muster
+timeout_s=60
 work=
-declare -A pid_of
+clients=() # the background processes that are not agents
+declare -A pid_of address_of http_of
 
-finish() {
-    local name
-    for name in "${!pid_of[@]}"; do
-        { kill -KILL "${pid_of[$name]}" && wait "${pid_of[$name]}"; } 2>/dev/null
-    done
+# ---- processes ----
+
+# spawn LOG COMMAND...: starts the command in the background and sets $pid. The command gets SIGTERM
+# even if this script is killed.
+spawn() {
+    setpriv --pdeathsig TERM "${@:2}" >"$1" 2>&1 </dev/null &
+    pid=$!
+}
+
+is_running() { jobs -p | grep -qx "$1" && kill -0 "$1" 2>/dev/null; }
+
+# stop SIGNAL PID...: signals those of the processes that still run, and waits until they exit.
+stop() {
+    local each
+    for each in "${@:2}"; do
+        ! is_running "$each" || { kill "-$1" "$each" && wait "$each"; }
+    done 2>/dev/null
+}
+
+clean_up() {
+    trap '' HUP INT TERM PIPE
+    stop TERM "${clients[@]}" # each stops its own children
+    stop KILL "${pid_of[@]}"
     [ -z "$work" ] || rm -rf "$work"
 }
-trap finish EXIT
-trap 'exit 130' INT TERM
+trap clean_up EXIT
+trap 'exit 130' HUP INT TERM PIPE
+
+# ---- output ----
 
 say() { printf '\n# %s\n' "$*"; }
+
+# prompt COMMAND: prints a command as if it had been typed, with shortened paths.
+prompt() { echo "\$ ${1//"$work"/\$work}"; }
 
 fail() {
     local log
@@ -44,143 +71,199 @@ fail() {
     exit 1
 }
 
-# show COMMAND...: prints the command with shortened paths, then runs it.
-show() {
-    local typed=${*/#build\/release\/cli\/}
-    echo "\$ ${typed//$work/\$work}"
-    "$@"
-}
-
 # ---- build ----
+
+# Copies Ninja's output to build.log and shows its progress. A terminal gets one line that is
+# updated in place. Anything else gets a line every ten seconds at most.
+show_progress() {
+    local line next=0
+    while IFS= read -r line; do
+        echo "$line" >>"$work/build.log"
+        [[ $line =~ ^\[([1-9][0-9]*)/([0-9]+)\] ]] || continue
+        line="${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} build steps done after $((SECONDS - started)) s"
+        if [ -t 1 ]; then
+            printf '%s\033[K\r' "$line"
+        elif [ "$SECONDS" -ge "$next" ]; then
+            echo "$line"
+            next=$((SECONDS + 10))
+        fi
+    done
+}
 
 say "Install any missing Debian packages for the build"
 install_packages build || { echo "demo: failed"; exit 1; }
 echo "all packages are installed"
 
 say "Build musterd and muster (the first build takes 6 to 8 CPU-minutes)"
-work=$(mktemp -d "${TMPDIR:-/tmp}/muster-demo.XXXXXX")
+work=$(mktemp -d "${TMPDIR:-/tmp}/muster-demo.XXXXXX") || fail "cannot create a temporary directory"
 started=$SECONDS
 if [ ! -f build/release/build.ninja ]; then
     # Skip the tests, which need more packages.
     cmake --preset release -DMUSTER_TESTS=OFF >"$work/configure.log" 2>&1 ||
         fail "cmake failed to configure the build"
+    rm "$work/configure.log"
 fi
-if [ -t 1 ]; then
-    cmake --build --preset release --target musterd muster || fail "the build failed"
-else
-    cmake --build --preset release --target musterd muster >"$work/build.log" 2>&1 ||
-        fail "the build failed"
+# Run Ninja directly, because `cmake --build` does not pass SIGTERM on.
+mkfifo "$work/progress" || fail "cannot create a pipe in $work"
+spawn "$work/progress" env NINJA_STATUS='[%f/%t] ' \
+    ninja -C build/release -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" musterd muster
+clients+=("$pid")
+show_progress <"$work/progress"
+if ! wait "$pid"; then
+    grep -v '^\[[0-9]*/[0-9]*\] ' "$work/build.log" | tail -n 60 >&2
+    rm "$work/build.log"
+    fail "the build failed"
 fi
-rm -f "$work"/*.log
-echo "built in $((SECONDS - started)) s: build/release/daemon/musterd, build/release/cli/muster"
+rm -f "$work/build.log" "$work/progress"
+echo "built in $((SECONDS - started)) s: $musterd, $muster"
 
-# ---- three agents ----
+# ---- agents ----
 
-# Use free ports, because another musterd or Serf agent may be listening on 7946.
-taken=$(awk 'FNR > 1 { split($2, at, ":"); print at[2] }' /proc/net/{tcp,udp}{,6} 2>/dev/null)
-next_port=17946
-free_port() { # sets $port
-    while grep -qix "$(printf '%04X' "$next_port")" <<<"$taken"; do
-        next_port=$((next_port + 1))
+# client NAME COMMAND...: runs a muster command against the agent NAME.
+client() { "$muster" --api "$work/$1.sock" "${@:2}"; }
+
+# run NAME COMMAND...: prints a muster command and runs it. It must succeed.
+run() {
+    prompt "muster --api $work/$1.sock ${*:2}"
+    client "$@" || fail "'muster ${*:2}' failed on $1"
+}
+
+# show_when REGEX NAME COMMAND...: repeats a muster command until it succeeds and its output matches
+# REGEX, and then prints that output. Gossip takes a moment to reach every agent.
+show_when() {
+    local output deadline=$((SECONDS + timeout_s))
+    prompt "muster --api $work/$2.sock ${*:3}"
+    until output=$(client "${@:2}" 2>&1) && [[ $output =~ $1 ]]; do
+        [ "$SECONDS" -lt "$deadline" ] || fail "'muster ${*:3}' on $2 still prints: $output"
+        sleep 0.2
     done
-    port=$next_port
-    next_port=$((next_port + 1))
+    echo "$output"
 }
 
-# pause MESSAGE: with --stay, prints the message and waits for Enter.
-pause() {
-    ! $stays || read -rp "(--stay) $1. Press Enter to continue: " || true
-}
-
-start() { # start NAME [FLAGS...]
-    local name=$1
-    shift
-    free_port
-    echo "\$ musterd --node $name --bind 127.0.0.1:$port $* --api \$work/$name.sock &"
-    build/release/daemon/musterd --node "$name" --bind "127.0.0.1:$port" --ephemeral \
-        --api "$work/$name.sock" "$@" >"$work/$name.log" 2>&1 </dev/null &
-    pid_of[$name]=$!
-}
-
-# ask NAME COMMAND...: runs a muster command against the agent NAME.
-ask() {
-    local name=$1
-    shift
-    show build/release/cli/muster --api "$work/$name.sock" "$@"
-}
-
-# wait_for_agents NAME...: waits up to 10 s for each agent to respond on its socket.
-wait_for_agents() {
-    local name
-    for name in "$@"; do
-        for _ in $(seq 100); do
-            if build/release/cli/muster --api "$work/$name.sock" info >"$work/info" 2>&1; then
-                continue 2
-            fi
-            kill -0 "${pid_of[$name]}" 2>/dev/null || fail "$name exited during startup"
-            sleep 0.1
-        done
-        fail "$name did not respond: $(cat "$work/info")"
+# has_started NAME: waits until the agent responds. Returns false if it exits instead.
+has_started() {
+    local deadline=$((SECONDS + timeout_s))
+    until client "$1" info >/dev/null 2>&1; do
+        is_running "${pid_of[$1]}" || return 1
+        [ "$SECONDS" -lt "$deadline" ] || fail "$1 does not respond"
+        sleep 0.1
     done
-    rm -f "$work/info"
 }
 
-say "Start three agents. n2 and n3 join the cluster through n1"
-free_port
-page=127.0.0.1:$port
-MUSTER_HTTP_FILES=$PWD/agent/http/page start n1 --tag role=db --http-addr "$page"
-first=127.0.0.1:$port
-start n2 --tag role=web --join "$first"
-start n3 --tag role=web --join "$first"
-wait_for_agents n1 n2 n3
+# write_config NAME ROLE ZONE HTTP_PORT. The agents' own HTTP servers stand in for an application.
+write_config() {
+    cat <<END
+node = "$1"
+http_addr = "127.0.0.1:$4"
+tag = { role = "$2", zone = "$3" }
+END
+    [ "$2" != web ] || cat <<END
+[[provide]]
+name = "web"
+port = $4
+check = "http"
+path = "/healthz/live"
+END
+} >"$work/$1.toml"
 
-say "Wait until n2 sees all three members"
-ask n2 wait --members 3 --timeout 30s || fail "the cluster did not form"
+# start NAME ZONE [FLAG...]: starts an agent on the next two free ports. They are below the range
+# for outgoing connections, and above 7946, on which a real agent may be listening.
+port=17946
+start() {
+    local name=$1 zone=$2 flags
+    for _ in {1..100}; do
+        address_of[$name]=127.0.0.1:$port
+        http_of[$name]=127.0.0.1:$((port + 1))
+        write_config "$name" "${name%-*}" "$zone" $((port + 1))
+        port=$((port + 2))
+        flags=(--config "$work/$name.toml" --bind "${address_of[$name]}" "${@:3}")
+        spawn "$work/$name.log" "$musterd" "${flags[@]}" --api "$work/$name.sock" --data-dir "$work/$name"
+        pid_of[$name]=$pid
+        if has_started "$name"; then
+            prompt "musterd ${flags[*]} ... &"
+            return
+        fi
+        grep -qi 'in use' "$work/$name.log" || break
+    done
+    fail "$name exited during startup"
+}
 
-say "List the members. Any agent can answer"
-ask n3 members || fail "n3 did not list the members"
-
-say "While n1 runs, it serves a live web page at http://$page/"
-alive=$(exec 3<>"/dev/tcp/${page%:*}/${page#*:}" &&
-    printf 'GET / HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3 && grep -o '<title>.*</title>' <&3)
-[ "$alive" = "<title>muster</title>" ] || fail "n1 did not serve its web page"
-echo "(to pause here and open it, run: bash daemon/demo.sh --stay)"
-pause "Open the page, or run 'build/release/cli/muster --api $work/n1.sock top'"
-
-say "Kill n3 with SIGKILL. The other agents detect the failure by probing"
-{ kill -KILL "${pid_of[n3]}" && wait "${pid_of[n3]}"; } 2>/dev/null
-unset 'pid_of[n3]'
-started=$SECONDS
-ask n1 wait --member n3=failed --timeout 60s || fail "n1 did not detect that n3 failed"
-ask n2 wait --member n3=failed --timeout 60s || fail "n2 did not detect that n3 failed"
-echo "n1 and n2 both reported n3 as failed after about $((SECONDS - started)) s"
-pause "n3 has failed"
-
-say "Make n2 leave gracefully. It is reported as left, not failed"
-ask n2 leave || fail "n2 could not leave"
-ask n1 wait --member n2=left --timeout 30s || fail "n1 did not report n2 as left"
-if ! wait "${pid_of[n2]}"; then
-    fail "n2 left, but its process exited with an error"
-fi
-unset 'pid_of[n2]'
-
-say "List the members on n1, the only agent still running"
-ask n1 members || fail "n1 did not list the members"
-statuses=$(build/release/cli/muster --api "$work/n1.sock" --format json members) ||
-    fail "n1 did not list the members as JSON"
-for expected in n1=alive n2=left n3=failed; do
-    # Each member is one object, with its name before its status.
-    grep -qE "\"name\": ?\"${expected%=*}\"[^{}]*\"status\": ?\"${expected#*=}\"" \
-        <<<"${statuses//$'\n'/ }" || fail "expected $expected in: $statuses"
+say "Start seven agents. They join through db-1, and the three db agents vote for a leader"
+start db-1 east --voter --expect 3
+seed=${address_of[db-1]}
+start db-2 west --voter --expect 3 --join "$seed"
+start db-3 north --voter --expect 3 --join "$seed"
+start web-1 east --join "$seed"
+start web-2 west --join "$seed"
+start web-3 north --join "$seed"
+start batch-1 east --join "$seed"
+for name in "${!pid_of[@]}"; do
+    client "$name" wait --members 7 --timeout "${timeout_s}s" >/dev/null ||
+        fail "$name does not see all members"
 done
+prompt "cat $work/web-1.toml"
+cat "$work/web-1.toml"
 
-say "Stop n1 with SIGTERM. It exits and removes its socket"
-kill -TERM "${pid_of[n1]}"
-if ! wait "${pid_of[n1]}"; then
-    fail "n1 exited with an error"
+say "Kill web-3 with SIGKILL. The other agents detect the failure by probing"
+stop KILL "${pid_of[web-3]}"
+run web-1 wait --member web-3=failed --timeout "${timeout_s}s"
+
+say "Make batch-1 leave gracefully. It is reported as left, not failed"
+run batch-1 leave
+wait "${pid_of[batch-1]}" || fail "batch-1 left, but its process exited with an error"
+run web-1 wait --member batch-1=left --members 5 --timeout "${timeout_s}s"
+run web-1 members
+
+say "The voters have elected a leader. Any agent can name it"
+show_when 'db-[123]' web-2 leader
+
+say "Two instances of the service web are still healthy"
+show_when 'web-1[^[:cntrl:]]* healthy.*web-2[^[:cntrl:]]* healthy' db-1 services
+show_when '127\.0\.0\.1:' db-1 pick web
+
+# hold_lock NAME: starts a command on the agent NAME that holds the lock until the demo ends.
+hold_lock() {
+    local command=(--api "$work/$1.sock" lock backup --ttl 30s -- sleep infinity)
+    prompt "muster ${command[*]} &"
+    spawn "$work/lock-$1.log" "$muster" "${command[@]}"
+    clients=("$pid" "${clients[@]}") # stop the waiter before the holder
+}
+
+say "Run a command under a lock on web-1. The same command on web-2 has to wait"
+hold_lock web-1
+holder=$pid
+show_when 'web-1 +held' db-1 locks
+hold_lock web-2
+show_when 'web-1 +held.*web-2 +waiting' db-1 locks
+
+page=${http_of[web-1]}
+say "Each agent serves a live web page. That of web-1 is at http://$page/"
+title=$(exec 3<>"/dev/tcp/${page%:*}/${page#*:}" &&
+    printf 'GET / HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3 && grep -o '<title>.*</title>' <&3)
+[ "$title" = "<title>muster</title>" ] || fail "web-1 did not serve its web page"
+
+if $stays; then
+    cat <<END
+Open the page, or try these commands in another terminal:
+
+    export PATH=$(printf %q "$PWD/${muster%/*}"):\$PATH MUSTER_API=$(printf %q "$work/web-1.sock")
+    muster top                # press Enter on a member for its explanation
+    muster history
+    kill $(printf %-20s "$holder") # stop the lock's holder, so that web-2 gets the lock
+    kill -KILL PID            # crash the leader: db-1 is ${pid_of[db-1]}, db-2 is ${pid_of[db-2]}, db-3 is ${pid_of[db-3]}
+
+END
+    if [ -t 0 ]; then
+        read -rp "Press Enter to stop the cluster: "
+    else
+        echo "The cluster runs until you stop this script: kill $$"
+        wait
+    fi
+else
+    echo "To keep the cluster running and look at it, run: bash daemon/demo.sh --stay"
 fi
-unset 'pid_of[n1]'
-[ ! -e "$work/n1.sock" ] || fail "n1 left its socket behind"
 
+clean_up
+trap - EXIT
 say "Done. All agents have stopped, and the programs remain in build/release"
 echo "demo: ok"
