@@ -10,6 +10,11 @@ add_library(muster_cli STATIC
     commands/keys/rotate.cpp
     commands/keys/rotation_plan.cpp
     commands/leader.cpp
+    commands/leased_command.cpp
+    commands/locks/lock_guard.cpp
+    commands/locks/locks.cpp
+    commands/locks/once.cpp
+    commands/locks/text.cpp
     commands/members.cpp
     commands/messaging.cpp
     commands/ring.cpp
@@ -21,6 +26,7 @@ add_library(muster_cli STATIC
     commands/services/service_watch.cpp
     commands/services/services.cpp
     commands/status.cpp
+    commands/top/columns.cpp
     commands/top/keyboard.cpp
     commands/top/map.cpp
     commands/top/model.cpp
@@ -44,7 +50,8 @@ add_library(muster_cli STATIC
     table.cpp)
 target_link_libraries(muster_cli
     PUBLIC muster_api_client
-    PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_nettle muster_process muster_version)
+    PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_lock_holder muster_nettle
+        muster_process muster_version)
 
 add_executable(muster main.cpp)
 target_link_libraries(muster PRIVATE muster_cli)

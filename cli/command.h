@@ -31,6 +31,7 @@ enum class Topic : std::uint8_t {
     Messages,
     Rings,
     Leader,
+    Locks,
     Hooks,
     Diagnostics,
     Agent

@@ -237,6 +237,13 @@ private:
 
 }  // namespace
 
+Error exec_unsupervised(const SupervisedCommand& command) {
+    Result<Program> program = Program::prepare(command.arguments, environment_of(command), "");
+    if (!program)
+        return program.error();
+    program->execute();
+}
+
 SupervisedProcess::~SupervisedProcess() {
     cgroup_.remove();
     close_if_open(control_);

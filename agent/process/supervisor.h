@@ -1,7 +1,7 @@
-// Runs the command of `muster run` under a supervisor process. The supervisor leads the command's
-// session and adopts its orphans (PR_SET_CHILD_SUBREAPER). It terminates all of them when the lease
-// expires or when the guard exits. The guard is the `muster run` process, which passes the lease's
-// deadlines to the supervisor. `muster service run` is a guard too, with deadlines of `never`.
+// Runs a user's command under a supervisor process. The supervisor leads the command's session and
+// adopts its orphans (PR_SET_CHILD_SUBREAPER). It terminates all of them when the lease expires or
+// when the guard exits. The guard is the `muster run` or `muster lock` process, which passes the
+// lease's deadlines to the supervisor. `muster service run` is a guard with deadlines of `never`.
 //
 // If a cgroup can be created, the command runs in it and the kernel kills it as a whole. Without
 // one, a process that the guard may not signal survives, and is reported. If the supervisor dies,
@@ -35,6 +35,11 @@ struct SupervisedCommand {
     std::vector<std::pair<std::string, std::string>> environment;  // added to the guard's own
     Duration grace{};                                              // from SIGTERM to SIGKILL
 };
+
+// Replaces this process with the command, for one that holds no lease. Returns only if the command
+// is malformed. If its program cannot be executed, the process exits with 126 or 127.
+// REQUIRES: this process has not blocked any signals, because the command would inherit that.
+Error exec_unsupervised(const SupervisedCommand& command);
 
 // When to signal the command unless the lease is renewed.
 struct KillDeadlines {

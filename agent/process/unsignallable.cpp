@@ -71,9 +71,8 @@ std::string describe_processes(const std::vector<pid_t>& pids) {
 }
 
 std::string survivors_text(const std::vector<pid_t>& pids) {
-    return "the command is still running and may overlap with the next leader's: no permission to "
-           "kill " +
-           describe_processes(pids) + " (kill it as root now)";
+    return "the command is still running: no permission to kill " + describe_processes(pids) +
+           " (kill it as root now)";
 }
 
 }  // namespace muster::process

@@ -1,11 +1,9 @@
-// The guard of a command, from before it may start until all of its processes have exited.
-// agent/api/client/lease.h computes the deadlines, and agent/process/supervisor.h enforces them.
+// Acquires, renews and releases the leader's lease for a command. leased_command.h runs the
+// command.
 #include "cli/commands/run.h"
 
 #include <poll.h>
 
-#include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <utility>
 
@@ -14,11 +12,8 @@
 #include "agent/format/duration.h"
 #include "agent/os/clock.h"
 #include "agent/process/program.h"
-#include "agent/process/supervisor.h"
-#include "agent/process/unsignallable.h"
-#include "cli/commands/watch/event_command.h"
+#include "cli/commands/leased_command.h"
 #include "cli/termination_signals.h"
-#include "swim/base/errno_text.h"
 
 namespace muster::cli {
 
@@ -73,21 +68,15 @@ struct RunAsLeader final : Command {
     ExitStatus run(const Context& context) override;
 };
 
-class LeaseGuard {
+class LeaseGuard final : private Lease {
 public:
-    struct Exit {
-        int status = 0;
-        std::string message = {};  // empty unless there is something to explain
-    };
-
     // REQUIRES: both arguments outlive the guard.
     LeaseGuard(const Context& context, const RunAsLeader& options)
-        : context_(context), options_(options), name_(options.name) {
-        if (const std::string& program = options.command.front(); name_.empty())
-            name_ = program.substr(program.rfind('/') + 1);
-    }
+        : context_(context),
+          options_(options),
+          name_(options.name.empty() ? program_name(options.command) : options.name) {}
 
-    Result<Exit> run();
+    Result<RunExit> run();
 
 private:
     using Outcome = api::Outcome<api::ElectionReply>;
@@ -96,10 +85,6 @@ private:
     static constexpr auto reply_timeout = std::chrono::seconds(10);
     // Many commits may be queued behind a slow disk.
     static constexpr auto commit_timeout = std::chrono::minutes(1);
-
-    // The first check is early, because a command usually changes its user as it starts.
-    static constexpr auto first_permission_check = std::chrono::milliseconds(50);
-    static constexpr auto permission_check_interval = std::chrono::seconds(1);
 
     static api::CallOptions within(Duration timeout) {
         return {.deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout)};
@@ -110,22 +95,21 @@ private:
 
     Result<Outcome> hold(Duration timeout, bool wants);
     Result<Outcome> connect_and_hold();
-    Result<std::optional<Exit>> wait_to_lead();
-    Exit not_run(const Outcome& outcome);
+    Result<std::optional<RunExit>> wait_to_lead();
+    RunExit not_run(const Outcome& outcome);
     std::string rejection_text(const Error& error) const;
     void report_retry(const Result<Outcome>& outcome);
-    Result<std::optional<Exit>> check_program() const;
-    std::optional<Exit> use_key();
-    Result<Exit> supervise();
-    void check_permissions(TimePoint now);
-    Exit survived() const;
-    void renew(Duration timeout);
-    Exit lost(const std::string& consequence);
+    std::optional<RunExit> use_key();
+    Result<RunExit> supervise();
     std::string loss_reason();
     void release(bool resign);
-    process::KillDeadlines deadlines() const {
-        return {countdown_->terminate_at(), countdown_->kill_at()};
+
+    const api::LeaseCountdown& countdown() const override { return *countdown_; }
+    TimePoint next_renewal(TimePoint now) const override {
+        return connected_ ? countdown_->next_poll_at(now) : never;
     }
+    void renew(Duration timeout) override;
+    std::string loss_text() override { return "this host lost leadership: " + loss_reason(); }
 
     const Context& context_;
     const RunAsLeader& options_;
@@ -133,14 +117,12 @@ private:
     std::optional<Client> client_;  // nullopt while reconnecting, before the command starts
     os::Clock clock_;
     TerminationSignals signals_;
-    process::SupervisedProcess process_;
     std::optional<api::LeaseCountdown> countdown_;
     api::LeaseTerms terms_;
     api::ElectionReply held_;  // the reply that granted the lease
     bool connected_ = true;
     std::string last_report_;    // see report_retry()
     std::string renewal_error_;  // why a renewal failed; empty if none has
-    TimePoint next_permission_check_ = never;
 };
 
 // Acquires or renews the lease. The lease counts from before the request, because the reply may
@@ -183,7 +165,7 @@ Result<LeaseGuard::Outcome> LeaseGuard::connect_and_hold() {
 // With --no-wait, prints nothing if another host is the leader. That is the normal case for a
 // crontab that is the same on all hosts, and cron would mail the output. Having no leader is
 // reported, because then the job runs nowhere.
-LeaseGuard::Exit LeaseGuard::not_run(const Outcome& outcome) {
+RunExit LeaseGuard::not_run(const Outcome& outcome) {
     constexpr int status = static_cast<int>(ExitStatus::No);
     if (options_.no_wait && outcome.reply.not_leader) {
         const auto leader = client_->call(commands::leader, {}, within(reply_timeout));
@@ -215,7 +197,7 @@ void LeaseGuard::report_retry(const Result<Outcome>& outcome) {
 
 // Returns nullopt once this host holds the lease. The command has not started yet, so the wait
 // continues across a restart of the agent.
-Result<std::optional<LeaseGuard::Exit>> LeaseGuard::wait_to_lead() {
+Result<std::optional<RunExit>> LeaseGuard::wait_to_lead() {
     Deadline deadline;
     if (options_.wait)
         deadline = Clock::now() + std::chrono::ceil<Clock::duration>(*options_.wait);
@@ -226,7 +208,7 @@ Result<std::optional<LeaseGuard::Exit>> LeaseGuard::wait_to_lead() {
             return outcome.error();
         if (outcome && !outcome->error) {
             held_ = outcome->reply;
-            return std::optional<Exit>();
+            return std::optional<RunExit>();
         }
         if (outcome && !outcome->reply.not_leader && !outcome->reply.gives_up &&
             !outcome->reply.held)
@@ -237,26 +219,13 @@ Result<std::optional<LeaseGuard::Exit>> LeaseGuard::wait_to_lead() {
         pollfd signal{signals_.descriptor(), POLLIN, 0};
         poll(&signal, 1, retry_interval_ms);
         if (const int number = signals_.take(); number != 0)
-            return std::optional(Exit{process::signalled_status + number});
+            return std::optional(RunExit{process::signalled_status + number});
     }
 }
 
-// Returns nullopt if the program is executable, or else the exit code that starting it would give.
-Result<std::optional<LeaseGuard::Exit>> LeaseGuard::check_program() const {
-    const auto program = process::Program::prepare(options_.command, inherited_environment(), "");
-    if (!program)
-        return program.error();
-    const int error = program->check_executable();
-    if (error == 0)
-        return std::optional<Exit>();
-    return std::optional(Exit{error == ENOENT ? process::not_found : process::cannot_execute,
-                              "not run (the --once key was not used): cannot run " +
-                                  options_.command.front() + ": " + errno_text(error)});
-}
-
-// Returns nullopt if this process got the key. Exit code 4 is reserved for the cases in which the
-// job is left to another host, because crontabs treat it as success.
-std::optional<LeaseGuard::Exit> LeaseGuard::use_key() {
+// Returns nullopt if this process got the key. RunExit code 4 is reserved for the cases in which
+// the job is left to another host, because crontabs treat it as success.
+std::optional<RunExit> LeaseGuard::use_key() {
     using std::chrono::seconds;
     const seconds expiry =
         std::chrono::floor<seconds>(Duration(wall_now())) +
@@ -269,16 +238,18 @@ std::optional<LeaseGuard::Exit> LeaseGuard::use_key() {
     constexpr int elsewhere = static_cast<int>(ExitStatus::No);
     if (!outcome) {
         connected_ = false;
-        return Exit{failed, "not run (the --once key may have been used): " + outcome.error().text};
+        return RunExit{failed,
+                       "not run (the --once key may have been used): " + outcome.error().text};
     }
     if (!outcome->error)
         return std::nullopt;
     // An agent that predates KeyUsed reports it only through this text.
     if (outcome->reply.key_used || outcome->error->text == "this key has run")
-        return Exit{elsewhere,
-                    "not run: the --once key was already claimed (whether that run started or "
-                    "succeeded is not recorded)"};
-    return Exit{outcome->reply.not_leader ? elsewhere : failed, "not run: " + outcome->error->text};
+        return RunExit{elsewhere,
+                       "not run: the --once key was already claimed (whether that run started or "
+                       "succeeded is not recorded)"};
+    return RunExit{outcome->reply.not_leader ? elsewhere : failed,
+                   "not run: " + outcome->error->text};
 }
 
 void LeaseGuard::release(bool resign) {
@@ -304,12 +275,6 @@ void LeaseGuard::renew(Duration timeout) {
         renewal_error_ = outcome->error ? outcome->error->text : "a new term has started";
         countdown_->terminate_now(clock_.now());
     }
-    process_.set_deadlines(deadlines());
-}
-
-LeaseGuard::Exit LeaseGuard::lost(const std::string& consequence) {
-    return {static_cast<int>(options_.lost_status),
-            consequence + " because this host lost leadership: " + loss_reason()};
 }
 
 std::string LeaseGuard::loss_reason() {
@@ -325,78 +290,25 @@ std::string LeaseGuard::loss_reason() {
     return "the lease was not renewed in time (was this host paused or overloaded?)";
 }
 
-// Warns once if the command has a process that cannot be signalled. The guard does this because it
-// may block on stderr: the supervisor still enforces the deadlines.
-void LeaseGuard::check_permissions(TimePoint now) {
-    if (now < next_permission_check_)
-        return;
-    const std::vector<pid_t> pids = process_.unsignallable();
-    next_permission_check_ = pids.empty() ? now + permission_check_interval : never;
-    if (pids.empty())
-        return;
-    context_.warn("no permission to signal " + process::describe_processes(pids) + " of " + name_ +
-                  (process_.has_cgroup()
-                       ? ": it will get no SIGTERM, and can be killed only while it stays in the "
-                         "command's cgroup (run muster run as root)"
-                       : ": it may keep running beside the next leader's command (run muster run "
-                         "as root, or in a systemd unit with Delegate=yes)"));
-}
-
-LeaseGuard::Exit LeaseGuard::survived() const {
-    return {static_cast<int>(ExitStatus::Error), process::survivors_text(process_.survivors())};
-}
-
 // Starts the command, and renews the lease until the command exits.
-Result<LeaseGuard::Exit> LeaseGuard::supervise() {
+Result<RunExit> LeaseGuard::supervise() {
     process::SupervisedCommand command{options_.command, {}, terms_.grace};
     if (held_.term != 0) {
         command.environment.emplace_back("MUSTER_TERM", std::to_string(held_.term));
         command.environment.emplace_back("MUSTER_CLUSTER", held_.cluster);
     }
-    if (const auto error = process_.start(command, deadlines()))
-        return *error;
-    TimePoint next_renewal = countdown_->next_poll_at(clock_.now());
-    next_permission_check_ = clock_.now() + first_permission_check;
-    bool was_killed = false;
-    for (;;) {
-        const TimePoint now = clock_.now();
-        if (now >= countdown_->kill_at()) {
-            process_.kill_all();  // in case the supervisor has not done so
-            if (!process_.survivors().empty())
-                return survived();
-            was_killed = true;
-        }
-        const bool renews = connected_ && !countdown_->is_terminating(now);
-        if (renews && now >= next_renewal) {
-            renew(countdown_->terminate_at() - now);
-            next_renewal = countdown_->next_poll_at(clock_.now());
-            if (connected_ && !countdown_->is_terminating(clock_.now()))
-                check_permissions(now);
-            continue;
-        }
-        const Duration left = (renews ? next_renewal : countdown_->kill_at()) - now;
-        const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-        pollfd fds[] = {{signals_.descriptor(), POLLIN, 0}, {process_.descriptor(), POLLIN, 0}};
-        poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(ms, 0, 1000)));
-        if (const int signal = signals_.take(); signal != 0)
-            process_.send_signal(signal);
-        if (fds[1].revents == 0)
-            continue;
-        const std::optional<process::CommandExit> end = process_.read_exit();
-        if (!process_.survivors().empty())
-            return survived();
-        if (end && end->orphaned && !was_killed)
-            return Exit{static_cast<int>(options_.lost_status),
-                        name_ + " was terminated because its supervisor process was killed"};
-        if (end && (end->lost || end->orphaned))
-            return lost(name_ + " was terminated");
-        if (end)
-            return Exit{end->status};
-    }
+    LeasedCommand leased(
+        context_, signals_,
+        {name_, "muster run", "the next leader", static_cast<int>(options_.lost_status)});
+    Result<RunExit> result = leased.run(command, *this);
+    // A release would tell the agent that the command has stopped.
+    if (!leased.has_survivors())
+        release(/*resign=*/!options_.no_wait);
+    return result;
 }
 
-Result<LeaseGuard::Exit> LeaseGuard::run() {
-    const Result<std::optional<Exit>> waited = wait_to_lead();
+Result<RunExit> LeaseGuard::run() {
+    const Result<std::optional<RunExit>> waited = wait_to_lead();
     if (!waited)
         return waited.error();
     if (*waited)
@@ -412,12 +324,12 @@ Result<LeaseGuard::Exit> LeaseGuard::run() {
             return Error{
                 "--once needs voters to store the key, but none are configured (start musterd "
                 "with --voter and --expect on some hosts)"};
-        Result<std::optional<Exit>> unusable = check_program();
-        if (!unusable || *unusable) {
+        if (auto unusable =
+                check_program(options_.command, "not run (the --once key was not used): ")) {
             release(/*resign=*/!options_.no_wait);  // another host may have the program
-            return unusable ? Result(**std::move(unusable)) : unusable.error();
+            return *std::move(unusable);
         }
-        if (std::optional<Exit> refused = use_key()) {
+        if (std::optional<RunExit> refused = use_key()) {
             release(/*resign=*/false);
             return *std::move(refused);
         }
@@ -427,27 +339,19 @@ Result<LeaseGuard::Exit> LeaseGuard::run() {
         renew(reply_timeout);
         if (const int number = signals_.take(); number != 0) {
             release(/*resign=*/false);
-            return Exit{process::signalled_status + number, skipped + ": interrupted by a signal"};
+            return RunExit{process::signalled_status + number,
+                           skipped + ": interrupted by a signal"};
         }
     }
     if (!connected_ || countdown_->is_terminating(clock_.now())) {
         release(/*resign=*/false);
-        return lost(skipped);
+        return RunExit{static_cast<int>(options_.lost_status), skipped + " because " + loss_text()};
     }
-    Result<Exit> result = supervise();
-    // A release would tell the agent that the command has stopped.
-    if (process_.survivors().empty())
-        release(/*resign=*/!options_.no_wait);
-    return result;
+    return supervise();
 }
 
 ExitStatus RunAsLeader::run(const Context& context) {
-    const Result<LeaseGuard::Exit> result = LeaseGuard(context, *this).run();
-    if (!result)
-        return context.fail(result.error());
-    if (!result->message.empty())
-        context.warn(result->message);
-    return static_cast<ExitStatus>(result->status);
+    return report_exit(context, LeaseGuard(context, *this).run());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "swim/base/time.h"
 
@@ -27,8 +28,10 @@ Duration lease_margin(Duration lease);
 Duration default_grace(Duration lease);
 // Returns a human-readable error if a command cannot run under `terms`, or an empty string if it
 // can. The lease must fit two renewals in addition to the grace period and the margin, so that one
-// lost packet does not terminate the command.
-std::string validate_lease_terms(const LeaseTerms& terms);
+// lost packet does not terminate the command. `remedy` says how to get a longer lease.
+std::string validate_lease_terms(
+    const LeaseTerms& terms,
+    std::string_view remedy = "choose an election.timing with a longer lease");
 
 class LeaseCountdown {
 public:

@@ -109,8 +109,7 @@ ExitStatus ServiceGuard::wait_for_exit() {
             continue;
         const std::optional<process::CommandExit> end = process_.read_exit();
         if (!process_.survivors().empty())
-            return context_.fail("the command is still running: no permission to kill " +
-                                 process::describe_processes(process_.survivors()));
+            return context_.fail(process::survivors_text(process_.survivors()));
         if (end && end->orphaned)
             context_.warn("the command was terminated because its supervisor process was killed");
         if (end)

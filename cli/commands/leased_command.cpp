@@ -1,0 +1,124 @@
+#include "cli/commands/leased_command.h"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+
+#include "agent/process/program.h"
+#include "agent/process/unsignallable.h"
+#include "cli/commands/watch/event_command.h"
+#include "swim/base/errno_text.h"
+
+namespace muster::cli {
+
+namespace {
+
+// The first check is early, because a command usually changes its user as it starts.
+constexpr auto first_permission_check = std::chrono::milliseconds(50);
+constexpr auto permission_check_interval = std::chrono::seconds(1);
+
+process::KillDeadlines deadlines_of(const Lease& lease) {
+    return {lease.countdown().terminate_at(), lease.countdown().kill_at()};
+}
+
+}  // namespace
+
+ExitStatus report_exit(const Context& context, const Result<RunExit>& result) {
+    if (!result)
+        return context.fail(result.error());
+    if (!result->message.empty())
+        context.warn(result->message);
+    return static_cast<ExitStatus>(result->status);
+}
+
+std::string program_name(const std::vector<std::string>& command) {
+    return command.front().substr(command.front().rfind('/') + 1);
+}
+
+std::optional<RunExit> check_program(const std::vector<std::string>& command,
+                                     const std::string& prefix) {
+    const auto program = process::Program::prepare(command, inherited_environment(), "");
+    if (!program)
+        return RunExit{static_cast<int>(ExitStatus::Error), program.error().text};
+    const int error = program->check_executable();
+    if (error == 0)
+        return std::nullopt;
+    return RunExit{error == ENOENT ? process::not_found : process::cannot_execute,
+                   prefix + "cannot run " + command.front() + ": " + errno_text(error)};
+}
+
+Result<RunExit> LeasedCommand::run(const process::SupervisedCommand& command, Lease& lease) {
+    if (const auto error = process_.start(command, deadlines_of(lease)))
+        return *error;
+    TimePoint next_renewal = lease.next_renewal(clock_.now());
+    next_permission_check_ = clock_.now() + first_permission_check;
+    bool was_killed = false;
+    const auto is_renewing = [&](TimePoint at) {
+        return next_renewal != never && !lease.countdown().is_terminating(at);
+    };
+    for (;;) {
+        if (const TimePoint now = clock_.now(); now >= lease.countdown().kill_at()) {
+            process_.kill_all();  // in case the supervisor has not done so
+            if (has_survivors())
+                return survived();
+            was_killed = true;
+        } else if (is_renewing(now) && now >= next_renewal) {
+            lease.renew(lease.countdown().terminate_at() - now);
+            process_.set_deadlines(deadlines_of(lease));
+            next_renewal = lease.next_renewal(clock_.now());
+            if (is_renewing(clock_.now()))
+                check_permissions(now);
+        }
+        // Poll after every renewal, so that slow ones cannot hide a signal or the command's exit.
+        const TimePoint now = clock_.now();
+        const Duration left = (is_renewing(now) ? next_renewal : lease.countdown().kill_at()) - now;
+        const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
+        pollfd fds[] = {{signals_.descriptor(), POLLIN, 0}, {process_.descriptor(), POLLIN, 0}};
+        poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(ms, 0, 1000)));
+        if (const int signal = signals_.take(); signal != 0)
+            process_.send_signal(signal);
+        if (fds[1].revents == 0)
+            continue;
+        const std::optional<process::CommandExit> end = process_.read_exit();
+        if (has_survivors())
+            return survived();
+        const std::string terminated = options_.name + " was terminated because ";
+        if (end && end->orphaned && !was_killed)
+            return RunExit{options_.lost_status, terminated + "its supervisor process was killed"};
+        if (end && (end->lost || end->orphaned))
+            return RunExit{options_.lost_status, terminated + lease.loss_text()};
+        if (end)
+            return RunExit{end->status};
+    }
+}
+
+// Warns once if the command has a process that cannot be signalled. The guard does this because it
+// may block on stderr: the supervisor still enforces the deadlines.
+void LeasedCommand::check_permissions(TimePoint now) {
+    if (now < next_permission_check_)
+        return;
+    const std::vector<pid_t> pids = process_.unsignallable();
+    next_permission_check_ = pids.empty() ? now + permission_check_interval : never;
+    if (pids.empty())
+        return;
+    const std::string remedy = "run " + std::string(options_.caller) + " as root";
+    const std::string risk =
+        process_.has_cgroup()
+            ? "it will get no SIGTERM, and can be killed only while it stays in the command's "
+              "cgroup (" +
+                  remedy + ")"
+            : "it may keep running beside " + std::string(options_.successor) + "'s command (" +
+                  remedy + ", or in a systemd unit with Delegate=yes)";
+    context_.warn("no permission to signal " + process::describe_processes(pids) + " of " +
+                  options_.name + ": " + risk);
+}
+
+RunExit LeasedCommand::survived() const {
+    return {static_cast<int>(ExitStatus::Error),
+            process::survivors_text(process_.survivors()) + "; it may overlap with " +
+                std::string(options_.successor) + "'s command"};
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,167 @@
+#include "cli/commands/locks/locks.h"
+
+#include <chrono>
+
+#include "agent/api/protocol/locks.h"
+#include "agent/format/duration.h"
+#include "cli/commands/locks/lock_guard.h"
+#include "cli/commands/locks/once.h"
+#include "cli/commands/locks/retry.h"
+#include "cli/commands/locks/text.h"
+
+namespace muster::cli {
+
+namespace {
+
+Flag& declare_lock_name(FlagSet& flags, std::string& name, std::string_view help) {
+    return flags.argument("NAME", name, help).not_empty().check([](const std::string& text) {
+        return locks::validate_name(text);
+    });
+}
+
+// Returns a check for a duration of whole seconds. `range` describes the bounds.
+Check whole_seconds(Duration min, Duration max, std::string_view range) {
+    return [=](const std::string& text) -> std::string {
+        Duration value{};
+        if (std::string error = parse_value(text, value); !error.empty())
+            return error;
+        if (value >= min && value <= max && value % std::chrono::seconds(1) == Duration::zero())
+            return {};
+        return "expected " + std::string(range) + " in whole seconds, got '" + text + "'";
+    };
+}
+
+struct LockCommand final : Command {
+    LockOptions options;
+
+    void declare(FlagSet& flags) override {
+        declare_lock_name(flags, options.name, "the lock's name, of at most 64 bytes").required();
+        flags.option("--limit", "N", options.limit, "allow this many holders at once (default: 1)")
+            .range(1, locks::max_limit);
+        flags
+            .option("--ttl", "DURATION", options.ttl,
+                    "how long the lock outlasts its last renewal (default: 10s, or four leader "
+                    "leases if that is longer)")
+            .check(whole_seconds(std::chrono::milliseconds(locks::min_ttl_ms),
+                                 std::chrono::milliseconds(locks::max_ttl_ms), "2s to 60s"));
+        flags
+            .option("--wait", "DURATION", options.wait,
+                    "wait at most this long for the lock (default: no limit)")
+            .not_empty()
+            .excludes("--no-wait");
+        flags.toggle("--no-wait", options.no_wait, "exit with code 4 if the lock is busy");
+        flags
+            .option("--grace", "DURATION", options.grace,
+                    "time from SIGTERM to SIGKILL if the lock is lost (default: 15% of the TTL)")
+            .excludes("--keep");
+        flags
+            .option("--lost-status", "N", options.lost_status,
+                    "exit code if the lock is lost (default: 4)")
+            .range(0, 255);
+        flags.toggle("--keep", options.keep,
+                     "hold the lock until `muster unlock`, even across a reboot");
+        flags.argument("CMD", options.command, "the command and its arguments").required();
+    }
+    std::string validate(bool /*json*/) override {
+        if (options.ttl)
+            return options.grace ? validate_lock_terms(options, *options.ttl) : "";
+        // The cluster's default is not known yet, so reject only what no TTL allows.
+        const bool fits =
+            validate_lock_terms(options, std::chrono::milliseconds(locks::max_ttl_ms)).empty();
+        return fits ? "" : "--grace is too long for the longest TTL, which is 60s";
+    }
+    ExitStatus run(const Context& context) override { return run_under_lock(context, options); }
+};
+
+struct ListLocks final : Command {
+    api::LocksRequest request;
+
+    void declare(FlagSet& flags) override {
+        declare_lock_name(flags, request.name, "the lock (default: all)");
+    }
+    ExitStatus run(const Context& context) override {
+        const Result<api::LocksReply> reply = context.request(commands::locks, request);
+        return reply ? context.show(reply, locks_table)
+                     : context.fail(lock_error_text(reply.error()));
+    }
+};
+
+struct Unlock final : Command {
+    api::LockUnkeepRequest request;
+    Duration wait = default_retry_time;
+
+    void declare(FlagSet& flags) override {
+        declare_lock_name(flags, request.name, "the lock").required();
+        flags
+            .option("--member", "MEMBER", request.member,
+                    "release this member's hold (default: this agent's)")
+            .not_empty();
+        flags.option("--wait", "DURATION", wait,
+                     "try this long to reach the agent and the leader (default: 30s)");
+    }
+    ExitStatus run(const Context& context) override {
+        const Result<api::LockReply> reply =
+            request_until_handled(context, commands::lock_unkeep, request, wait);
+        if (!reply)
+            return context.fail(reply.error());
+        const bool released = reply->token != 0;
+        if (context.json())
+            return context.print(api::json_object(
+                [&](format::Encoder& json) { api::json_field(json, "released", released); }));
+        const std::string member = request.member.empty() ? "this member" : request.member;
+        const std::string text = member + (released ? " no longer keeps" : " does not keep") +
+                                 " lock \"" + request.name + "\"";
+        return context.print(format::printable(text) + "\n");
+    }
+};
+
+struct OnceCommand final : Command {
+    OnceOptions options{.name = {}, .command = {}, .wait = default_retry_time};
+
+    void declare(FlagSet& flags) override {
+        declare_lock_name(flags, options.name, "the job's name, of at most 64 bytes").required();
+        flags.option("--every", "DURATION", options.every, "the length of a period, from 1m")
+            .required()
+            .check(whole_seconds(std::chrono::seconds(locks::min_period_s),
+                                 std::chrono::seconds(locks::max_period_s), "1m to 366d"));
+        flags.option("--wait", "DURATION", options.wait,
+                     "try this long to reach the agent and the leader (default: 30s)");
+        flags.argument("CMD", options.command, "the command and its arguments").required();
+    }
+    ExitStatus run(const Context& context) override { return run_once(context, options); }
+};
+
+}  // namespace
+
+void add_lock_commands(CommandTable& table) {
+    constexpr Topic topic = Topic::Locks;
+    table.add<LockCommand>(
+        {"lock", topic, "Run a command while holding a cluster-wide lock",
+         "lock db-migrate -- /usr/local/bin/migrate\n"
+         "lock backup --limit 3 -- /usr/local/bin/backup\n"
+         "lock reboot --limit 2 --keep -- systemctl reboot",
+         "Waits for the lock in the order of arrival, runs the command, and releases the lock when "
+         "it exits. It works on any member of a cluster that has voters. The command keeps running "
+         "through a change of leader or a restart of the agent, and is terminated before the lease "
+         "expires. $MUSTER_LOCK_TOKEN holds its fencing token.\n\n"
+         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N after "
+         "signal N), or with --lost-status if the lock is lost. Exits with code 4 if the lock was "
+         "not acquired in time, and with code 1 after an error."});
+    table.add<ListLocks>({"locks", topic, "List the holders of locks, and their waiters",
+                          "locks\nlocks backup --format json"});
+    table.add<Unlock>({"unlock", topic, "Release a lock that was taken with --keep",
+                       "unlock reboot\nunlock reboot --member web-3",
+                       "Succeeds also if the member keeps no such lock. To release a lock that is "
+                       "held without --keep, stop its `muster lock` process."});
+    table.add<OnceCommand>(
+        {"once", topic, "Run a job on at most one member in each period",
+         "once report --every 1h -- /usr/local/bin/report",
+         "Put the same line in the crontab of several members. The first to claim the current "
+         "period runs the command. Periods start at multiples of --every since 1970-01-01 00:00 "
+         "UTC, and a start up to 5s early counts for the coming period.\n\n"
+         "Exits with the command's exit code on the member that runs it, and with code 0 on the "
+         "others. Exits with code 1 if the period could not be claimed, for example because there "
+         "is no leader."});
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,10 @@
+// `muster lock`, `locks`, `unlock` and `once` (docs/locks.md).
+#pragma once
+
+#include "cli/command.h"
+
+namespace muster::cli {
+
+void add_lock_commands(CommandTable& table);
+
+}  // namespace muster::cli

@@ -1,0 +1,46 @@
+// Repeats a request until the leader has handled it, for `muster once` and `muster unlock`.
+#pragma once
+
+#include <poll.h>
+
+#include "agent/format/duration.h"
+#include "cli/commands/locks/agent_link.h"
+#include "cli/commands/locks/text.h"
+#include "cli/commands/services/errors.h"
+
+namespace muster::cli {
+
+// Long enough for an election, or for a restart of the agent.
+inline constexpr Duration default_retry_time = std::chrono::seconds(30);
+
+// Returns the first reply that is not `unavailable`. Fails if the request is rejected, and with
+// ErrorCode::NoLeader if `wait` has passed and the request may still have taken effect. Retries are
+// reported only on a terminal, because cron would mail the output.
+template <class Request>
+Result<api::LockReply> request_until_handled(const Context& context,
+                                             const api::Command<Request, api::LockReply>& command,
+                                             const Request& request, Duration wait) {
+    const Clock::time_point start = Clock::now();
+    AgentLink link(context.target());
+    RetryLog log(context);
+    bool in_doubt = false;
+    for (;;) {
+        const Result<api::Outcome<api::LockReply>> outcome = link.exchange(command, request);
+        if (!outcome && is_setup_error(outcome.error()))
+            return Error{lock_error_text(outcome.error())};
+        if (outcome && outcome->error)
+            return Error{lock_error_text(*outcome->error)};
+        if (outcome && outcome->reply.state != api::lock_state::unavailable)
+            return outcome->reply;
+        in_doubt = in_doubt || outcome || outcome.error().code != ErrorCode::NoAgent;
+        const std::string& problem = outcome ? outcome->reply.reason : outcome.error().text;
+        if (Clock::now() - start >= wait)
+            return Error{"timed out after " + format::duration_to_string(wait) + ": " + problem,
+                         in_doubt ? ErrorCode::NoLeader : ErrorCode::NoAgent};
+        if (context.terminal().is_interactive())
+            log.failed(problem + "; retrying");
+        poll(nullptr, 0, static_cast<int>(locks::retry_interval / std::chrono::milliseconds(1)));
+    }
+}
+
+}  // namespace muster::cli

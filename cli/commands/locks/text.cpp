@@ -1,0 +1,53 @@
+#include "cli/commands/locks/text.h"
+
+#include <algorithm>
+
+#include "agent/format/duration.h"
+#include "agent/format/escape.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+std::string lock_error_text(const Error& error) {
+    if (error.code == ErrorCode::UnknownCommand)
+        return "this agent does not support locks: upgrade musterd";
+    return error.text;
+}
+
+std::string locks_table(const api::LocksReply& reply) {
+    std::vector<Row> rows{{"LOCK", "LIMIT", "MEMBER", "STATE", "SLOT", "TTL", "TOKEN"}};
+    for (const api::LockInfo& lock : reply.locks) {
+        const std::string name = format::printable(lock.name);
+        const std::string limit = std::to_string(lock.limit);
+        for (const api::LockHolder& holder : lock.holders)
+            rows.push_back({name, limit, format::printable(holder.member),
+                            holder.kept ? "kept" : "held", std::to_string(holder.slot),
+                            holder.kept ? "-" : format::duration_to_string(holder.ttl),
+                            std::to_string(holder.token)});
+        for (const api::LockWaiter& waiter : lock.waiters)
+            rows.push_back(
+                {name, limit, format::printable(waiter.member), "waiting", "-", "-", "-"});
+    }
+    return render_table(rows);
+}
+
+std::string contention_text(const api::LockInfo& lock, locks::Place place) {
+    constexpr std::size_t max_listed = 5;
+    std::string text;
+    for (std::size_t i = 0; i < std::min(lock.holders.size(), max_listed); ++i) {
+        text += i == 0 ? "held by " : ", ";
+        text += lock.holders[i].member;
+        text += lock.holders[i].kept ? " (kept)" : "";
+    }
+    if (lock.holders.size() > max_listed)
+        text += " and " + std::to_string(lock.holders.size() - max_listed) + " more";
+    const auto ahead = static_cast<std::uint64_t>(
+        std::count_if(lock.waiters.begin(), lock.waiters.end(),
+                      [place](const api::LockWaiter& waiter) { return waiter.place < place; }));
+    if (ahead != 0)
+        text +=
+            (text.empty() ? "" : "; ") + format::pluralize(ahead, "waiter", "waiters") + " ahead";
+    return text.empty() ? "no slot is free" : text;
+}
+
+}  // namespace muster::cli
