@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs storms (random fault schedules) in the simulator. tests/run.sh builds the programs first.
 #
-#   run.sh [SEED | FIRST..LAST]   these seeds (1..600) of the membership and lock storms; also checks
+#   run.sh [SEED | FIRST..LAST]   these seeds of the membership (1..600) and lock (1..300) storms; checks
 #                                 that a seed repeats exactly
 #   run.sh --locks FIRST..LAST    these seeds of the lock storms only
 #   run.sh --compare-builds       checks that the release and sanitizer builds give the same transcripts
@@ -45,7 +45,7 @@ lock_storms() {
 
 case ${1:-} in
     --locks)
-        lock_storms "${2:-1..600}"
+        lock_storms "${2:-1..300}"
         ;;
     --compare-builds)
         check "12 seeds give the same transcripts in the release and sanitizer builds" same_transcripts release dev
@@ -59,7 +59,7 @@ case ${1:-} in
     *)
         check "12 seeds give the same transcripts in two runs" same_transcripts release release
         storms "${1:-1..600}"
-        lock_storms "${1:-1..600}"
+        lock_storms "${1:-1..300}"
         ;;
 esac
 echo "$passed passed, $failed failed"

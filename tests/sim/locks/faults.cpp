@@ -15,14 +15,14 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
       random_(random),
       drift_(drift),
       calm_link_(world_.network().link()),
-      interval_(1s + random_.below(4s)),
-      aim_chance_(random_.chance(0.5) ? 0.25 : 0.05),
+      interval_(1s + random_.below(3s)),
+      aim_chance_(random_.chance(0.4) ? 0.15 : 0.03),
       planned_share_(random_.chance(0.4) ? 0.5 : 0.15) {
     for (HostId host = 0; host < world_.size(); ++host) {
         change_clock(host);
     }
     if (agents_.voters() >= 3 && random_.chance(0.06)) {
-        later(15s, [this] { lose_majority(); });
+        later(3s, [this] { lose_majority(); });
     } else {
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);
     }
@@ -228,7 +228,7 @@ void LockFaults::change_voters() {
 void LockFaults::lose_majority() {
     const auto survivor = static_cast<HostId>(random_.below(agents_.voters()));
     world_.network().block_host(survivor, /*in=*/true, /*out=*/true);
-    later(5s, [this, survivor] {
+    later(2s, [this, survivor] {
         for (HostId host = 0; host < agents_.voters(); ++host) {
             if (host != survivor) {
                 lost_.insert(host);

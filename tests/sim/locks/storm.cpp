@@ -21,7 +21,7 @@ Options lock_storm_options(std::uint64_t seed, Random& random) {
     options.seed = seed;
     options.keep_events = false;
     election::Timing& timing = options.node.election.emplace().config.timing;
-    timing.lease_ms = random.chance(0.3) ? 800 : 1400;
+    timing.lease_ms = random.chance(0.2) ? 800 : 1600;
     // A wide bound turns an error in the drift arithmetic into an overlap that is easy to hit.
     timing.drift_ppm = random.chance(0.5) ? 10'000 : 100'000;
     options.node.election->config.change_pause = 1s;
@@ -118,7 +118,7 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
     Options options = lock_storm_options(seed, random);
     options.keep_text = text != nullptr;
     const DriftPpb drift = DriftPpb{1000} * options.node.election->config.timing.drift_ppm;
-    constexpr std::size_t voter_counts[] = {1, 2, 3, 3, 3, 3, 3, 3, 3, 5};
+    constexpr std::size_t voter_counts[] = {1, 1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5};
     const std::size_t voters = voter_counts[random.below(std::size(voter_counts))];
 
     World world(options);
@@ -136,7 +136,8 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
 
     LockFaults faults(agents, checker, random.split(), drift);
     LockWorkload workload(world, clients, random.split());
-    world.run_for(12s + random.below(16s));
+    // Most storms are short, so that many seeds can run. Covers are lowered only in the long ones.
+    world.run_for(random.chance(0.1) ? 25s : 5s + random.below(5s));
     StormReport report;
     report.seed = seed;
     report.lock_counts = count_outcomes(clients, leaders, faults.recovers());

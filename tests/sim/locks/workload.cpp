@@ -17,7 +17,7 @@ LockWorkload::LockWorkload(World& world, LockClients& clients, Random random)
         locks_.push_back({"lock-" + std::to_string(random_.next() % 1000 * 10 + count), limit});
     }
     for (std::uint64_t count = 3 + random_.below(std::uint64_t{3}); count > 0; --count) {
-        world_.after(random_.below(3s), [this] { work(); });
+        world_.after(random_.below(1s), [this] { work(); });
     }
     if (random_.chance(0.4)) {
         claim();
@@ -30,7 +30,7 @@ void LockWorkload::work() {
     }
     const HostId host = any_host();
     const Lock& lock = locks_[random_.below(locks_.size())];
-    constexpr std::uint32_t ttls_ms[] = {2000, 2000, 3000, 4000, 4000, 4000, 6000, 6000};
+    constexpr std::uint32_t ttls_ms[] = {2000, 2000, 2000, 3000, 3000, 4000, 4000, 6000};
     locks::Holder::Options options{.name = lock.name,
                                    .limit = lock.limit,
                                    .ttl_ms = ttls_ms[random_.below(std::size(ttls_ms))],
@@ -45,7 +45,7 @@ void LockWorkload::work() {
     if (random_.chance(0.15)) {
         client.latency = {random_.below(600ms), random_.below(600ms)};
     }
-    const Duration longest = random_.chance(0.4) ? 10s : 1s;
+    const Duration longest = random_.chance(0.3) ? 8s : 500ms;
     supervise(client, random_.below(longest), never);
 }
 
@@ -102,7 +102,7 @@ void LockWorkload::claim() {
     for (int i = 0; i < 2; ++i) {
         world_.after(random_.below(10ms), [this, name] { clients_.claim(any_host(), name); });
     }
-    world_.after(random_.below(6s), [this] { claim(); });
+    world_.after(random_.below(5s), [this] { claim(); });
 }
 
 }  // namespace muster::sim
