@@ -4,13 +4,15 @@ add_library(muster_client STATIC
     attachment.cpp
     leadership.cpp
     live_ring.cpp
+    lock.cpp
     reconnecting_client.cpp
     ring_copy.cpp
     watch.cpp
     watch_cursor.cpp)
-target_link_libraries(muster_client PUBLIC muster_api_client muster_ring PRIVATE muster_os)
+target_link_libraries(muster_client PUBLIC muster_api_client muster_ring PRIVATE muster_lock_holder muster_os)
 target_include_directories(muster_client INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 install(FILES muster.py DESTINATION lib/python3/dist-packages COMPONENT client)
+install(SCRIPT install_python.cmake COMPONENT client)
 install(FILES muster.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT client)
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
     return()
@@ -20,7 +22,8 @@ endif()
 # our archives and their dependencies, which matters because the static RE2 cannot go into a shared
 # library. Only nettle remains needed, because the linker decides that before it drops code.
 add_library(muster_client_shared SHARED $<TARGET_OBJECTS:muster_client>)
-target_link_libraries(muster_client_shared PRIVATE muster_api_client muster_ring muster_os muster_options)
+target_link_libraries(muster_client_shared PRIVATE
+    muster_api_client muster_lock_holder muster_ring muster_os muster_options)
 target_link_options(muster_client_shared PRIVATE
     -Wl,--exclude-libs,ALL -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports -Wl,--no-undefined)
 set_target_properties(muster_client_shared PROPERTIES

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/services.h"
 #include "agent/client/reconnecting_client.h"
 
@@ -103,6 +104,23 @@ void Agent::report(const std::string& instance, bool passing, const std::string&
         throw client::Error(name.error().text);
     parts_->call(api::commands::service_report,
                  {.name = name->service, .id = name->id, .up = passing, .note = note});
+}
+
+std::vector<LockInfo> Agent::locks(const std::string& name) {
+    const api::LocksReply reply = parts_->call(api::commands::locks, {.name = name});
+    std::vector<LockInfo> result;
+    result.reserve(reply.locks.size());
+    for (const api::LockInfo& read : reply.locks) {
+        LockInfo& lock = result.emplace_back();
+        lock.name = read.name;
+        lock.limit = read.limit;
+        for (const api::LockHolder& holder : read.holders)
+            lock.holders.push_back(
+                {holder.member, holder.slot, holder.token, holder.ttl, holder.kept});
+        for (const api::LockWaiter& waiter : read.waiters)
+            lock.waiters.push_back(waiter.member);
+    }
+    return result;
 }
 
 }  // namespace muster::client

@@ -8,13 +8,15 @@
     for news in muster.Watch("member-failed"): ...      # every change, once and in order
     with muster.lead("scheduler") as lead:              # waits until this host leads
         while lead.left() > 0.1: schedule_one(lead.term)
+    with muster.lock("backup", limit=3) as lock:        # waits for one of three slots, on any member
+        while lock.left() > 1: copy_one(lock.token)
 
 One file, standard library only. It asks the agent (musterd) of this host; answers and changes are the
 records of docs/api.md, as dicts. An agent that is restarted is no error: connections are made again, and go on where
 they were. What needs an answer waits `patience` seconds for one, and then raises Error. docs/clients.md says what each answer is worth.
 
 Threads: an object is for one thread at a time, but for now(), changed(), left(), wait_lost() and stop(). Durations are seconds.
-A forked child can go on with a LiveRing; watches and leadership stay its parent's.
+A forked child can go on with a LiveRing; watches, leadership and locks stay its parent's.
 """
 import base64
 import bisect
@@ -30,6 +32,7 @@ import weakref
 
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
 __all__ += ["Attachment", "pick", "report", "services"]
+__all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "UnavailableError"]
 
 FIRST_PAUSE, LAST_PAUSE = 0.05, 2     # between two tries to connect
 
@@ -38,8 +41,24 @@ class Error(Exception):
     """What happened, to what, and what to do: for a log or a person."""
 
 
-class _Refused(Error):
-    """The agent's own words: asking again is in vain."""
+class RefusedError(Error):
+    """The request is invalid or not allowed, so repeating it will not help.
+
+    code: the agent's error code (docs/api.md) for a service or lock request, such as "no-voters". Empty if there is none.
+    """
+
+    code = ""
+
+
+class UnavailableError(Error):
+    """The agent was down, silent or unable to answer for `patience` seconds. Trying again later may succeed."""
+
+
+class SocketPermissionError(Error):
+    """This user may not connect to the agent's socket."""
+
+
+_Refused = RefusedError     # programs may catch it by this name
 
 
 def _sockets():
@@ -62,6 +81,8 @@ def _left(*ends):
 
 class _Line:
     """A connection to the agent, made again when it breaks; stop() ends it from any thread."""
+
+    max_pause = LAST_PAUSE
 
     def __init__(self, path, patience):
         self.path, self.paths, self.patience = path, [path] if path else _sockets(), patience
@@ -93,7 +114,7 @@ class _Line:
                 connection.close()
                 self.broke(f"no permission to connect to {path} (use sudo, or join the group that owns it)")
                 if not self.was_connected:      # else it may be a new socket, whose group is not set yet
-                    raise Error(self.trouble) from None
+                    raise SocketPermissionError(self.trouble) from None
             except OSError as error:
                 connection.close()
                 self.broke(f"no agent answers at {path} (is musterd running?): {error.strerror or error}")
@@ -106,7 +127,7 @@ class _Line:
             trouble = "the agent closed the connection" + (
                 "" if self.heard else " immediately (it may have too many clients; check its log)")
         self.connection, self.trouble = None, str(trouble)
-        self.pause = min(max(2 * self.pause, FIRST_PAUSE), LAST_PAUSE)
+        self.pause = min(max(2 * self.pause, FIRST_PAUSE), self.max_pause)
         self.next_try = time.monotonic() + self.pause
 
     def works(self):
@@ -144,7 +165,9 @@ class _Line:
                 continue
             self.asks = False
             if reply["Error"] and not any(reply.get(why) for why in ("NotLeader", "GivesUp", "Held")):
-                raise _Refused(reply["Error"])
+                error = RefusedError(reply["Error"])
+                error.code = reply.get("Code", "")
+                raise error
             return reply
         if _left(self.due) != 0:
             return None
@@ -178,21 +201,27 @@ class _Line:
         self.drop()
 
 
-def _ask(command, path, patience):
+def _ask(command, path, patience, **fields):
     line, end = _Line(path, patience), _end(patience)
     while line.open(end):
         try:
-            return line.ask(command)
+            return line.ask(command, **fields)
         except OSError as error:
             line.broke(error)
         finally:
             if line.connection:
                 line.connection.close()
-    raise Error(line.trouble)
+    raise UnavailableError(line.trouble)
 
 
-def members(path=None, patience=10.0):
-    """All members as this host's agent sees them: Name, Addr, Port, Status, Tags, Self, ..."""
+def members(path=None, patience=10.0, *, name="", status="", tags=None):
+    """Returns the members as this host's agent sees them: Name, Addr, Port, Status, Tags, Self, ...
+
+    The filters are RE2 regexes that must match the whole value, as in `muster members`:
+    members(status="alive", tags={"role": "web|api"}). A suspected member matches both "alive" and "suspect".
+    """
+    if name or status or tags:
+        return _ask("members-filtered", path, patience, Name=name, Status=status, Tags=tags or {})["Members"]
     return _ask("members", path, patience)["Members"]
 
 
@@ -222,7 +251,7 @@ class Watch:
         end = _end(patience)
         while not self._begun and not self._waiting:
             if not self._line.open(end):
-                raise Error(self._line.trouble)
+                raise UnavailableError(self._line.trouble)
             try:
                 self._waiting = self._begin(end)
             except OSError as error:
@@ -421,7 +450,7 @@ class LiveRing:
         copy, end = _Copy(name, _Line(path, patience)), _end(patience)
         while not copy.ring:
             if not copy.line.open(end):
-                raise Error(copy.line.trouble)
+                raise UnavailableError(copy.line.trouble)
             try:
                 copy.look()
             except OSError as error:
@@ -528,6 +557,15 @@ class _Lease:
         self.lost.set()
 
 
+def _wait_lost(lease, timeout):
+    end = _end(timeout)
+    while lease.left() > 0:
+        if _left(end) == 0:
+            return False
+        lease.lost.wait(_left(end, _end(lease.left())))
+    return True
+
+
 class Leadership:
     """This host leads, and you act by it: until left() is zero, or until close(), which says that all you did has ended.
 
@@ -549,12 +587,7 @@ class Leadership:
 
     def wait_lost(self, timeout=None):
         """True as soon as left() is zero; False: it was not, for so long."""
-        end = _end(timeout)
-        while self.left() > 0:
-            if _left(end) == 0:
-                return False
-            self._lease.lost.wait(_left(end, _end(self.left())))
-        return True
+        return _wait_lost(self._lease, timeout)
 
     def close(self):
         """All that you did by it has ended: another host may lead. In a child of the process that leads it does nothing."""
@@ -610,7 +643,7 @@ def lead(name, timeout=None, path=None, patience=10.0):
         if not line.trouble:        # also after a pause of ours
             silence = _end(patience)
         elif _left(silence) == 0:
-            raise Error(line.trouble)
+            raise UnavailableError(line.trouble)
 
 
 # ---- services: docs/services.md ----
@@ -639,9 +672,9 @@ class _ServiceLine(_Line):
             except _Refused as error:
                 self.broke(error)
                 # The process that is attached to an instance may be a predecessor that is about to exit.
-                if self.code not in ("not-joined", "already-attached"):
+                if self.code not in ("not-joined", "already-attached", "no-leader"):
                     raise
-        raise Error(self.trouble)
+        raise UnavailableError(self.trouble)
 
 
 def _service_request(command, path, patience, **fields):
@@ -732,6 +765,233 @@ class Attachment:
 
     def __exit__(self, *_):
         self.close()
+
+
+# ---- locks: docs/internals/locks.md ----
+
+
+LOCK_RETRY = 0.25       # the least time between two requests of one acquisition
+LOCK_DELAY = 1          # the longest that the agent delays a reply
+
+
+class _LockLine(_Line):
+    """A connection for lock requests. It reconnects quickly, because a lease or a place in the queue is running out."""
+
+    max_pause = 0.1
+
+    def call(self, command: str, fields: dict, end: "float | None") -> "dict | None":
+        """Sends one request. Returns None if the agent is down or silent, as `trouble` says, or if `end` passes first."""
+        is_new = not self.connection
+        if not self.open(end, _end(LOCK_RETRY)):
+            return None
+        try:
+            if is_new and self.ask("handshake", end, Version=1, ErrorCodes=True) is None:
+                reply = None
+            else:
+                reply = self.ask(command, end, **fields)
+        except OSError as error:
+            self.broke(error)
+            return None
+        except RefusedError as error:
+            if str(error) == "Unsupported command":     # one of the API's stable messages
+                raise RefusedError("this musterd does not support locks: upgrade it") from None
+            raise
+        if reply is None:
+            self.drop()     # its late reply must not be taken for that of a later request
+        else:
+            self.works()
+        return reply
+
+
+class _Hold:
+    """One acquisition of a lock: its request, and the lease that the replies have given."""
+
+    def __init__(self, line: _LockLine, name: str, limit: int, ttl: "float | None") -> None:
+        self.line, self.lost = line, threading.Event()
+        self.request = {"Name": name, "ID": self.new_id(), "Limit": limit, "Ttl": round((ttl or 0) * 1e9)}
+        self.ends, self.renew_at = 0.0, 0.0     # on _clock()
+        self.trouble = ""
+
+    @staticmethod
+    def new_id() -> str:
+        return str(int.from_bytes(os.urandom(8), "big") or 1)
+
+    def left(self) -> float:
+        left = self.ends - _clock()[1]
+        if left <= 0:
+            self.lost.set()     # a lease that has run out never revives, whatever reply comes
+        return 0.0 if self.lost.is_set() else left
+
+    def acquire(self, wait: bool, end: "float | None") -> str:
+        """Sends one request. Returns "held", the Reason of a `waiting` reply, or an empty string for any other outcome."""
+        sent = _clock()[0]
+        reply = self.line.call("lock-hold", {**self.request, "Wait": wait}, end)
+        if reply is None:
+            self.trouble = self.line.trouble or self.trouble
+        elif reply["State"] == "held":
+            self.extend(reply, sent)
+            if self.ends > _clock()[1]:     # a grant that arrives expired is ignored
+                self.request.update({key: reply[key] for key in ("Ttl", "Place", "Token", "Slot", "ClusterID")})
+                return "held"
+            self.trouble = "the grant had expired when it arrived"
+        elif reply["State"] == "waiting":
+            self.request.update(Place=reply["Place"], ClusterID=reply["ClusterID"])
+            self.trouble = "no slot is free" if reply["Reason"] == "full" else "the leader cannot grant it yet"
+            return reply["Reason"]
+        elif reply["State"] == "lost":
+            self.request.update(ID=self.new_id(), Place="0", ClusterID="")
+            self.trouble = "the place in the queue was lost"
+        else:
+            self.trouble = reply["Reason"]
+        return ""
+
+    def extend(self, reply: dict, sent: float) -> None:
+        """Counts the lease from before the request, and ends it 5% early."""
+        ttl = reply["Ttl"] / 1e9
+        self.ends, self.renew_at, self.trouble = sent + 0.95 * ttl, sent + max(ttl / 16, LOCK_RETRY), ""
+
+    def renew_until_lost(self) -> None:
+        while not self.lost.wait(min(self.renew_at - _clock()[1], self.left())) and self.left() > 0:
+            sent = _clock()[0]
+            self.renew_at = sent + LOCK_RETRY
+            try:
+                reply = self.line.call("lock-hold", self.request, _end(self.left()))
+            except RefusedError as error:       # the lease is still valid, and the next leader may renew it
+                self.trouble = str(error)
+                continue
+            if reply is None:
+                self.trouble = self.line.trouble or "the agent does not answer (is it stopped, or very busy?)"
+            elif reply["State"] not in ("held", "lost"):
+                self.trouble = reply["Reason"]
+            elif reply["State"] == "lost" or any(reply[key] != self.request[key] for key in ("Token", "Slot", "ClusterID")):
+                self.trouble = "the leader has ended the hold"
+                self.lost.set()
+            elif self.left() > 0:
+                self.extend(reply, sent)
+            else:
+                self.trouble = "the renewal arrived after the lease had run out"
+        self.line.close()
+
+    def stop(self) -> None:
+        """Stops renewing, so that the lease runs out. Any thread."""
+        self.lost.set()
+        self.line.stop()
+
+    def release(self, seconds: float) -> None:
+        """Tries for `seconds` to free the slot or the place in the queue. Otherwise the leader lets it expire."""
+        # The first connection may be stopped, or in the middle of a request.
+        line = _LockLine(self.line.path, self.line.patience)
+        line.paths, line.was_connected = self.line.paths, True
+        fields, end = {"Name": self.request["Name"], "ID": self.request["ID"]}, _end(seconds)
+        try:
+            while (line.call("lock-release", fields, end) or {}).get("State") != "released" and _left(end):
+                time.sleep(_left(end, _end(LOCK_RETRY)))
+        except RefusedError:
+            pass
+        finally:
+            line.close()
+
+
+class Lock:
+    """One slot of a named lock, held until left() is zero or until close(). lock() creates it, and a thread renews it.
+
+    It survives a change of leader and a restart of the agent, if they take less than its TTL. Once lost, it stays lost.
+    A process can be paused between checking left() and acting, so pass `token` to the resource that you change. The resource
+    must reject a token lower than the highest that it has seen for the same `name`, `slot` and `cluster`.
+    If the object is dropped without close(), the lease runs out.
+    """
+
+    def __init__(self, hold: _Hold) -> None:
+        self.name, self.cluster = hold.request["Name"], hold.request["ClusterID"]
+        self.token, self.slot = int(hold.request["Token"]), hold.request["Slot"]
+        self._hold, self._is_closed = hold, False
+        weakref.finalize(self, hold.stop).atexit = False
+        threading.Thread(target=hold.renew_until_lost, daemon=True, name="muster-lock").start()
+
+    def left(self) -> float:
+        """Returns how long you may still act if no further renewal succeeds. Zero means that you must stop now."""
+        return self._hold.left()
+
+    def wait_lost(self, timeout: "float | None" = None) -> bool:
+        """Waits until left() is zero and returns True. Returns False if `timeout` passes first."""
+        return _wait_lost(self._hold, timeout)
+
+    @property
+    def trouble(self) -> str:
+        """Why the last renewal failed, or why the lock was lost. Empty if the last renewal succeeded, and after close()."""
+        if self._is_closed:
+            return ""
+        return self._hold.trouble or ("" if self.left() > 0 else "the lease was not renewed in time")
+
+    def close(self) -> None:
+        """Releases the lock, so all work under it must have ended. Blocks for up to 2 s. In a forked child it does nothing."""
+        if self._hold.line.process != os.getpid():
+            self._hold.line.drop()
+        elif not self._is_closed:
+            self._is_closed = True
+            self._hold.stop()
+            self._hold.release(2)
+
+    def __enter__(self) -> "Lock":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def _wait_for_grant(hold: _Hold, timeout: "float | None", patience: float) -> None:
+    queues = timeout is None or timeout > 0
+    end, silence = _end(timeout if queues else LOCK_DELAY), _end(patience)
+    while True:
+        next_try = _end(LOCK_RETRY)
+        result = hold.acquire(queues, end)
+        if result == "held":
+            return
+        if not hold.line.trouble:
+            silence = _end(patience)
+        elif _left(silence) == 0:
+            raise UnavailableError(hold.line.trouble)
+        if result == "full" and not queues:
+            break
+        time.sleep(_left(next_try, end))
+        if _left(end) == 0:
+            break
+    raise TimeoutError(f"timed out waiting for lock '{hold.request['Name']}'" + (hold.trouble and f": {hold.trouble}"))
+
+
+def lock(name: str, limit: int = 1, ttl: "int | None" = None, timeout: "float | None" = None, path: "str | None" = None,
+         patience: float = 10.0) -> Lock:
+    """Waits for one of `limit` slots of the lock `name`, first come first served, and returns a Lock.
+
+    ttl: the lease in whole seconds, from 2 to 60; None selects the cluster's default.
+    Raises TimeoutError after `timeout` seconds. With timeout=0, it does so at once if all slots are taken, and otherwise after
+    a second. Works on any member of a cluster with voters. Needs the right to change things (root, or the daemon's user).
+    """
+    if limit < 1:
+        raise RefusedError(f"invalid limit {limit}: a lock needs at least one slot")
+    hold = _Hold(_LockLine(path, None if patience is None else patience + LOCK_DELAY), name, limit, ttl)
+    try:
+        _wait_for_grant(hold, timeout, patience)
+    except BaseException:       # KeyboardInterrupt too: the waiters behind this one must not be held up
+        hold.line.close()
+        if hold.line.was_connected:
+            hold.release(0.5)
+        raise
+    return Lock(hold)
+
+
+def locks(name: str = "", path: "str | None" = None, patience: float = 10.0) -> list:
+    """Returns the locks that have a holder or a waiter, or only the lock `name`: Name, Limit, Holders and Waiters.
+
+    A holder has Member, Slot, Token, Ttl (nanoseconds) and Kept, and a waiter has Member and Place. Token and Place are ints.
+    """
+    reply = _service_request("locks", path, patience, Name=name)
+    for each in reply["Locks"]:
+        for holder in each["Holders"]:
+            holder["Token"] = int(holder["Token"])
+        for waiter in each["Waiters"]:
+            waiter["Place"] = int(waiter["Place"])
+    return reply["Locks"]
 
 
 # ---- bytes ----

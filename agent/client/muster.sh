@@ -118,6 +118,39 @@ muster_as_leader() {
     muster run --as-leader --name "$_muster_name" -- "$@"
 }
 
+# muster_lock NAME [OPTION...] -- COMMAND [ARGUMENT...]: waits for a lock, runs COMMAND and releases the
+# lock. Accepts the options of `muster lock`, such as --limit 3, --ttl 30s and --wait 1m. COMMAND gets
+# MUSTER_LOCK_TOKEN and MUSTER_LOCK_SLOT. If the lock is being lost, COMMAND gets SIGTERM and then
+# SIGKILL. In bash it may be a function.
+muster_lock() {
+    _muster_previous='' _muster_found=''
+    # Rotate the arguments, and insert a bash in front of a function.
+    for _muster_argument; do
+        shift
+        if [ "$_muster_previous" = -- ] && [ -z "$_muster_found" ]; then
+            _muster_found=yes
+            _muster_exported "$_muster_argument" && set -- "$@" bash -c '"$@"' bash
+        fi
+        set -- "$@" "$_muster_argument"
+        _muster_previous=$_muster_argument
+    done
+    muster lock "$@"
+}
+
+# muster_locks: prints the names of the locks that have a holder or a waiter, one per line.
+muster_locks() {
+    _muster_output=$(muster locks --format json) || return
+    printf '%s\n' "$_muster_output" | sed 's/[[,]{"name":"/\
+/g' | sed 1d | _muster_texts
+}
+
+# muster_holders NAME: prints the member of each holder of a lock, one per line, in the order of the slots.
+muster_holders() {
+    _muster_output=$(muster locks --format json -- "${1:?usage: muster_holders NAME}") || return
+    printf '%s\n' "$_muster_output" | sed 's/],"waiters":\[.*//; s/[[,]{"member":"/\
+/g' | sed 1d | _muster_texts
+}
+
 # Prints the JSON string at the start of each line (its opening quote is already removed). Unescapes
 # everything except control characters. Invalid UTF-8 is decoded from the base64 field that follows it.
 _muster_texts() {

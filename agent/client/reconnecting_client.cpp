@@ -17,7 +17,6 @@ using api::Clock;
 using api::Deadline;
 
 constexpr auto min_backoff = std::chrono::milliseconds(50);
-constexpr auto max_backoff = std::chrono::seconds(2);
 
 std::vector<std::string> sockets(const Options& options) {
     if (!options.socket.empty())
@@ -46,9 +45,10 @@ muster::Error timeout_error() {
     return {"the agent does not answer (is it stopped, or very busy?)", ErrorCode::AgentSilent};
 }
 
-ReconnectingClient::ReconnectingClient(const Options& options)
+ReconnectingClient::ReconnectingClient(const Options& options, Duration max_backoff)
     : target_{.sockets = sockets(options), .rpc_addr = {}, .rpc_auth = {}},
       timeout_(options.patience),
+      max_backoff_(max_backoff),
       wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
     if (!wake_)
         throw client::Error("cannot create an eventfd (are too many files open?)");
@@ -117,7 +117,8 @@ bool ReconnectingClient::is_temporary(const muster::Error& failure, bool from_ag
     if (!from_agent)
         return failure.code != ErrorCode::UnknownCommand;  // that reply has no body to decode
     // The process that is attached to an instance may be a predecessor that is about to exit.
-    return failure.code == ErrorCode::NotJoined || failure.code == ErrorCode::AlreadyAttached;
+    return failure.code == ErrorCode::NotJoined || failure.code == ErrorCode::AlreadyAttached ||
+           failure.code == ErrorCode::NoLeader;
 }
 
 Deadline ReconnectingClient::response_deadline() const {
@@ -127,7 +128,7 @@ Deadline ReconnectingClient::response_deadline() const {
 void ReconnectingClient::record_failure(const muster::Error& error) {
     client_.reset();
     ready_ = false;
-    backoff_ = std::clamp<Clock::duration>(2 * backoff_, min_backoff, max_backoff);
+    backoff_ = std::clamp<Clock::duration>(2 * backoff_, min_backoff, max_backoff_);
     next_try_ = Clock::now() + backoff_;
     const std::lock_guard lock(mutex_);
     last_error_ = error.text;

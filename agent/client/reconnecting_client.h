@@ -19,7 +19,9 @@ namespace muster::client {
 
 class ReconnectingClient {
 public:
-    explicit ReconnectingClient(const Options& options);
+    // REQUIRES: max_backoff is at least 50 ms.
+    explicit ReconnectingClient(const Options& options,
+                                Duration max_backoff = std::chrono::seconds(2));
 
     // Returns the client, connecting first if necessary. Returns null if the deadline passes or
     // stop() was called. Throws if permission is denied and no earlier connection has succeeded.
@@ -41,6 +43,8 @@ public:
         }
         throw error();
     }
+    // Returns true if it is connected and no failure was recorded since the last success.
+    bool is_working() const { return ready_ && last_error().empty(); }
     // Returns the deadline for the response to a request that is sent now.
     api::Deadline response_deadline() const;
     // Records an error and closes the connection. The next open() reconnects after a backoff.
@@ -57,6 +61,8 @@ public:
 
     // Interrupts any wait and makes every later open() return null.
     void stop() noexcept;
+    // Makes stop() also interrupt a request that awaits its reply. Call it before open().
+    void cancel_requests_on_stop() { target_.cancel_fd = wake_.get(); }
     bool stopped() const { return stopped_; }
     std::string last_error() const;
     // Returns the exception to throw when open() has timed out.
@@ -74,6 +80,7 @@ private:
 
     api::Target target_;
     Duration timeout_;
+    Duration max_backoff_;
     os::Descriptor wake_;
     std::optional<api::Client> client_;
     bool ready_ = false;                // client_ has completed the handshake

@@ -1,6 +1,6 @@
 // The C++ client library for muster. It queries the local agent (musterd) for the cluster's
-// members and services, the owner of a key, the leader and the stream of changes. See
-// docs/clients.md for examples and for the guarantees behind each result.
+// members and services, the owner of a key, the leader and the stream of changes, and it holds
+// locks. See docs/clients.md for examples and for the guarantees behind each result.
 //
 //     muster::client::LiveRing ring;                          // a local copy, kept current
 //     if (ring.now().is_mine("user:42")) ...
@@ -11,9 +11,9 @@
 // an argument is rejected. Other calls throw only when memory is exhausted.
 //
 // Thread safety: separate objects may be used concurrently. Calls on one object must not overlap,
-// except for those marked "Thread-safe". LiveRing, Leadership and Attachment each own a background
-// thread, which blocks all signals and never runs your code. Objects do not survive fork(), so
-// create them after forking.
+// except for those marked "Thread-safe". LiveRing, Leadership, Lock and Attachment each own a
+// background thread, which blocks all signals and never runs your code. Objects do not survive
+// fork(), so create them after forking.
 //
 // This header needs only C++17 and the standard library. Link with muster::client (CMake) or with
 // the flags from `pkg-config --libs muster-client`. The library is shared because it ships in the
@@ -98,6 +98,22 @@ struct PickOptions {
     std::map<std::string, std::string> tags = {};  // only members with exactly these tag values
 };
 
+// A named lock as the leader lists it (docs/locks.md).
+struct LockInfo {
+    struct Holder {
+        std::string member;
+        std::size_t slot = 0;
+        std::uint64_t token = 0;
+        Duration ttl = {};  // the length of its lease; zero for a kept hold
+        bool kept = false;  // held until `muster unlock`
+    };
+
+    std::string name;
+    std::size_t limit = 0;
+    std::vector<Holder> holders;       // sorted by slot
+    std::vector<std::string> waiters;  // their members, the next in line first
+};
+
 // Queries the local agent. Results reflect that agent's view, which other members may not share
 // yet.
 class Agent {
@@ -117,6 +133,10 @@ public:
     std::vector<Instance> pick(const std::string& name, const PickOptions& options = {});
     // Reports the health of an instance (NAME or NAME.ID) that is declared with check = "ttl".
     void report(const std::string& instance, bool passing, const std::string& note = {});
+
+    // Returns the locks that have a holder or a waiter, or only the lock `name`. The agent asks the
+    // leader, so this call treats a cluster without a leader like an agent that is down.
+    std::vector<LockInfo> locks(const std::string& name = {});
 
 private:
     struct Parts;
@@ -278,6 +298,50 @@ public:
 private:
     struct Parts;
     explicit Leadership(std::unique_ptr<Parts> parts);
+    std::unique_ptr<Parts> parts_;
+};
+
+struct LockOptions {
+    std::size_t limit = 1;          // how many may hold the lock at once
+    std::chrono::seconds ttl = {};  // the lease, from 2 to 60 s; zero selects the cluster's default
+};
+
+// One slot of a named lock, which any member of a cluster with voters can hold. It lasts from
+// wait() until left() returns zero or the object is destroyed. It survives a change of leader and a
+// restart of the agent, if they take less than its TTL. Once it is lost, it stays lost.
+//
+//     if (auto lock = Lock::wait("backup", {3}))
+//         while (lock->left() > 1s) copy_one(lock->token());
+//
+// A process can be paused between checking left() and acting. Therefore pass token() to the
+// resource that you modify. The resource must reject a token lower than the highest it has seen for
+// the same name, slot() and cluster().
+class Lock {
+public:
+    // Waits for a slot, first come first served. Returns nullopt if `patience` expires first.
+    // With a `patience` of zero, it gives up at once if all slots are taken, and otherwise after a
+    // second. Requires write access to the agent (root or the daemon's user).
+    static std::optional<Lock> wait(const std::string& name, const LockOptions& lock = {},
+                                    Duration patience = forever, const Options& options = {});
+    Lock(Lock&&) noexcept;
+    Lock& operator=(Lock&&) noexcept;
+    // Releases the lock, so all work under it must have ended. If that does not succeed within 2 s,
+    // the lease runs out instead.
+    ~Lock();
+
+    std::uint64_t token() const;         // The fencing token. Thread-safe.
+    std::size_t slot() const;            // From 0 to the limit less one. Thread-safe.
+    const std::string& cluster() const;  // Tokens compare only within one cluster. Thread-safe.
+    // As in Leadership. Thread-safe.
+    Duration left() const noexcept;
+    bool wait_lost(Duration patience = forever) const;
+    // Returns why the last renewal failed or why the lock was lost. Returns an empty string if the
+    // last renewal succeeded. Thread-safe.
+    std::string trouble() const;
+
+private:
+    struct Parts;
+    explicit Lock(std::unique_ptr<Parts> parts);
     std::unique_ptr<Parts> parts_;
 };
 

@@ -2,6 +2,7 @@ muster_test(client_tests
     api_client_test.cpp
     leadership_test.cpp
     live_ring_test.cpp
+    lock_test.cpp
     watch_cursor_test.cpp
     ring_copy_test.cpp
     services_test.cpp

@@ -1,0 +1,17 @@
+// Sends the requests of a locks::Holder through the local API.
+#pragma once
+
+#include "agent/api/client/client.h"
+#include "agent/api/protocol/locks.h"
+
+namespace muster::api {
+
+// Sends `request` and returns the reply for Holder::on_reply(). An error from the agent becomes a
+// reply with State::Refused. The Result has an error only if no reply arrived before `deadline`.
+// Discard the client then, because the reply may still arrive.
+//
+// REQUIRES: `request` is a Hold, Keep or Release.
+Result<locks::Reply> exchange_lock(Client& client, const locks::Request& request,
+                                   Deadline deadline);
+
+}  // namespace muster::api
