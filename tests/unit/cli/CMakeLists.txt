@@ -11,6 +11,7 @@ muster_test(cli_tests
     keygen_test.cpp
     keys_test.cpp
     leader_test.cpp
+    locks_test.cpp
     members_test.cpp
     messaging_test.cpp
     output_file_test.cpp

@@ -1,0 +1,69 @@
+// The lock commands' arguments, text and periods. tests/e2e/cases_locks.py runs them.
+#include "cli/commands/locks/once.h"
+#include "cli/commands/locks/text.h"
+#include "tests/unit/cli/agent.h"
+
+using namespace muster;
+using namespace muster::cli;
+using namespace std::chrono_literals;
+using Catch::Matchers::Contains;
+
+TEST_CASE("once: hosts that start around a boundary get the same period") {
+    constexpr std::chrono::seconds midnight = 20000 * 24h;
+    for (const std::chrono::seconds every : {60s, 3600s, 86400s}) {
+        for (const Duration offset : {Duration(-5s), Duration(-1ms), Duration(0s), Duration(54s)})
+            CHECK(period_start(midnight + offset, every) == midnight);
+        CHECK(period_start(midnight - 5001ms, every) == midnight - every);
+        CHECK(period_start(midnight + every, every) == midnight + every);
+    }
+}
+
+TEST_CASE("locks: the table has a row for each holder and waiter, with names escaped") {
+    const api::LockInfo lock{.name = "a\n",
+                             .limit = 2,
+                             .holders = {{"n1", 0, 7, 10s, false}, {"n2", 1, 8, 0s, true}},
+                             .waiters = {{"n\x1b", 9}}};
+    CHECK(locks_table({{lock}}) ==
+          "LOCK   LIMIT  MEMBER  STATE    SLOT  TTL  TOKEN\n"
+          "a\\x0a  2      n1      held     0     10s  7\n"
+          "a\\x0a  2      n2      kept     1     -    8\n"
+          "a\\x0a  2      n\\x1b   waiting  -     -    -\n");
+}
+
+TEST_CASE("lock: a waiter is told who holds the lock and how many are ahead") {
+    api::LockInfo lock;
+    CHECK(contention_text(lock, 5) == "no slot is free");
+    lock.waiters = {{"w1", 4}, {"w2", 5}, {"w3", 6}};
+    CHECK(contention_text(lock, 5) == "1 waiter ahead");
+    lock.holders = {{.member = "n1", .kept = true}};
+    CHECK(contention_text(lock, 4) == "held by n1 (kept)");
+    lock.holders.assign(7, {.member = "n"});
+    CHECK(contention_text(lock, 6) == "held by n, n, n, n, n and 2 more; 2 waiters ahead");
+}
+
+TEST_CASE("lock: values beyond the limits are usage errors") {
+    const auto [arguments, text] = GENERATE(table<std::vector<std::string>, const char*>({
+        {{"lock", "", "--", "x"}, "NAME: the value is empty"},
+        {{"lock", std::string(65, 'a'), "--", "x"}, "1 to 64 bytes, got 65"},
+        {{"lock", "--", "x", "y"}, "NAME is required"},
+        {{"lock", "a", "x"}, "a command must follow --"},
+        {{"lock", "a", "--limit=0", "--", "x"}, "from 1 to 256"},
+        {{"lock", "a", "--limit=257", "--", "x"}, "from 1 to 256"},
+        {{"lock", "a", "--ttl=1s", "--", "x"}, "2s to 60s in whole seconds"},
+        {{"lock", "a", "--ttl=61s", "--", "x"}, "2s to 60s in whole seconds"},
+        {{"lock", "a", "--ttl=2500ms", "--", "x"}, "2s to 60s in whole seconds"},
+        {{"lock", "a", "--ttl=10s", "--grace=7s", "--", "x"}, "shorten it, or raise --ttl"},
+        {{"lock", "a", "--grace=1m", "--", "x"}, "too long for the longest TTL"},
+        {{"lock", "a", "--wait=1s", "--no-wait", "--", "x"}, "cannot be combined"},
+        {{"lock", "a", "--keep", "--grace=1s", "--", "x"}, "cannot be combined"},
+        {{"unlock", "a", "--member", ""}, "--member: the value is empty"},
+        {{"once", "a", "--", "x"}, "--every is required"},
+        {{"once", "a", "--every=59s", "--", "x"}, "1m to 366d in whole seconds"},
+        {{"once", "a", "--every=367d", "--", "x"}, "1m to 366d in whole seconds"},
+    }));
+    CAPTURE(arguments);
+    const Agent agent;
+    const Outcome outcome = muster_at(agent, arguments);
+    CHECK(outcome.status == ExitStatus::Usage);
+    CHECK_THAT(outcome.errors, Contains(text));
+}
