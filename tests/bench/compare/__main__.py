@@ -11,7 +11,7 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-from . import change_cost, member_cost, outages, services, stragglers  # noqa: F401 (they register their experiments)
+from . import change_cost, locks, member_cost, outages, services, stragglers  # noqa: F401 (they register their experiments)
 from . import traffic
 from .experiments import EXPERIMENTS, Scale
 from .plot import plot

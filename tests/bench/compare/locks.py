@@ -1,0 +1,177 @@
+"""The benchmarks of locks, beside etcd's lock service. Both have three voters on the same disk and default settings.
+
+Each client is a process (lock_client.py) with a persistent connection. The clients are spread evenly over the voters.
+gRPC costs a Python client more CPU than muster's API does. So the rows with a bound subtract all of the clients' CPU
+time from etcd's times, and none from muster's.
+"""
+import contextlib
+import json
+import os
+import select
+import statistics
+import subprocess
+import time
+import urllib.request
+
+from failover import Lines
+from harness.agents import command_in
+from harness.waiting import check
+
+from . import voters
+from .experiments import Row, experiment
+from .lock_client import TTL
+
+PYTHON = "/usr/bin/python3"     # the one that finds Debian's python3-grpcio
+KINDS = ("muster", "etcd")
+CONTENDERS = 8
+TIMEOUT = 60
+
+
+class Client(contextlib.AbstractContextManager):
+    """A process of lock_client.py that uses one lock through `voter`."""
+
+    def __init__(self, kind, name, three, voter):
+        ordered = sorted(three.voters, key=lambda each: each is not voter)
+        addresses = [each if kind == "etcd" else each.socket for each in ordered]
+        program = os.path.join(os.path.dirname(__file__), "lock_client.py")
+        self.process = subprocess.Popen(command_in(None, PYTHON, "-I", "-B", program, kind, name, *addresses),
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.result()
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.communicate()
+
+    def start(self, *task):
+        print(json.dumps(task), file=self.process.stdin, flush=True)
+
+    def result(self):
+        check(select.select([self.process.stdout], [], [], TIMEOUT)[0], f"a lock client was silent for {TIMEOUT} s")
+        line = self.process.stdout.readline()
+        check(line, "a lock client failed")
+        return json.loads(line)
+
+    def run(self, *task):
+        self.start(*task)
+        return self.result()
+
+
+def cycle(clients, seconds) -> list:
+    """Lets all clients acquire and release their lock at the same time. Returns each one's result."""
+    start = time.monotonic() + 0.02
+    for client in clients:
+        client.start("cycle", start, start + seconds)
+    return [client.result() for client in clients]
+
+
+def uncontended(kind, three, seconds) -> tuple:
+    """Returns the median milliseconds of a cycle, averaged over the voters, and the client's CPU time for a cycle."""
+    medians, cpu = [], []
+    for voter in three.voters:
+        with Client(kind, "uncontended", three, voter) as client:
+            cycle([client], 0.2)
+            result, = cycle([client], seconds)
+        medians.append(statistics.median(result["durations"]))
+        cpu.append(result["cpu"] / len(result["durations"]))
+    return 1000 * statistics.mean(medians), 1000 * statistics.mean(cpu)
+
+
+def contended(kind, three, seconds) -> tuple:
+    """Returns the handovers per second, and the clients' CPU seconds per second."""
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(Client(kind, "contended", three, three.voters[number % 3]))
+                   for number in range(CONTENDERS)]
+        cycle(clients, 0.3)
+        results = cycle(clients, seconds)
+    grants = sorted((granted, number) for number, result in enumerate(results) for granted in result["grants"])
+    handovers = sum(before != after for (_, before), (_, after) in zip(grants, grants[1:]))
+    elapsed = grants[-1][0] - grants[0][0]
+    return handovers / elapsed, sum(result["cpu"] for result in results) / elapsed
+
+
+def roles(three) -> list:
+    """Returns the voters, beginning with the leader."""
+    leader = three.agreed(three.voters)
+    return sorted(three.voters, key=lambda voter: three.name(voter) != leader)
+
+
+def transfer(kind, three, leader, successor):
+    if kind == "etcd":
+        urllib.request.urlopen(f"http://{leader}:2379/v3/maintenance/transfer-leadership",
+                               json.dumps({"targetID": three.name(successor)}).encode(), TIMEOUT).close()
+        return
+    with contextlib.closing(Lines(leader)) as lines:
+        error = lines.ask(Command="leader-transfer", Node=successor.name)["Error"]
+        check(not error, error)
+
+
+def grant_after_transfer(kind, three) -> float:
+    """Returns the seconds from the request for a transfer until the new leader grants a lock to the third voter."""
+    leader, successor, third = roles(three)
+    with Client(kind, "transfer", three, third) as client:
+        term, _ = client.run("first_grant_after", 0)
+        began = time.monotonic()
+        client.start("first_grant_after", term)
+        transfer(kind, three, leader, successor)
+        granted = client.result()[1]
+    time.sleep(0.5)
+    return granted - began
+
+
+def grant_after_kill(kind, three) -> float:
+    """Returns the seconds from the kill until a survivor gets a lock that was in use just before, and is free."""
+    leader, survivor, third = roles(three)
+    with Client(kind, "kill", three, survivor) as client:
+        term, _ = client.run("first_grant_after", 0)
+        began = time.monotonic()
+        three.kill(leader)
+        client.start("first_grant_after", term)
+        # The killed agent has a holder, which cannot outlast its TTL without it.
+        three.agreed([survivor, third], but=three.name(leader))
+        three.restart(leader)
+        granted = client.result()[1]
+    three.agreed(three.voters)
+    time.sleep(2)       # so that no timer of the start is measured
+    return granted - began
+
+
+NET = "etcd without its clients' CPU time"
+
+
+@experiment(Row("cycle", "a free lock is acquired and released", "ms"),
+            Row("cycle", f"the same, {NET}", "ms", 0.5, against="net cycle"),
+            Row("library", "the same with muster.py, which connects for each acquisition", "ms", against="cycle"),
+            Row("handovers", f"handovers of a lock among {CONTENDERS} contenders", "1/s", more=True),
+            Row("handovers", f"the same, {NET}", "1/s", 2, more=True, against="net handovers"),
+            Row("transfer", "a planned change of leader, until the first new grant", "s", most=0.5),
+            kinds=KINDS)
+def lock_speed(kind, scale):
+    with voters.KINDS[kind]() as three:
+        time.sleep(2)
+        duration, cpu = uncontended(kind, three, scale(0.6, 0.3))
+        rate, cpu_share = contended(kind, three, scale(3, 1))
+        figures = {"cycle": duration, "handovers": rate}
+        if kind == "etcd":
+            check(cpu < duration and cpu_share < 0.8, "etcd's clients use too much CPU for a comparison")
+            figures |= {"net cycle": duration - cpu, "net handovers": rate / (1 - cpu_share)}
+        else:
+            figures["library"] = uncontended("muster.py", three, 0.3)[0]
+        return figures | {"transfer": [grant_after_transfer(kind, three) for _ in range(scale(3, 2))]}
+
+
+@experiment(Row("interrupted", "holders on 3 voters that are interrupted in 20 leader kills", "", most=0),
+            Row("grant", "the leader is killed, until the first new grant of a lock in recent use", "s"),
+            rounds=1, kinds=KINDS, waits=True)
+def lock_failover(kind, scale):
+    """Each voter has the holder of one lock, so every kill also takes one holder's own agent away. The killed voter
+    is restarted once the others have a new leader."""
+    with voters.KINDS[kind]() as three, contextlib.ExitStack() as stack:
+        holders = [stack.enter_context(Client("muster.py" if kind == "muster" else kind, f"held{number}", three, voter))
+                   for number, voter in enumerate(three.voters)]
+        for holder in holders:
+            holder.run("hold")
+        grants = [grant_after_kill(kind, three) for _ in range(scale(3, 1))]
+        for _ in range(scale(20, 3) - len(grants)):
+            three.kill_leader()
+        time.sleep(TTL)     # a lease that the last kill cut off has run out by then
+        return {"interrupted": sum(holder.run("interruptions") for holder in holders), "grant": grants}
