@@ -70,12 +70,13 @@ locks::Reply lock_refusal(std::string error) {
 Result<locks::Reply> exchange_lock(Client& client, const locks::Request& request,
                                    Deadline deadline) {
     const auto outcome = send_lock_request(client, request, {.deadline = deadline});
-    if (outcome)
-        return outcome->error ? lock_refusal(outcome->error->text)
-                              : to_holder_reply(outcome->reply);
-    if (outcome.error().code == ErrorCode::UnknownCommand)  // that reply has no body to decode
+    if (!outcome)
+        return outcome.error();
+    if (!outcome->error)
+        return to_holder_reply(outcome->reply);
+    if (outcome->error->code == ErrorCode::UnknownCommand)
         return lock_refusal("this agent does not support locks: upgrade musterd");
-    return outcome.error();
+    return lock_refusal(outcome->error->text);
 }
 
 }  // namespace muster::api
