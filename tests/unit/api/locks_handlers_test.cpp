@@ -78,8 +78,7 @@ TEST_CASE_METHOD(LockClient, "lock-hold: only a failure that needs an operator i
     using enum locks::Reason;
     const std::string first = R"("Name":"a","ID":1)";
     const std::string renewal = first + R"(,"Token":5,"ClusterID":"0000000000000abc")";
-    const auto unavailable = Contains(R"("Error":"")") && Contains(R"("State":"unavailable")") &&
-                             Contains(R"("Reason":"what to do")");
+    const auto unavailable = Contains(R"("Reason":"what to do","Slot":0,"State":"unavailable")");
     script(locks::State::Unavailable, NoLeader);
     CHECK_THAT(call("lock-hold", first), unavailable);
     CHECK_THAT(call("locks", R"("Name":"")"), Contains(R"("Code":"no-leader")"));
