@@ -123,6 +123,7 @@ TEST_CASE("locks: entries are grouped by name, with the smallest limit of the ho
 TEST_CASE_METHOD(LockClient, "stream: lock events are sent only if they are named") {
     const history::LockEvent loss{history::Kind::LockLost, "a", 7, 1, history::lock_expired};
     call("stream", R"("Seq":1,"Type":"*")");
+    talk.heard();  // discards the replies
     talk.publish(loss);
     CHECK(talk.heard().empty());
     call("stream", R"("Seq":2,"Type":"lock-lost")");
