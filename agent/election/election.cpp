@@ -1238,6 +1238,16 @@ void Election::handle(TimePoint now, const Message& message, const LeaderAsk& bo
             response.answering.push_back(voter.name);
         }
     }
+    // Nine long names do not fit twice, and the recipient would drop the message. It is better that
+    // it learns the leader and takes a voter or two for unreachable.
+    if (response.voters.size() >= max_voters) {
+        const Header header{state().record->cluster, state().id, config_.name, message.header.from,
+                            state().term};
+        while (!response.answering.empty() &&
+               encode(Message{header, response}).size() > max_message_size) {
+            response.answering.pop_back();
+        }
+    }
     send({message.header.from, message.header.from_name, std::move(response)}, out);
 }
 
