@@ -223,7 +223,7 @@ Result<std::optional<RunExit>> LeaseGuard::wait_to_lead() {
     }
 }
 
-// Returns nullopt if this process got the key. RunExit code 4 is reserved for the cases in which
+// Returns nullopt if this process got the key. Exit code 4 is reserved for the cases in which
 // the job is left to another host, because crontabs treat it as success.
 std::optional<RunExit> LeaseGuard::use_key() {
     using std::chrono::seconds;
