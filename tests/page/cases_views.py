@@ -275,7 +275,8 @@ def services_are_listed_with_their_instances_and_health(run):
 @case(budget=180)
 def locks_are_listed_with_their_holders_and_waiters(run):
     cluster = run.cluster()
-    first = serving(cluster, "n1", extra=("--voter", "--expect=1"), data=True).start()
+    steady = '[election]\ntiming = "steady"\n'  # a new term on a busy machine would change the tokens
+    first = serving(cluster, "n1", config=steady, extra=("--voter", "--expect=1"), data=True).start()
     second = cluster.add("muster", "n2").start(first)
     cluster.converge()
     browser = run.closing(Browser()).open(first, members=2)
