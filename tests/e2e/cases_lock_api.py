@@ -16,6 +16,12 @@ def lock_events(agent, name):
     return [(change["event"], change.get("reason")) for change in changes if change.get("lock") == name]
 
 
+def written_lock_events(agent, name, count):
+    """Waits for `count` events, because the history lacks those that queue behind a write in progress."""
+    wait_until(lambda: len(lock_events(agent, name)) >= count, 30, f"{count} events of the lock {name}")
+    return lock_events(agent, name)
+
+
 def findings(agent):
     return json.dumps(json.loads(agent.cli("doctor", "--format", "json").stdout)["findings"])
 
@@ -55,7 +61,8 @@ def a_kept_hold_is_listed_over_http_and_reported_when_its_member_fails(run):
     cluster.converge()
     with LockApi(worker) as api:
         token = api.until("kept", "lock-keep", **api.acquire("reboot", 1))["Token"]
-    check_equal([event for event, _ in lock_events(worker, "reboot")], ["lock-acquired", "lock-kept"], "the events")
+    check_equal([event for event, _ in written_lock_events(worker, "reboot", 2)], ["lock-acquired", "lock-kept"],
+                "the events")
     holder = {"member": worker.name, "slot": 0, "token": token, "ttl_ms": 0, "kept": True}
     check_equal(answer(worker, "/v1/locks").json,
                 {"locks": [{"name": "reboot", "limit": 1, "holders": [holder], "waiters": []}]}, "the list")
@@ -65,7 +72,7 @@ def a_kept_hold_is_listed_over_http_and_reported_when_its_member_fails(run):
     wait_until(lambda: remedy in findings(voter), 40, "the finding", every=0.5)
     with LockApi(voter) as api:
         api.until("released", "lock-unkeep", Name="reboot", Member=worker.name)
-    check_equal(lock_events(voter, "reboot"), [("lock-released", "unlocked")], "the event")
+    check_equal(written_lock_events(voter, "reboot", 1), [("lock-released", "unlocked")], "the event")
     check(remedy not in findings(voter), "the finding is gone")
 
 
