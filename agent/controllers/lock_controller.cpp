@@ -1,5 +1,6 @@
 #include "agent/controllers/lock_controller.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -11,10 +12,19 @@ std::function<void()> LockController::lock_request(const locks::Request& request
     if (const auto* release = std::get_if<locks::Release>(&request)) {
         const TimePoint now = loop_.now();
         report(now, tracker_.on_release(now, release->name, release->id));
+        const auto [first, last] = pending_holds_.equal_range({release->name, release->id});
+        std::for_each(first, last, [](auto& each) { each.second = true; });
     }
+    const auto* hold = std::get_if<locks::Hold>(&request);
+    const auto pending = hold != nullptr
+                             ? pending_holds_.emplace(std::pair(hold->name, hold->id), false)
+                             : pending_holds_.end();
     const RequestId id = driver_.lock_request(
-        request, [this, request, callback = std::move(done)](const locks::Reply& reply) {
-            on_reply(request, reply);
+        request, [this, request, pending, callback = std::move(done)](const locks::Reply& reply) {
+            const bool was_released =
+                pending != pending_holds_.end() && pending_holds_.extract(pending).mapped();
+            if (!was_released)
+                on_reply(request, reply);
             callback(reply);
         });
     // A connection may close while the node's effects are being performed, so cancel later.
@@ -30,9 +40,9 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
         return;  // the web page lists the locks even if the cluster does not use them
     const TimePoint now = loop_.now();
     problems_.on_reply(now, reply);
-    counters_.unavailable += reply.state == State::Unavailable ? 1 : 0;
-    counters_.refused += reply.state == State::Refused ? 1 : 0;
-    counters_.jobs_claimed += reply.state == State::Claimed ? 1 : 0;
+    counters_.unavailable += reply.state == State::Unavailable ? 1U : 0U;
+    counters_.refused += reply.state == State::Refused ? 1U : 0U;
+    counters_.jobs_claimed += reply.state == State::Claimed ? 1U : 0U;
     if (const auto* hold = std::get_if<locks::Hold>(&request))
         on_hold_reply(now, *hold, reply);
     if (const auto* keep = std::get_if<locks::Keep>(&request))
@@ -70,8 +80,8 @@ void LockController::tick(TimePoint now) {
 void LockController::report(TimePoint now, const std::optional<history::LockEvent>& event) {
     if (!event)
         return;
-    counters_.acquired += event->kind == history::Kind::LockAcquired ? 1 : 0;
-    counters_.released += event->kind == history::Kind::LockReleased ? 1 : 0;
+    counters_.acquired += event->kind == history::Kind::LockAcquired ? 1U : 0U;
+    counters_.released += event->kind == history::Kind::LockReleased ? 1U : 0U;
     if (event->kind == history::Kind::LockLost) {
         ++counters_.lost;
         problems_.on_loss(now, *event);

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "agent/api/backend/locks.h"
 #include "agent/api/backend/status.h"
@@ -54,6 +56,9 @@ private:
     history::LockTracker tracker_;
     diagnostics::RecentLockProblems problems_;
     Counters counters_;
+    // The unanswered Hold requests by name and ID, and whether the client has released since. The
+    // late reply to a renewal must not be reported as a new hold or as a loss.
+    std::multimap<std::pair<Bytes, std::uint64_t>, bool> pending_holds_;
     // A connection may be destroyed after this object.
     const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
