@@ -75,6 +75,24 @@ TEST_CASE("Election: a member whose name is longer than a voter's can ask who le
     CHECK(table.at(name).confirmed().locks);
 }
 
+TEST_CASE("Election: a LeaderAnswer about nine voters with the longest names fits in a message") {
+    std::vector<std::string> names;
+    for (char letter = 'A'; names.size() < max_voters; ++letter) {
+        names.emplace_back(max_name, letter);
+    }
+    Table table;
+    table.found(names);
+    table.seat("worker").config.candidate = false;
+    table.start("worker");
+    table.meet();
+    table.run({names[0]}, 3s);
+    table.give("worker", [](Election& election, TimePoint now, Output& out) {
+        (void)election.query_leader(now, QueryScope::All, out);
+    });
+    table.settle();
+    CHECK(table.at("worker").confirmed().leader == names[0]);
+}
+
 TEST_CASE("short_name: it keeps long names apart and does not split a character") {
     CHECK(short_name(Bytes(64, 'a')) == Bytes(64, 'a'));
     CHECK(short_name(Bytes(65, 'a')).size() == max_name);
