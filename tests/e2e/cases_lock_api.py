@@ -1,6 +1,7 @@
 """Locks in the history, hooks, HTTP, metrics and doctor."""
 import json
 import os
+import signal
 
 from cases_http import answer, serving
 from harness.cases import case
@@ -74,6 +75,30 @@ def a_kept_hold_is_listed_over_http_and_reported_when_its_member_fails(run):
         api.until("released", "lock-unkeep", Name="reboot", Member=worker.name)
     check_equal(written_lock_events(voter, "reboot", 1), [("lock-released", "unlocked")], "the event")
     check(remedy not in findings(voter), "the finding is gone")
+
+
+@case(needs="muster", budget=90)
+def a_renewal_that_is_answered_after_the_release_holds_nothing(run):
+    cluster = run.cluster()
+    voter = cluster.add("muster", data=True, config=STEADY, extra=list(VOTER)).start()
+    worker = cluster.add("muster").start(voter)
+    cluster.converge()
+
+    def counter(name):
+        return int(worker.json("info")["locks"][name])
+
+    with LockApi(worker) as renewing, LockApi(worker) as releasing:
+        hold = renewing.acquire("job", 1)
+        requests = counter("requests")
+        voter.process.send_signal(signal.SIGSTOP)
+        renewing.send("lock-hold", **hold)
+        wait_until(lambda: counter("requests") > requests, 30, "the renewal")
+        releasing.send("lock-release", Name="job", ID=1)
+        wait_until(lambda: counter("released"), 30, "the release")
+        voter.process.send_signal(signal.SIGCONT)
+        renewing.receive()
+        releasing.receive()
+    check_equal([counter("held"), counter("lost")], [0, 0], "the held and lost locks")
 
 
 @case(needs="muster")

@@ -22,9 +22,15 @@ class LockApi:
         self._lines.close()
         self._socket.close()
 
-    def call(self, command, **fields):
+    def send(self, command, **fields):
         self._socket.sendall(json.dumps({"Command": command, **fields}).encode() + b"\n")
+
+    def receive(self):
         return json.loads(self._lines.readline())
+
+    def call(self, command, **fields):
+        self.send(command, **fields)
+        return self.receive()
 
     def until(self, state, command, **fields):
         """Repeats a request until its reply has this state, and returns that reply."""
