@@ -87,7 +87,8 @@ TEST_CASE("what is no event is named, with what it may be and what was probably 
           "member-join, member-leave, member-failed, member-update, member-reap, member-suspect, "
           "member-cleared, conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, "
           "quorum-regained, ring-changed, gap, members-missing, members-back, service-up, "
-          "service-down, query, user:NAME or query:NAME)");
+          "service-down, lock-acquired, lock-released, lock-lost, lock-kept, query, user:NAME or "
+          "query:NAME)");
     CHECK_THAT(error("bogus"), StartsWith("unknown event 'bogus' (valid events: *, all,"));
     CHECK_THAT(error("member-join,-,gap"), StartsWith("unknown event '-'"));
     CHECK_THAT(error(""), StartsWith("no events given"));

@@ -70,6 +70,7 @@ public:
     }
 
 private:
+    static constexpr std::size_t links = std::tuple_size_v<Server::Descriptors>;
     // Positions in Routes::Connections.
     static constexpr std::size_t past = 1;
     static constexpr std::size_t changes = 5;
@@ -81,8 +82,8 @@ private:
         REQUIRE(os::write_all(agent_[link].get(), api::encode(header) + body));
     }
 
-    std::array<os::Descriptor, 6> agent_;
-    std::array<std::uint64_t, 6> seqs_{};
+    std::array<os::Descriptor, links> agent_;
+    std::array<std::uint64_t, links> seqs_{};
     Server server_;
 };
 
