@@ -67,7 +67,7 @@ expect "the version is the project's" [ "$(field Version)" = "$version" ]
 expect "the changelog is about this version" \
     [ "$(dpkg-parsechangelog -l systemd/debian/changelog -S Version)" = "$version" ]
 for library in libc6 libnettle8 libsqlite3-0; do
-    expect "it depends on $library" grep -qE "\b$library(t64)? " <<<"$(field Depends)"
+    expect "it depends on $library" grep -qE "\b$library(t64)?\b" <<<"$(field Depends)"
 done
 # The runtime is for the client library: the programs bring theirs (tests/install).
 expect "of C++ libraries it needs the runtime alone" bash -c '! grep -E "libabsl|libfmt|libre2|libspdlog|libmsgpack"' <<<"$(field Depends)"
