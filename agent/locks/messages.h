@@ -28,6 +28,7 @@ struct Cursor {
     Bytes name;
     bool waiting = false;
     std::uint64_t number = 0;  // a holder's slot or a waiter's place
+    // NOLINTNEXTLINE(modernize-use-nullptr): the defaulted operator compares with a literal 0
     auto operator<=>(const Cursor&) const = default;
 };
 Cursor cursor_of(const Entry& entry);

@@ -34,7 +34,10 @@ struct LockCluster {
         await([&] { return agents.leader() && sim.converged(); }, 1min);
         sim.run_for(2s);
     }
-    ~LockCluster() { CHECK(checker.broken() == std::vector<std::string>()); }
+    ~LockCluster() {
+        CAPTURE(checker.broken());
+        CHECK(checker.broken().empty());
+    }
     LockCluster(const LockCluster&) = delete;
     LockCluster& operator=(const LockCluster&) = delete;
 

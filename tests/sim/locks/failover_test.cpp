@@ -65,9 +65,9 @@ TEST_CASE("Locks: waiters keep their order across a change of leader") {
     }
     // The new leader hears from a newcomer first, and then from the waiters in reverse order.
     LockClient& newcomer = c.clients.acquire(4, {.name = "x", .ttl_ms = 6000});
-    for (auto waiter = waiters.rbegin(); waiter != waiters.rend(); ++waiter) {
+    for (LockClient* waiter : std::vector<LockClient*>(waiters.rbegin(), waiters.rend())) {
         c.sim.run_for(200ms);
-        (*waiter)->resume();
+        waiter->resume();
     }
     c.sim.run_for(1s);
 

@@ -10,7 +10,9 @@ TEST_CASE("Lock storm: the invariants hold under random faults, and locks are gr
     for (const std::uint64_t seed : seeds(20)) {
         INFO("to replay: MUSTER_SIM_SEED=" << seed << ", or storms --locks --seeds " << seed
                                            << " --text storm.txt");
-        CHECK(run_lock_storm(seed).broken == std::vector<std::string>());
+        const std::vector<std::string> broken = run_lock_storm(seed).broken;
+        CAPTURE(broken);
+        CHECK(broken.empty());
     }
 }
 
