@@ -8,6 +8,9 @@ from .waiting import wait_until
 
 # Seconds from an agent's start to its first push/pull, at most: an interval, and another drawn at random.
 FIRST_PUSH_PULL = {"local": 30, "lan": 60, "fast": 60}
+# A push/pull spreads a failure only as a suspicion. A musterd that gossip missed must then wait for its own unconfirmed
+# suspicion, which a second opinion doubles to 36 s in the local profile and 48 s in the lan profile.
+LONGEST_SUSPICION = 48
 
 class Cluster:
     """Agents of given kinds on the addresses of one test. `close()` ends them all."""
@@ -67,6 +70,8 @@ class Cluster:
         deadline: seconds, where more than mended() are needed: gossip alone promises nothing.
         """
         deadline = max(deadline, self.mended())
+        if any(agent.status == "failed" for agent in self.agents):
+            deadline = max(deadline, LONGEST_SUSPICION + 20)
         expected = self.expected() if expected is None else expected
         watched = list(on) if on is not None else self.running
         behind = list(watched)
