@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# instructions.sh [NAME...]: how many instructions each thing that an agent does takes, without its system calls
-# (node_bench's operations; all without a name). The same on every run of one build: to be compared between two changes.
+# instructions.sh [NAME...]: counts the instructions of the named node_bench operations (default: all), excluding
+# system calls. The counts are deterministic for a given build, so use them to compare two revisions.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/support/packages.sh
@@ -11,7 +11,7 @@ if [ $# = 0 ]; then
     mapfile -t names < <("$bench" --repeat '' 1 2>&1 | sed -n 's/^  //p')
     set -- "${names[@]}"
 fi
-# count NAME TIMES: of all of them together.
+# count NAME TIMES: prints the total instruction count of TIMES repetitions.
 count() {
     valgrind --tool=callgrind --callgrind-out-file=/dev/null --instr-atstart=no "$bench" --repeat "$1" "$2" 2>&1 |
         sed -n 's/.*Collected : *//p'
@@ -21,6 +21,6 @@ printf '%14s\n' instructions
 for name in "$@"; do
     times=1000
     [[ $name != members* ]] || times=5
-    # What only the first ones cost is in both counts.
+    # Both counts include the warm-up cost, so the subtraction removes it.
     printf '%14d  %s\n' $((($(count "$name" $((2 * times))) - $(count "$name" $times)) / times)) "$name"
 done

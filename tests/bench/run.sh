@@ -1,13 +1,19 @@
 #!/usr/bin/env bash
 # run.sh [--short] [--mixed] [--rounds N] [--json FILE] [--plot FILE] [--markdown FILE] [--list] [EXPERIMENT...]:
-# musterd beside Debian's serf and etcd, on this machine, at the same settings, in turn, or at once where both mostly wait.
+# Benchmarks musterd against Debian's serf and etcd on this machine, with the same settings. The programs run one
+# after the other, or concurrently in experiments that are mostly idle.
 # Services are also compared with Consul, if `consul` is on PATH or $CONSUL names it.
-# Prints a table: medians with their spread, and ours as a ratio of theirs.
+# Prints a table of medians with their ranges, and the ratio of musterd's result to the other program's.
 #
-# In namespaces of its own (needs root): what is counted there is the agents' own, and they end with it. Absolute figures say something
-# of this machine only; ratios of one run hold elsewhere too. --short: a small form of each, whose status is 1 only if a
-# ratio is far from its bound; without it every bound counts, and a turn during which the host of a virtual machine took more
-# than a tenth of its processors away is taken again, four times at most; then its rows are void.
+# Requires root. Runs in its own network and PID namespaces, so the counters cover only the agents, and the agents
+# exit with the script. Absolute figures apply only to this machine. Ratios from one run also apply elsewhere.
+#
+# By default, the script exits with 1 if any bound is missed. If CPU steal time exceeds 10% during a measurement, the
+# measurement is retried up to four times. Single-round and concurrent experiments are not retried. If steal time is
+# still too high, the affected rows are marked void, and those with a bound count as failed.
+#
+# --short runs a small version of each experiment. It exits with 1 only if a figure marked as steady exceeds an
+# absolute bound, or misses a ratio bound by more than a factor of 3.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cd "$here/../.."

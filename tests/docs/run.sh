@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
-# Runs the commands of the documents: README.md, docs/*.md, the EXAMPLES of the manual pages.
+# Runs the commands in README.md, the Markdown pages in docs/ (except docs/protocol/) and the man pages' EXAMPLES.
 #
 #     tests/docs/run.sh [PATTERN...] [--list] [--jobs N] [--exceptions]
 #
-# PATTERN: only scenes whose name (`docs/hooks.md:12`) contains it. --exceptions: print what is not run, and why. The
-# last line is `N passed, N failed`, and `, N skipped` where scenes cannot run here. How commands are marked is told in
-# README.md beside this file. The programs are those of build/release. Needs root, for hosts of its own.
+# PATTERN selects the scenes whose name (such as `docs/hooks.md:12`) contains it. --exceptions prints the commands that
+# are not run, and why. The last line is `N passed, N failed`, followed by `, N skipped` if scenes cannot run on this
+# machine. tests/docs/README.md describes how to annotate commands. Uses the programs in build/release. Needs root to
+# create the test hosts.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-# README's demo builds, too: a program that is linked while a host copies it is not yet executable there.
+# Build first, because the README's demo also runs the build. A host that copied a program while it was being linked
+# would get a file that is not yet executable.
 (cd "$here/../.." && cmake --preset release && cmake --build --preset release --target musterd muster) >/dev/null
 SERF=${SERF:-$("$here/../support/unpack.sh" serf)/serf}
 export SERF PYTHONPATH="$here:$here/../interop" PYTHONDONTWRITEBYTECODE=1

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Stands in for systemctl and journalctl on the hosts of tests/docs, for the one unit musterd.service. What it does for
-# a verb is what the unit says; that the real ones do it is what tests/systemd shows.
+# A fake systemctl and journalctl for the hosts of tests/docs. It supports only musterd.service, and each command mimics
+# what the unit file specifies. tests/systemd tests the unit under real systemd.
 set -u
 pid_file=/run/musterd.pid
 log=/var/log/musterd.log

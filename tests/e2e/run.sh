@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# musterd as a process: on hosts that are network namespaces with failing links (needs root), and alone on one machine.
+# Tests the musterd process end to end, both standalone and in network namespaces with faulty links (needs root).
 #
 #     tests/e2e/run.sh [PATTERN...] [--long] [--times N] [--sanitized] [--list] [--jobs N] [--keep]
 #
-# The harness is that of tests/interop; so are the programs and the options.
+# Uses the same harness, programs and options as tests/interop.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 SERF=${SERF:-$("$here/../support/unpack.sh" serf)/serf}

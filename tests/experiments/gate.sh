@@ -1,7 +1,8 @@
 #!/bin/bash
-# gate.sh: with all of Lifeguard's parts off the simulator must behave as the paper's SWIM did, and
-# with them on as its Lifeguard, or no figure of it counts (docs/benchmarks.md): the medians of a few
-# runs, within 5 % of the published ones. Last line: `N passed, N failed`.
+# gate.sh: checks that the simulator reproduces the Lifeguard paper's results for SWIM (Lifeguard
+# disabled) and for Lifeguard. The medians of a few runs must be within 5% of the published ones.
+# Otherwise the simulator's figures in docs/benchmarks.md cannot be trusted. The last line is
+# `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 figures=$(mktemp "${TMPDIR:-/tmp}/muster-gate.XXXXXX")

@@ -1,6 +1,6 @@
 #!/bin/bash
-# run.sh NAME [ARGUMENTS...]: one of the published experiments, in the simulated world
-# (docs/benchmarks.md); without a name, what there is. Builds the program first, for release.
+# run.sh NAME [ARGUMENTS...]: runs one of the published experiments in the simulator (see
+# docs/benchmarks.md). Without a name, lists the experiments. Makes a release build of the program first.
 set -eu
 cd "$(dirname "$0")/../.."
 log=build/experiments.log
@@ -10,6 +10,7 @@ if ! { cmake --preset release && cmake --build --preset release --target experim
     echo "the experiments do not build: cmake --build --preset release --target experiments"
     exit 1
 fi
-# Many short-lived clusters: memory is kept, not given back and asked for again.
+# The experiments create many short-lived clusters. Make malloc keep freed memory for reuse instead of
+# returning it to the kernel.
 export MALLOC_TRIM_THRESHOLD_=1000000000 MALLOC_MMAP_THRESHOLD_=1000000000 MALLOC_TOP_PAD_=67108864
 exec build/release/tests/experiments/experiments "$@"

@@ -1,14 +1,16 @@
 #!/bin/bash
-# run.sh [SECONDS]: builds every fuzz target (clang, ASan and UBSan) and runs each on its corpus for
-# its share of SECONDS (60). Last line: `N passed, N failed`. An input that crashes a target is kept
-# in build/fuzz/found/NAME/, with the command that runs it again; reduced, it belongs into
-# tests/fuzz/corpus/NAME/, where an ordinary test replays it ever after.
+# run.sh [SECONDS]: builds every fuzz target (clang, ASan and UBSan) and runs each on its corpus.
+# The targets share SECONDS (default 60), but each gets at least 5. The last line is
+# `N passed, N failed`. An input that crashes a target is saved in build/fuzz/found/NAME/, and the
+# command to reproduce the crash is printed. Minimize the input and add it to
+# tests/fuzz/corpus/NAME/, which a regular test replays.
 #
-# run.sh --each SECONDS [NAME...]: each for so long; with names, only those. `--each 3600` takes
-# half as many hours as there are targets. A run goes on with what earlier ones have grown.
+# run.sh --each SECONDS [NAME...]: runs each target, or each named target, for SECONDS. Two run at a
+# time, so `--each 3600` takes half an hour per target. Every run reuses the inputs that earlier
+# runs generated in build/fuzz/grown.
 #
-# run.sh --keep [NAME...]: of what runs have grown here, the inputs that reach code which the corpus
-# does not reach are added to it, so that the next run, anywhere, begins where this one ended.
+# run.sh --keep [NAME...]: adds the generated inputs that increase coverage to the corpus, so that
+# later runs on any machine start from them.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 each=
@@ -50,15 +52,15 @@ if [ "${#targets[@]}" = 0 ]; then
     exit 1
 fi
 
-# Two at a time, as there are two cores; so each may take twice its share.
+# Two targets run at a time, one per core, so each gets twice its share of the total time.
 share=$((seconds * 2 / ${#targets[@]}))
 [ "$share" -ge 5 ] || share=5
 [ -z "$each" ] || share=$seconds
 
-# The files that targets write are synced; on a disk they would wait for that most of the time.
+# Some targets sync the files they write. On a disk they would spend most of their time waiting.
 [ ! -w /dev/shm ] || export TMPDIR=/dev/shm
 
-# libfuzzer PROGRAM ARGUMENT...: says so if it ends with a crash, a leak or a hang.
+# libfuzzer PROGRAM ARGUMENT...: runs a target. Prints the error and returns 1 on a crash, leak or hang.
 libfuzzer() {
     local found=build/fuzz/found/$name TIMEFORMAT='processor: %0U %0S'
     mkdir -p "$grown" "$found"
@@ -69,15 +71,17 @@ libfuzzer() {
     return 1
 }
 
-# fuzz PROGRAM: for its share. New inputs go to the first directory; the corpus is only read.
-# The entropic schedule of clang 14 takes three quarters of the time in which the node's is loaded.
+# fuzz PROGRAM: fuzzes a target for $share seconds. New inputs go to $grown, and the corpus is only
+# read. The entropic schedule is off because in clang 14 it takes three quarters of the time needed
+# to load the node target's corpus.
 fuzz() {
     libfuzzer "$1" -entropic=0 -max_total_time="$share" "$grown" "$corpus" || return
     awk -v name="$name" '$2 == "DONE" { inputs = substr($1, 2); edges = $4 }
         $1 == "processor:" { print name ": " inputs " inputs, " edges " edges, in " $2 + $3 " s of a processor" }' "$log"
 }
 
-# keep PROGRAM: as few as do, and not those that only go round a loop more often.
+# keep PROGRAM: merges a minimal set of inputs with new coverage into the corpus. Inputs that only
+# change a loop's iteration count are skipped.
 keep() {
     libfuzzer "$1" -set_cover_merge=1 -use_counters=0 "$corpus" "$grown" || return
     echo "$name: $(grep -o '[0-9]* new files' "$log" | tail -n 1) in $corpus"

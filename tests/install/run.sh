@@ -43,7 +43,7 @@ example=$root/share/doc/muster/examples/musterd.toml
 expect "the unit starts what was installed" grep -q '^ExecStart=/usr/bin/musterd ' "$unit"
 expect "the hooks' unit watches with what was installed" \
     grep -q '^ExecStart=/usr/bin/muster watch ' "$(dirname "$unit")/musterd-hook@.service"
-# Otherwise systemd ends all of the unit with SIGTERM, and the host leaves the cluster.
+# Without OOMPolicy=continue, systemd stops the whole unit with SIGTERM, and the host leaves the cluster.
 for each in "$unit" "$(dirname "$unit")/musterd-hook@.service"; do
     expect "a hook that runs out of memory does not end ${each##*/}" grep -qx OOMPolicy=continue "$each"
 done
@@ -52,7 +52,7 @@ for page in man8/musterd.8 man1/muster.1 man5/muster.toml.5 man7/muster-hooks.7;
     expect "$page" test -s "$root/share/man/$page"
 done
 
-# The client library, as a program elsewhere finds it.
+# Check that an external program can find and use the installed client library.
 library=$(dirname "$(find "$root" -name muster-client.pc)")
 warnings="-std=c++17 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror"
 worker=$root/share/doc/muster/examples/clients
@@ -77,8 +77,8 @@ expect "exactly the expected files are installed" diff \
     <(bash tests/install/files.sh | awk '!/\/(changelog.gz|copyright)$/ { sub(/\.gz$/, ""); print $3 }' | sort) \
     <(cd "$target/root" && find . ! -type d | sort)
 if command -v systemd-analyze >/dev/null; then
-    # Its complaints about a line begin with file and line. (The program is not where the unit says,
-    # here: that complaint has no line.)
+    # Match only errors that begin with a file name and line number. systemd-analyze also reports that the
+    # program is not at the unit's path, which is expected here. That error has no line number.
     expect "systemd understands every line of the unit" bash -c \
         "! systemd-analyze verify --man=no '$unit' 2>&1 | grep -E 'musterd.service:[0-9]+:'"
     for each in docs/examples/*/*.service docs/examples/*/*.timer; do

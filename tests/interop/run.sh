@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# muster and Debian's real serf in one cluster, on loopback addresses.
+# Tests mixed clusters of muster and Debian's serf, on loopback addresses.
 #
 #     tests/interop/run.sh [PATTERN...] [--long] [--serf-only] [--list] [--jobs N] [--keep]
 #
-# CHURN_SECONDS=1800 makes the hail of changes in the cases "after churn ..." last so long.
+# CHURN_SECONDS sets how long the "after churn ..." cases generate churn (default 60, or 300 with --long).
 # The programs are build/release/daemon/musterd and build/release/cli/muster, or MUSTERD and MUSTER. Serf's package is
 # unpacked into build/serf. `bash tests/run.sh interop` also builds the programs and installs missing packages.
 set -euo pipefail

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Each Debian package that this repository is built and tested with stands in docs/dependencies.md with
-# its reason, and no other does.
+# Checks that docs/dependencies.md lists exactly the Debian packages used to build and test this
+# repository. The page gives the reason for each.
 source "$(dirname "$0")/lint.sh"
 source tests/support/packages.sh
 

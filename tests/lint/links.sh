@@ -1,5 +1,5 @@
 #!/bin/bash
-# A document names only what exists: relative links, and paths of this repository between backticks.
+# Checks that the relative links in documents, and the repository paths in backticks, exist.
 source "$(dirname "$0")/lint.sh"
 
 mapfile -t pages < <(find README.md docs tests -name '*.md' 2>/dev/null | sort)
@@ -18,14 +18,14 @@ for page in "${pages[@]}"; do
         fi
     done < <(grep -noP '`(bash )?\K(swim|agent|daemon|cli|tests|systemd|docs|\.ci)/[\w./-]+(?=[ `])' "$page")
 done
-# The pages that comments name, too.
+# Check the pages that source comments refer to.
 mapfile -t files < <(sources swim agent daemon cli tests)
 while IFS=: read -r file line target; do
     if [ ! -e "$target" ]; then
         complain link "$file" "$line" "$target does not exist" "name what is there"
     fi
 done < <(grep -HnoP '\bdocs/[\w/-]+\.md\b' "${files[@]}" /dev/null)
-# And its section, a heading or a point in bold: docs/page.md, "Heading".
+# Check references of the form docs/page.md, "Heading". The page must have that heading or bold text.
 while IFS=: read -r -d '' file cited; do
     target=${cited%%,*}
     heading=${cited#*\"}

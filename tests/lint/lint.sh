@@ -1,6 +1,8 @@
-# What the lints share; sourced. Each lint is a script that takes the root of a tree (so that
-# selftest.sh can show it a bad one), prints `FILE:LINE: [rule] what; what to do instead`, and
-# fails if it printed anything. Exceptions stand in allow.txt, each with its reason.
+# Shared functions for the lints. Source this file.
+#
+# Most lints take the root of a tree as an argument, so that selftest.sh can run them on a tree with
+# known violations. A lint prints `FILE:LINE: [rule] problem; fix` for each violation and fails if
+# there are any. allow.txt lists the exceptions, each with its reason.
 
 root=$(cd "${1:-$(dirname "$0")/../..}" && pwd) || exit 2
 lint_rules=$(cd "$(dirname "$0")" && pwd)
@@ -8,7 +10,7 @@ allow_file=${MUSTER_LINT_ALLOW:-$lint_rules/allow.txt}
 complaints=0
 cd "$root" || exit 2
 
-# Sources and headers below the given folders, sorted; only the repository's own.
+# Prints the sorted paths of the .cpp and .h files under the given directories.
 sources() {
     local folders=() folder
     for folder in "$@"; do
@@ -17,7 +19,7 @@ sources() {
     [ "${#folders[@]}" = 0 ] || find "${folders[@]}" -name '*.cpp' -o -name '*.h' | sort
 }
 
-# allowed RULE FILE: the exception is written down.
+# allowed RULE FILE: succeeds if allow.txt has this exception.
 allowed() {
     awk -F '\t' -v rule="$1" -v file="$2" \
         '$1 == rule && $2 == file { found = 1 } END { exit !found }' "$allow_file"
@@ -31,7 +33,7 @@ complain() {
     fi
 }
 
-# verdict WHAT: the last line, and the exit status.
+# verdict WHAT: prints WHAT and exits with 0, or prints the number of violations and exits with 1.
 verdict() {
     if [ "$complaints" != 0 ]; then
         echo "$complaints found. An exception needs a line in tests/lint/allow.txt, with its reason."

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Checks that every planted fault in tests/mutants still applies. Only `tests/run.sh --deep` builds
-# them, so a stale patch would otherwise go unnoticed for a long time.
+# Checks that every patch in tests/mutants still applies. Only the slow `mutants` step (part of
+# `tests/run.sh --deep`) builds them, so a stale patch would otherwise go unnoticed for a long time.
 source "$(dirname "$0")/lint.sh"
 
 mapfile -t patches < <(find tests/mutants -name '*.patch' 2>/dev/null | sort)

@@ -1,7 +1,7 @@
 #!/bin/bash
-# purity.sh ARCHIVE...: code that decides cannot look at the machine. Over the static libraries that
-# decide, `nm -C -u` must leave nothing undefined that purity.txt does not allow; what one of them
-# leaves undefined another may define, and nobody else.
+# purity.sh ARCHIVE...: checks that the sans-I/O static libraries do not access the operating system.
+# Every undefined symbol that `nm -C -u` lists must be defined in one of the given archives or
+# allowed by purity.txt.
 source "$(dirname "$0")/lint.sh" "$(dirname "$0")/../.."
 
 if [ "$#" = 0 ]; then
@@ -14,7 +14,7 @@ done
 
 mapfile -t rules < <(grep -P '^(ban|allow)\t' "$lint_rules/purity.txt")
 
-# judge OBJECT SYMBOL: prints why it is banned, or nothing.
+# judge OBJECT SYMBOL: prints why the symbol is banned, or nothing if it is allowed.
 judge() {
     local verdict object symbol why
     for rule in "${rules[@]}"; do
@@ -41,7 +41,7 @@ while IFS=$'\t' read -r archive object symbol; do
 done < <(
     { for archive in "$@"; do nm -C --defined-only "$archive" | sed "s|^|D\t|"; done
       for archive in "$@"; do nm -C -u "$archive" | sed "s|^|U\t$archive\t|"; done; } | awk -F '\t' '
-        # "0000 T name": a definition. "  U name": a need, below its "object.o:".
+        # "0000 T name" is a definition. "  U name" is an undefined symbol of the preceding "object.o:".
         $1 == "D" { if (match($2, /^[0-9a-f]+ [A-Za-z] /)) defined[substr($2, RLENGTH + 1)] = 1; next }
         $3 ~ /\.o:$/ { object = substr($3, 1, length($3) - 1); next }
         match($3, /^ +[Uwv] /) {

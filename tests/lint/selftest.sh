@@ -11,7 +11,7 @@ export MUSTER_LINT_ALLOW=/dev/null
 passed=0
 failed=0
 
-# expect WHAT PATTERN TEXT: TEXT holds a line that matches PATTERN.
+# expect WHAT PATTERN TEXT: checks that a line of TEXT matches PATTERN.
 expect() {
     if grep -qE -- "$2" <<<"$3"; then
         passed=$((passed + 1))
@@ -31,7 +31,7 @@ clean() {
     mkdir -p "$tree/swim"
 }
 
-# ---- words: every rule, by its own example ----
+# ---- words: each rule must match its own example ----
 clean
 while IFS=$'\t' read -r rule where _ _ example; do
     [[ $rule == \#* || -z $rule ]] && continue
@@ -152,7 +152,7 @@ said=$(bash "$lints/mutants.sh" "$tree")
 expect "a planted fault for what is no longer there" '^tests/mutants/of-2.patch:1: \[mutant\]' "$said"
 expect "no fault that applies" '^1 found' "$said"
 
-# ---- purity: what is compiled, without its headers ----
+# ---- purity: checks compiled code, whichever headers it includes ----
 clean
 archive() { # archive FILE SOURCE
     "$cxx" -std=c++20 -x c++ -c -o "$tree/$1.cpp.o" - <<<"$2" &&

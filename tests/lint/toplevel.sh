@@ -1,9 +1,10 @@
 #!/bin/bash
-# The top level holds what design says, and nothing else: a stranger sees the whole at a glance.
+# Checks that the top-level directory has exactly the expected entries, ignoring dotfiles. This keeps
+# the layout easy for a new reader to take in.
 source "$(dirname "$0")/lint.sh"
 
 expected=" swim agent daemon cli tests systemd docs CMakeLists.txt CMakePresets.json README.md LICENSE "
-# A test may run as another user than the one whom the clone belongs to.
+# The tests may run as a user who does not own the clone.
 git() { command git -c safe.directory='*' "$@"; }
 if [ "$(git rev-parse --show-toplevel 2>/dev/null)" = "$root" ]; then
     mapfile -t entries < <(git ls-files --cached --others --exclude-standard | cut -d / -f 1 | sort -u)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Words that are not written here, and what is written instead: words.txt.
+# Checks the C++ sources for the banned patterns in words.txt, which also gives the replacement for each.
 source "$(dirname "$0")/lint.sh"
 
 mapfile -t files < <(sources swim agent daemon cli tests)

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# What docs/monitoring holds, with Debian's real prometheus and promtool: metrics, alert rules, the dashboard.
+# Tests the metrics, alert rules and dashboard in docs/monitoring with Debian's prometheus and promtool.
 #
 #     tests/monitoring/run.sh [PATTERN...] [--list] [--jobs N] [--keep]
-#     WRITE=1 tests/monitoring/run.sh tables      # writes the tables of docs/monitoring/README.md anew
+#     WRITE=1 tests/monitoring/run.sh tables      # regenerates the tables in docs/monitoring/README.md
 #
-# The harness is that of tests/interop; so are the programs and the options. Prometheus' package is unpacked into
+# Uses the same harness, programs and options as tests/interop. The Prometheus package is unpacked into
 # build/prometheus.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

@@ -1,30 +1,39 @@
 #!/bin/bash
-# run.sh [--jobs N] [--only NAME]... [--sample N [--seed S]]: faults planted on purpose. Each *.patch here and
-# in election/ and locks/ is a plausible bug in deciding code; its first line says which. Applied alone to a
-# copy of the tree, it must make the simulator fail: a scenario (tests/sim/*_test.cpp), or a storm
-# (tests/sim/storms.cpp). Unit tests do not count. The tree itself is never touched; copies and their
-# builds are in build/mutants, one for each of the N (1) jobs, which take every Nth mutant.
+# run.sh [--jobs N] [--only NAME]... [--sample N [--seed S]]: runs the mutation tests.
 #
-# The election's must be caught by a schedule that breaks the simpler rule
-# (tests/unit/election/schedules*_test.cpp, F1 to F24; rules_test.cpp beside them), by its own storms
-# (tests/sim/election), or by whole nodes that elect (tests/sim/leader_test.cpp). Most of them need an
-# exact order of events, that storms meet once in a thousand runs: so schedules count.
+# Each *.patch in this directory, election/ and locks/ is a mutant: a plausible bug in the sans-I/O
+# code, described on the patch's first line. Each is applied alone to a copy of the tree and must
+# make a test fail. The working tree is never modified.
 #
-# Those in locks/ must be caught by a scenario or a storm in tests/sim/locks.
+# Mutants in this directory must be caught by a simulator scenario (sim_tests) or a storm
+# (tests/sim/storms.cpp). Unit tests do not count.
 #
-# --only: a patch's name, `FOLDER/NAME`, or `election` or `locks` for a whole folder.
+# Mutants in election/ must be caught by one of these:
+#   - a schedule that breaks the simplified rule (tests/unit/election/schedules*_test.cpp, F1 to F24,
+#     and rules_test.cpp in the same directory)
+#   - the election storms (tests/sim/election)
+#   - the election scenarios with full nodes (tests/sim/leader_test.cpp)
+# Schedules count because most of these bugs need an exact order of events, which a storm produces
+# about once in a thousand runs.
 #
-# The unmutated tree must pass first. --sample: N of them, drawn by a seed that is printed. Last
-# line: `mutants: N caught, 0 missed`. Status 1 if one is missed, does not apply or does not compile.
+# Mutants in locks/ must be caught by a scenario or a storm in tests/sim/locks.
+#
+# --jobs N    Runs N jobs (default 1, at most 9). Each takes every Nth mutant and has its own copy
+#             and build in build/mutants.
+# --only      Selects a patch (`NAME` or `FOLDER/NAME`) or a whole directory (`election`, `locks`).
+# --sample N  Selects N mutants at random and prints the seed.
+#
+# The unmutated tree must pass first. The last line is `mutants: N caught, N missed`. Exits with 1
+# if a mutant is missed, does not apply or does not compile.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 root=$PWD
 
-# How much the simulator runs for each, at most. A mutant is missed when all of it passes.
+# Simulation limits per mutant. A mutant is missed if all of these runs pass.
 storms=300
-rounds=10  # seeds of each scenario, if it passes with its own few
-elections=100  # of each of the election's storms, likewise
-limit=600  # seconds for one program: a mutant that never rests is ended
+rounds=10  # seeds per scenario, run after its default seeds pass
+elections=100  # seeds per election storm, run after its default seeds pass
+limit=600  # timeout in seconds per test program, in case a mutant loops forever
 
 usage() {
     echo "usage: bash tests/mutants/run.sh [--jobs N] [--only NAME]... [--sample N [--seed S]]" >&2
@@ -48,7 +57,7 @@ while [ $# -gt 0 ]; do
 done
 [[ $sample$seed =~ ^[0-9]+$ && $jobs =~ ^[1-9]$ ]] || usage
 
-# patches [FOLDER/]: the names of its mutants.
+# patches [FOLDER/]: prints the names of the mutants in that directory.
 patches() {
     (cd tests/mutants && printf '%s\n' "$1"*.patch | sed 's/\.patch$//' | sort)
 }
@@ -69,7 +78,7 @@ if [ "${#only[@]}" != 0 ]; then
     names=("${chosen[@]}")
 elif [ -n "$sample" ]; then
     echo "a sample of $sample of ${#names[@]} mutants: --sample $sample --seed $seed"
-    # The hash of seed and name is the order: the same everywhere.
+    # Sort by a hash of the seed and the name, so that a seed selects the same sample on every host.
     mapfile -t names < <(
         for name in "${names[@]}"; do
             printf '%s %s\n' "$(printf '%s %s' "$seed" "$name" | cksum | cut -d ' ' -f 1)" "$name"
@@ -79,8 +88,8 @@ fi
 
 # ---- the copies ----
 
-# Whatever a mutant changed is restored as the copy had it (the tree may be edited meanwhile), newer
-# than what was built from it.
+# Restores the files that a mutant changed. They come from a backup of the copy, because the working
+# tree may have been edited since. They get a new mtime, so the next build recompiles them.
 changed=()
 restore() {
     local file
@@ -90,7 +99,7 @@ restore() {
     changed=()
 }
 
-# copy_tree JOB: where that job works from now on.
+# copy_tree JOB: creates and configures the job's copy of the tree, and sets the path variables.
 copy_tree() {
     local place=$root/build/mutants/$1
     tree=$place/tree
@@ -102,12 +111,13 @@ copy_tree() {
     mkdir -p "$tree" "$whole" "$build"
     git -c safe.directory='*' ls-files -z --cached --others --exclude-standard |
         xargs -0 cp --parents --preserve=mode,timestamps -t "$tree" 2>/dev/null
-    # A mutant's objects outlive it, and the run that built them: whatever was ever changed is newer
-    # than what was built from it.
+    # Object files built from a mutant can remain from an earlier run. Touch every file that was ever
+    # mutated to force its recompilation.
     if [ -e "$build/mutated" ]; then
         (cd "$tree" && xargs touch -c <"$build/mutated")
     fi
-    # Fast to compile and fast enough to run. A mutant may leave a parameter unused.
+    # -O1 compiles quickly and runs fast enough. -Werror is off because a mutant may leave a
+    # parameter unused.
     if ! cmake -S "$tree" -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS=-O1 \
         -DMUSTER_TESTS=ON -DMUSTER_WERROR=OFF >"$log" 2>&1; then
         tail -n 20 "$log"
@@ -116,10 +126,10 @@ copy_tree() {
     fi
 }
 
-# ---- one tree's run ----
+# ---- testing one tree ----
 
-# simulate WORLD: runs all that may catch a mutant until something fails. Answers 0 if all passed, 1
-# with `by` set if something failed, 2 if it does not compile.
+# simulate WORLD: runs the tests for that group of mutants until one fails. Returns 0 if all pass,
+# 1 if one fails (`by` describes it), or 2 if the tree does not compile.
 simulate() {
     started=$SECONDS
     by=
@@ -158,11 +168,11 @@ simulate_locks() {
     cases sim/locks/lock_sim_tests "$storms" '[#storm_test]'
 }
 
-# cases PROGRAM [SEEDS [FILTER]]: its test cases, each with as many seeds as it says itself, or with
-# so many.
+# cases PROGRAM [SEEDS [FILTER]]: runs the program's test cases with SEEDS seeds each, or with each
+# case's default number.
 cases() {
     local status
-    # The shell says here, unasked, what a program died of.
+    # The outer redirection hides the message that bash prints when a signal kills the program.
     { timeout "$limit" env ${2:+MUSTER_SIM_SEEDS=$2} "$build/tests/$1" --filenames-as-tags --abort \
         ${3:+"$3"} >"$log" 2>&1; } 2>/dev/null
     status=$?
@@ -193,7 +203,7 @@ case_verdict() {
         return
     fi
     local name seed
-    # Its name stands between two rules, above what failed.
+    # The test's name is printed between two lines of dashes, above the failure.
     name=$(awk '/^-----*$/ { inside = !inside; if (inside) name = ""; next }
         inside { name = name $0 " " }
         /FAILED:/ { print name; exit }' "$log")
@@ -201,7 +211,7 @@ case_verdict() {
     echo "$2${seed:+, seed ${seed#*=}}: ${name:-$(tail -n 1 "$log") }" | sed 's/  */ /g; s/ $//'
 }
 
-# world NAME: what must catch this mutant.
+# world NAME: prints the group of tests that must catch this mutant.
 world() {
     case $1 in
         election/*) echo election ;;
@@ -228,26 +238,27 @@ for world in "${worlds[@]}"; do
             ;;
     esac
     echo "    passes"
-    # A mutant that nothing notices takes as long, and longer beside others: it is no endless one.
+    # A missed mutant takes as long as this run, or longer with parallel jobs. Raise the timeout so
+    # that it is not mistaken for an infinite loop.
     took=$((SECONDS - started))
     limit=$((took * 4 > limit ? took * 4 : limit))
 done
 
 # ---- the mutants ----
 
-# try_out NAME: answers with a sentence, and notes the result.
+# try_out NAME: tests one mutant, prints the verdict and records the result.
 try_out() {
     local patch=tests/mutants/$1.patch result=broken verdict
     mapfile -t changed < <(sed -n 's/^+++ b\///p' "$patch")
     printf '%s\n' "${changed[@]}" >>"$build/mutated"
     (cd "$tree" && cp --parents -t "$whole" "${changed[@]}")
-    # The copy is no repository, and must not be taken for a part of this one.
+    # The copy is not a repository. Stop git from treating it as part of the enclosing one.
     if ! (cd "$tree" && GIT_CEILING_DIRECTORIES=$(dirname "$tree") git apply "$root/$patch" >"$log" 2>&1); then
         verdict="$(cat "$log")
     BROKEN: it no longer applies. Plant the same fault in today's code, and write \`git diff\` below its first line: $patch"
         changed=()
     else
-        # The clock of the copy's files must be beyond that of what was built.
+        # The patched files must be newer than their object files.
         (cd "$tree" && touch "${changed[@]}")
         simulate "$(world "$1")"
         case $? in
@@ -262,7 +273,7 @@ try_out() {
     printf '%s: %s\n    %s\n' "$1" "$(head -n 1 "$patch")" "$verdict"
 }
 
-# work JOB: on every mutant that is this job's.
+# work JOB: tests every mutant assigned to this job.
 work() {
     trap restore EXIT
     trap 'exit 130' INT TERM HUP

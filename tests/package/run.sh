@@ -1,7 +1,7 @@
 #!/bin/bash
 # run.sh [BUILD]: builds the Debian package and inspects it. Then installs, runs, upgrades, removes and
-# purges it in a bare system of this host's Debian release, which build/minbase-RELEASE keeps for the
-# next run. Needs root and a Debian mirror. The last line is `N passed, N failed`.
+# purges it in a minimal system of this host's Debian release, cached in build/minbase-RELEASE.
+# Needs root and a Debian mirror. The last line is `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 build=${1:-build/release}
@@ -42,12 +42,12 @@ architecture=$(dpkg --print-architecture)
 deb=$work/muster_${version}_$architecture.deb
 newer=$work/muster_${next}_$architecture.deb
 
-# made VERSION: the package, as if this were the release VERSION.
+# made VERSION: builds the package with VERSION as its version number.
 made() {
     (cd "$build" && cpack -G DEB -B "$work" -D CPACK_PACKAGE_VERSION="$1") &&
         test -s "$work/muster_$1_$architecture.deb"
 }
-# The documented command, which prints the package's path last.
+# Builds the package with the documented command, which prints the package's path last.
 built() {
     bash systemd/debian/build.sh >"$work/build.log" && cp "$(tail -n 1 "$work/build.log")" "$deb" && return
     tail -n 30 "$work/build.log"
@@ -69,7 +69,7 @@ expect "the changelog is about this version" \
 for library in libc6 libnettle8 libsqlite3-0; do
     expect "it depends on $library" grep -qE "\b$library(t64)?\b" <<<"$(field Depends)"
 done
-# The runtime is for the client library: the programs bring theirs (tests/install).
+# Only the client library needs the C++ runtime. The programs link it statically (see tests/install).
 expect "of C++ libraries it needs the runtime alone" bash -c '! grep -E "libabsl|libfmt|libre2|libspdlog|libmsgpack"' <<<"$(field Depends)"
 
 mkdir "$work/files" "$work/control"
@@ -85,7 +85,7 @@ for script in postinst prerm postrm; do
 done
 expect "nothing is enabled or started by a script" \
     bash -c "! grep -E 'systemctl.* (enable|start|restart)|deb-systemd-(helper|invoke) (enable|start|restart) ' '$work'/control/*"
-# rendered PAGE: man shows it, and has no warning.
+# rendered PAGE: succeeds if man renders the page without warnings.
 rendered() {
     local said
     said=$(man --warnings -l -E UTF-8 -Tutf8 -Z "$1" 2>&1 >/dev/null) && [ -z "$said" ] || {
@@ -106,8 +106,8 @@ missing_documents() {
 }
 expect "it has every document that a man page names" diff /dev/null <(missing_documents)
 
-# What completes the command line, as each of the shells runs it: completed SHELL WORD... prints what
-# the last word may become.
+# completed SHELL WORD...: runs the packaged completion script in SHELL and prints the candidates for
+# the last word.
 completed() {
     local shell=$1 share=$work/files/usr/share
     shift
@@ -117,7 +117,7 @@ completed() {
                 COMP_CWORD=$(($# - 1)); "_$1"; printf "%s\n" "${COMPREPLY[@]}"' - "$share" "$@"
             ;;
         zsh)
-            # Outside an editor there is nothing to complete for: what would be offered is printed.
+            # zsh's completion functions need the line editor, so replace them with stubs that print the candidates.
             zsh -f -c '_describe() { print -l -- ${${(P)4}%%:*} }; _files() { print FILES }
                 compadd() { shift; print -l -- "$@" }; compdef() { : }
                 source "$1/zsh/vendor-completions/_$2"; shift; words=("$@"); CURRENT=$#
@@ -137,7 +137,7 @@ for shell in bash zsh fish; do
     expect "$shell completes musterd's options" grep -qx -e --validate <<<"$(completed $shell musterd --val)"
 done
 
-# A bare Debian, which cannot see this checkout.
+# Create a minimal Debian system that has no access to this checkout.
 if [ ! -e "$base/.complete" ]; then
     rm -rf --one-file-system "$base"
     mkdir -p "$base"

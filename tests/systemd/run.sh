@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# The package under a real systemd: three Debian containers on a bridge, booted by systemd-nspawn. Needs root, a
-# built tree and a Debian mirror (the one of this host's apt, or MUSTER_MIRROR).
+# Tests the package under real systemd, in three Debian containers that systemd-nspawn boots on a bridge. Needs root, a
+# built tree and a Debian mirror (MUSTER_MIRROR, or else the one that this host's apt uses).
 #
 #     tests/systemd/run.sh [--build build/release] [--keep]
 #
-# --keep leaves the machines' roots in build/systemd for a look. The last line is `N passed, N failed`.
-# Everything runs in namespaces of its own: when this ends, however it ends, its processes and its
-# network are gone with it.
+# --keep leaves the containers' root directories in build/systemd for inspection. The last line is `N passed, N failed`.
+# The tests run in their own namespaces, so their processes and network are removed however the script exits.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 export PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
