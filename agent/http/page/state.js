@@ -58,8 +58,9 @@ export function last_change(wanted) {
 
 // What the history says of the leader at the moment that is looked at.
 export const last_leader = () => {
-    const change = last_change((each) => each.event === "new-leader" || each.event === "quorum-lost");
-    return change?.event === "new-leader" ? change : undefined;
+    const leader = last_change((each) => each.event === "new-leader");
+    const quorum = last_change((each) => each.event.startsWith("quorum-"));
+    return quorum?.event === "quorum-lost" && quorum.seq > leader?.seq ? undefined : leader;
 };
 
 // That by which a member came to be suspected: its status is older, since it counts as alive. Undefined:
