@@ -1,7 +1,9 @@
 """What the page shows, and where the keyboard focus is, after its data or its URL has changed."""
 from browser import Browser, serving
+from cases_page import ask
+from cases_views import expect, simulate
 from harness.cases import case
-from harness.waiting import check_equal
+from harness.waiting import check_equal, wait_until
 
 # Replaces the history with the given events. Returns the summary's leader in the past view after each of them.
 PAST_LEADERS = """
@@ -19,9 +21,75 @@ Promise.all([import('/state.js'), import('/cluster.js')]).then(([{state}, cluste
 """
 
 
+def stub(browser, path, body, status=200):
+    """Makes the page's requests for `path` return `body`, whatever their parameters are."""
+    browser.js("""
+        if (!window.stubs) {
+            window.stubs = new Map();
+            const real_fetch = window.fetch;
+            window.fetch = async (url, options) => {
+                const reply = stubs.get(url.split('?')[0]);
+                return reply ? Response.json(reply.body, {status: reply.status}) : real_fetch(url, options);
+            };
+        }
+        stubs.set(arguments[0], {body: arguments[1], status: arguments[2]})""", path, body, status)
+
+
+def open_with_leader(run):
+    """Returns a page whose leader never changes, so that it keeps polling the locks."""
+    agent = serving(run.cluster(), "n1", extra=("--voter", "--expect=1"), data=True).start()
+    leader = wait_until(lambda: (reply := ask(agent, "v1/leader"))["leader"] and reply, 60, "a leader")
+    browser = run.closing(Browser()).open(agent, members=1)
+    stub(browser, "v1/leader", leader)
+    return browser
+
+
+def show_locks(browser, *locks):
+    """Waits until the page lists `locks`. Each is a name, a list of holders and a list of waiters."""
+    stub(browser, "v1/locks", {"locks": [
+        {"name": name, "limit": len(holders), "waiters": [{"member": each} for each in waiters],
+         "holders": [{"member": each, "token": "1", "kept": False} for each in holders]}
+        for name, holders, waiters in locks]})
+    expect(lambda: browser.texts("#locks .item-name"), [lock[0] for lock in locks], "the locks")
+
+
+def focus(browser, selector, index=0):
+    script = """const element = document.querySelectorAll(arguments[0])[arguments[1]];
+                element?.focus();
+                return element === document.activeElement"""
+    wait_until(lambda: browser.js(script, selector, index), 30, f"the focus on {selector}")
+
+
+def focused_index(browser, selector) -> int:
+    """Returns which of the elements that match `selector` has the focus, or -1."""
+    return browser.js("return [...document.querySelectorAll(arguments[0])].indexOf(document.activeElement)", selector)
+
+
 @case(budget=90)
 def a_past_view_shows_the_leader_again_after_the_quorum_is_regained(run):
     browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
     events = ["quorum-lost", "new-leader", "quorum-lost", "quorum-regained", "quorum-lost"]
     check_equal(browser.driver.execute_async_script(PAST_LEADERS, events),
                 ["unknown", "n2, term 7", "unknown", "n2, term 7", "unknown"], "the leader after each event")
+
+
+@case(budget=120)
+def a_refresh_keeps_the_focus_on_a_member_that_offers_two_services(run):
+    agent, simulated = simulate(run, {"a": {"svc.db": "5432/up", "svc.web": "80/up"}})
+    browser = run.closing(Browser()).open(agent, members=2)
+    focus(browser, "#services .open", 1)
+    simulated.announce({"a": {"svc.api": "81/up", "svc.db": "5432/up", "svc.web": "80/up"}})
+    expect(lambda: browser.texts("#services .item-name"), ["api", "db", "web"], "the services")
+    check_equal(focused_index(browser, "#services .open"), 2, "the focused link")
+    browser.check_sound()
+
+
+@case(budget=150)
+def a_refresh_keeps_the_focus_on_a_member_that_is_listed_under_two_locks(run):
+    browser = open_with_leader(run)
+    locks = [("backup", ["a"], []), ("deploy", ["a"], ["a"])]
+    show_locks(browser, *locks)
+    focus(browser, "#locks .open", 2)
+    show_locks(browser, ("audit", ["a"], []), *locks)
+    check_equal(focused_index(browser, "#locks .open"), 3, "the focused link")
+    browser.check_sound()

@@ -83,16 +83,17 @@ export function locks_of(id) {
 /**
  * Returns one row of a lock's description list, or nothing if `entries` is empty.
  * @template {{member: string}} T
+ * @param {string} lock_name
  * @param {string} title
  * @param {string} class_name
  * @param {T[]} entries
  * @param {(entry: T) => ?HTMLElement} detail
  * @returns {HTMLElement[]}
  */
-function member_list(title, class_name, entries, detail) {
+function member_list(lock_name, title, class_name, entries, detail) {
     const omitted = entries.length - max_listed_members;
     const items = entries.slice(0, max_listed_members)
-        .map((entry) => el("li", {}, member_link(id_of(entry, "member"), entry.member), detail(entry)));
+        .map((entry) => el("li", {}, member_link(id_of(entry, "member"), entry.member, lock_name), detail(entry)));
     if (omitted > 0)
         items.push(el("li", {class: "hint"}, `and ${omitted.toLocaleString("en")} more`));
     return items.length ? [el("dt", {}, title), el("dd", {}, el("ol", {class: class_name}, items))] : [];
@@ -111,8 +112,8 @@ function lock_item({name, limit: slots, holders, waiters}) {
                  el("bdi", {class: "item-name"}, shown(name)),
                  el("span", {class: "item-count"}, waiters.length ? `${held}, ${waiters.length} waiting` : held)),
               el("dl", {class: "facts"},
-                 member_list("Held by", "holders", holders, describe),
-                 member_list("Waiting", "waiters", waiters, () => null)));
+                 member_list(name, "Held by", "holders", holders, describe),
+                 member_list(name, "Waiting", "waiters", waiters, () => null)));
 }
 
 /** @returns {string} */

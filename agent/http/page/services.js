@@ -99,7 +99,7 @@ function instance_item(instance) {
     const mood = mood_of(instance);
     return el("li", {"data-mood": mood},
               el("span", {class: "sign", "aria-hidden": "true"}, moods[mood].sign),
-              el("span", {class: "who"}, member_link(id_of(instance, "member"), instance.member),
+              el("span", {class: "who"}, member_link(id_of(instance, "member"), instance.member, `${instance.service}.${instance.id}`),
                  instance.id ? el("bdi", {class: "hint"}, ` ${shown(instance.id)}`) : null),
               el("span", {class: "addr"}, address(instance)),
               el("span", {class: "health"}, health_of(instance)));

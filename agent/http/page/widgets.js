@@ -7,11 +7,13 @@ import {shown} from "./words.js";
  * Returns a link that opens a member's details.
  * @param {string} id
  * @param {string} name
+ * @param {string} [scope] Distinguishes the links to one member within a panel. See render().
  * @returns {HTMLElement}
  */
-export function member_link(id, name) {
+export function member_link(id, name, scope = "") {
     const href = url_of({member: id});
-    return el("a", {class: "open", href, title: shown(name), "data-member": id, "data-key": id}, el("bdi", {}, shown(name)));
+    const key = JSON.stringify([scope, id]);
+    return el("a", {class: "open", href, title: shown(name), "data-member": id, "data-key": key}, el("bdi", {}, shown(name)));
 }
 
 /**
@@ -86,17 +88,22 @@ function toggle_tag(key, value) {
 
 /**
  * Replaces the children of `parent` unless they are equal to `children`, so that selected text survives a
- * redraw. If a child had the focus, the new element with the same `data-key` gets it.
+ * redraw. If a child had the focus, the new element with the same `data-key` gets it. Elements that
+ * share a key are matched in document order.
  * @param {Element} parent
  * @param {Element[]} children
  */
 export function render(parent, children) {
     if (children.length === parent.children.length && children.every((child, i) => child.isEqualNode(parent.children[i])))
         return;
-    const key = parent.contains(document.activeElement) ? document.activeElement?.getAttribute("data-key") : null;
+    const focused = /** @type {HTMLElement} */ (document.activeElement);
+    const key = parent.contains(focused) ? focused.dataset.key : undefined;
+    const same_key = () =>
+        /** @type {HTMLElement[]} */ (key ? [...parent.querySelectorAll("[data-key]")] : []).filter((each) => each.dataset.key === key);
+    const index = same_key().indexOf(focused);
     parent.replaceChildren(...children);
-    const keyed = /** @type {HTMLElement[]} */ (key ? [...parent.querySelectorAll("[data-key]")] : []);
-    keyed.find((each) => each.dataset.key === key)?.focus({preventScroll: true});
+    const candidates = same_key();
+    (candidates[index] ?? candidates.at(-1))?.focus({preventScroll: true});
 }
 
 /** @type {Map<HTMLInputElement, "q" | "status" | "group" | "range" | "events" | "find">} */
