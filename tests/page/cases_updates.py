@@ -1,7 +1,7 @@
 """What the page shows, and where the keyboard focus is, after its data or its URL has changed."""
 from browser import Browser, serving
 from cases_page import ask
-from cases_views import expect, simulate
+from cases_views import MEMBERS, expect, expect_rows, last_change, simulate
 from harness.cases import case
 from harness.waiting import check_equal, wait_until
 
@@ -93,3 +93,22 @@ def a_refresh_keeps_the_focus_on_a_member_that_is_listed_under_two_locks(run):
     show_locks(browser, ("audit", ["a"], []), *locks)
     check_equal(focused_index(browser, "#locks .open"), 3, "the focused link")
     browser.check_sound()
+
+
+@case(budget=150)
+def filters_match_the_lane_of_a_reaped_member(run):
+    agent, simulated = simulate(run, MEMBERS)
+    simulated.fail("web-2")
+    check_equal(agent.cli("force-leave", "--prune", "web-2").returncode, 0, "the exit code of force-leave")
+    reaped = last_change(agent, "member-reap")
+    browser = run.closing(Browser())
+    for parameters, rows, lanes in (("q=web-2", [], ["web-2"]),
+                                    (f"q={reaped['addr']}:{reaped['port']}&tag.zone=b", [], ["web-2"]),
+                                    (f"status={reaped['from']}", [], ["web-2"]),
+                                    ("tag.role=web", ["web-1"], ["web-1", "web-2"]),
+                                    ("tag.role=db", ["db-1"], ["db-1"])):
+        browser.driver.get(f"{agent.url}?{parameters}")
+        expect(lambda: browser.text("#member-count"), f"{len(rows)} of 3 members", "the count")
+        expect_rows(browser, *rows)
+        expect(lambda: sorted(browser.texts(".lane .open")), lanes, f"the lanes for {parameters}")
+    check_equal(browser.console(), [], "the console")

@@ -4,6 +4,7 @@ import {is_drained} from "./tags.js";
 import {is_trouble} from "./words.js";
 
 /** @typedef {import("./types.js").Change} Change */
+/** @typedef {import("./types.js").Member} Member */
 /** @typedef {import("./time-axis.js").Period} Period */
 
 /**
@@ -68,6 +69,24 @@ export function build_lanes(changes, period) {
     }
     const latest = (/** @type {Lane} */ lane) => lane.marks.findLast((mark) => ranks[mark.kind] === lane.rank)?.change.seq ?? 0;
     return {cluster, lanes: [...lanes.values()].sort((a, b) => a.rank - b.rank || latest(b) - latest(a))};
+}
+
+/**
+ * Returns `members`, followed by each other member in `changes` as its last member event describes it.
+ * A reaped member keeps the status that it had before.
+ * @param {Member[]} members
+ * @param {Change[]} changes
+ * @returns {Member[]}
+ */
+export function with_absent_members(members, changes) {
+    const last_events = new Map(changes.filter(is_of_member).map((change) => [id_of(change, "member"), change]));
+    for (const member of members)
+        last_events.delete(id_of(member));
+    const absent = [...last_events.values()].map(({member: name = "", member_base64, addr = "", port = 0, from, to, tags = {}}) => {
+        const status = (to === "none" ? from : to) ?? "none";
+        return {name, name_base64: member_base64, addr, port, status, tags, since: null, drained: is_drained(tags), held_out: null};
+    });
+    return [...members, ...absent];
 }
 
 /**

@@ -92,11 +92,12 @@ function has_selected_status(member) {
 
 /**
  * Returns the members that pass all filters.
+ * @param {Member[]} members
  * @returns {Member[]}
  */
-export function matching_members() {
+export function matching_members(members) {
     const words = view.q.toLowerCase().split(/\s+/).filter(Boolean);
-    return members_shown().filter((/** @type {Member} */ member) => {
+    return members.filter((member) => {
         if (!has_selected_status(member) || [...view.tags].some(([key, value]) => tag_value(member, key) !== value))
             return false;
         const tags = user_tags(member.tags);
@@ -126,7 +127,7 @@ export const sort_order = () => ({key: view.sort.replace("-", "") || "status", d
  */
 export function sorted_entries() {
     const {counts} = failures();
-    const entries = matching_members().map((member) => ({
+    const entries = matching_members(members_shown()).map((member) => ({
         id: id_of(member),
         member,
         trip: round_trip(member),

@@ -3,9 +3,9 @@
 // All horizontal positions are SVG percentages, because the Content-Security-Policy forbids inline styles.
 import {now} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
-import {build_lanes, merge_marks, spans_of} from "./lanes.js";
+import {build_lanes, merge_marks, spans_of, with_absent_members} from "./lanes.js";
 import {has_filters, matching_members} from "./member-list.js";
-import {id_of, state} from "./state.js";
+import {id_of, members_shown, state} from "./state.js";
 import {choose_period, position, ticks} from "./time-axis.js";
 import * as slider from "./time-slider.js";
 import {go_to_change, go_to_time} from "./time-travel.js";
@@ -137,7 +137,9 @@ const lane_item = (label, graphic) => el("li", {class: "lane"}, el("span", {clas
 /** @param {Period} shown_period */
 function draw_lanes(shown_period) {
     const all = build_lanes(state.changes, shown_period);
-    const matching = has_filters() ? new Set(matching_members().map((member) => id_of(member))) : null;
+    const matching = has_filters()
+        ? new Set(matching_members(with_absent_members(members_shown(), state.changes)).map((member) => id_of(member)))
+        : null;
     const lanes = all.lanes.filter((lane) => matching?.has(lane.id) ?? true);
     // A summary lane for a single member would save nothing.
     const count = lanes.length <= lane_limit + 1 ? lanes.length : lane_limit;

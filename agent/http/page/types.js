@@ -24,6 +24,9 @@
  * @property {string} time
  * @property {string} event
  * @property {string} [member]
+ * @property {string} [member_base64]
+ * @property {string} [addr]
+ * @property {number} [port]
  * @property {string} [from] The member's status before a member event.
  * @property {string} [to] Its status afterwards.
  * @property {?string} [reason]
