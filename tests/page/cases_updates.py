@@ -1,7 +1,7 @@
 """What the page shows, and where the keyboard focus is, after its data or its URL has changed."""
 from browser import Browser, serving
 from cases_page import ask
-from cases_views import MEMBERS, expect, expect_rows, last_change, simulate
+from cases_views import MEMBERS, activate, expect, expect_rows, last_change, simulate
 from harness.cases import case
 from harness.waiting import check_equal, wait_until
 
@@ -112,3 +112,15 @@ def filters_match_the_lane_of_a_reaped_member(run):
         expect_rows(browser, *rows)
         expect(lambda: sorted(browser.texts(".lane .open")), lanes, f"the lanes for {parameters}")
     check_equal(browser.console(), [], "the console")
+
+
+@case(budget=150)
+def the_explanation_is_retried_after_an_error_and_is_refreshed(run):
+    browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
+    stub(browser, "v1/explain", {"error": "the agent is busy"}, status=503)
+    activate(browser, "#member-rows .open")
+    expect(lambda: browser.texts("#details .error"), ["the agent is busy"], "the error")
+    for sentence in ("It joined 1 minute ago.", "It joined 2 minutes ago."):
+        stub(browser, "v1/explain", {"sentences": [sentence]})
+        expect(lambda: browser.texts("#details .sentences li"), [sentence], "the explanation")
+    browser.check_sound()

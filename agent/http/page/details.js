@@ -14,6 +14,9 @@ import {duration, milliseconds, moment, percent, plural, shown, status_of} from 
 let open = null;  // the id; draw() takes it from the view
 let story = null;  // what `explain` has said: {id, sentences} or {id, error}
 let asked = "";   // for which state of the member
+let loading = null;  // the value of `asked` whose reply is outstanding
+let fresh_until = 0;  // by performance.now()
+const fresh_ms = 5000;
 let show_history = () => {};
 
 export function start(history_of) {
@@ -106,12 +109,13 @@ function buttons(member) {
     return el("p", {}, button);
 }
 
-// Again when it has changed: an answer may be long, and is not asked for with each drawing.
+// Fetches the explanation if the member has changed, or if the last reply or error is no longer fresh.
+// main.js draws at least every 10 s.
 async function explain(member) {
-    const wanted = JSON.stringify([open, member.status, member.incarnation, member.since]);
-    if (state.past || asked === wanted)
+    const wanted = JSON.stringify(member);
+    if (state.past || (asked === wanted && (loading === wanted || performance.now() < fresh_until)))
         return;
-    asked = wanted;
+    asked = loading = wanted;
     const id = open;
     let told;
     try {
@@ -121,6 +125,8 @@ async function explain(member) {
     }
     if (open !== id || asked !== wanted)
         return;
+    loading = null;
+    fresh_until = performance.now() + fresh_ms;
     story = {id, ...told};
     draw();
 }
