@@ -1,9 +1,9 @@
 """What the page shows, and where the keyboard focus is, after its data or its URL has changed."""
 from browser import Browser, serving
 from cases_page import ask
-from cases_views import MEMBERS, activate, expect, expect_rows, last_change, simulate
+from cases_views import MEMBERS, activate, expect, expect_rows, last_change, query, simulate
 from harness.cases import case
-from harness.waiting import check_equal, wait_until
+from harness.waiting import check, check_equal, wait_until
 
 # Replaces the history with the given events. Returns the summary's leader in the past view after each of them.
 PAST_LEADERS = """
@@ -124,3 +124,28 @@ def the_explanation_is_retried_after_an_error_and_is_refreshed(run):
         stub(browser, "v1/explain", {"sentences": [sentence]})
         expect(lambda: browser.texts("#details .sentences li"), [sentence], "the explanation")
     browser.check_sound()
+
+
+@case(budget=180)
+def a_past_view_of_a_previous_journal_is_rejected(run):
+    agent = serving(run.cluster(), "n1").start()    # without a data directory, each start has a new journal
+    seq = last_change(agent, "member-join")["seq"]
+    browser = run.closing(Browser()).open(agent, members=1)
+    activate(browser, f'button[data-seq="{seq}"]')
+    wait_until(browser.in_past, 30, "the past view")
+    shared = browser.driver.current_url
+
+    def check_rejected(what):
+        wait_until(lambda: "belongs to a different history" in browser.text("#moment-error"), 60, what)
+        check_equal((browser.in_past(), query(browser)), (False, {}), "the live view")
+
+    agent.kill()
+    agent.start()
+    check_rejected("the error on the open page")
+    check_equal(last_change(agent, "member-join")["seq"], seq, "the number is in use again")
+    browser.driver.get(shared)
+    check_rejected("the error for the shared URL")
+
+    browser.driver.get(f"{agent.url}?at={seq}")
+    wait_until(browser.in_past, 30, "the past view for a number alone")
+    check(query(browser)["at"].startswith(f"{seq}@"), f"the change's time in the URL: {query(browser)}")

@@ -83,6 +83,11 @@ def time_ms(change) -> float:
     return datetime.fromisoformat(change["time"].replace("Z", "+00:00")).timestamp() * 1000
 
 
+def at_change(change) -> str:
+    """Returns the value of `at` that the page puts in the URL for a change."""
+    return f"{change['seq']}@{change['time']}"
+
+
 def last_change(agent, event):
     """Returns the latest change of a kind. Waits for one, because the history is written asynchronously."""
     return wait_until(lambda: [each for each in history(agent) if each["event"] == event], 30, event)[-1]
@@ -113,11 +118,12 @@ def the_timeline_places_changes_by_time_in_a_lane_for_each_member(run):
             check(abs(x - wanted) < 0.002, f"change {seq} of {name} is at {x}, but its time is at {wanted}")
 
     activate(browser, f'.mark[data-change="{failed["seq"]}"]')
-    expect(lambda: query(browser), {"at": str(failed["seq"])}, "the URL after a click on a mark")
+    expect(lambda: query(browser), {"at": at_change(failed)}, "the URL after a click on a mark")
     check("db-1 failed" in browser.text("#past-when"), browser.text("#past-when"))
     choose(browser, "slider", round(time_ms(joined)) + 1500)
     expect(lambda: browser.statuses()["db-1"], "alive", "db-1 before its failure")
-    check(query(browser)["at"].endswith("Z"), f"a timestamp in the URL: {query(browser)}")
+    check(query(browser)["at"].endswith("Z") and "@" not in query(browser)["at"],
+          f"a timestamp in the URL: {query(browser)}")
     browser.click("#past-live")
     choose(browser, "timeline-range", "1h")
     drawn = browser.js(TIMELINE)
@@ -174,8 +180,9 @@ def every_view_has_a_url_and_back_and_forward_restore_it(run):
     activate(browser, f'button[data-seq="{failed - 1}"]')
     expect(browser.statuses, {"web-1": "alive", "web-2": "alive"}, "the members before the failure")
     views.append(shown())
+    before = next(change for change in history(agent) if change["seq"] == failed - 1)
     check_equal(query(browser), {"tag.role": "web", "q": "web", "group": "zone", "member": "web-2",
-                                 "at": str(failed - 1)}, "the URL")
+                                 "at": at_change(before)}, "the URL")
     shared = browser.driver.current_url
 
     for view in reversed(views[:-1]):

@@ -2,7 +2,7 @@
 import {ask, pause, seen} from "./agent.js";
 import {arrange, by_id, coalesced, el, set_text} from "./dom.js";
 import {state} from "./state.js";
-import {go_to_change} from "./time-travel.js";
+import {go_to_change, reload as reload_past} from "./time-travel.js";
 import {navigate, view} from "./view.js";
 import {bind_field} from "./widgets.js";
 import {events, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
@@ -63,8 +63,10 @@ async function catch_up() {
     const head = await ask(`v1/history?from=${state.newest}&limit=1`);
     // An agent that was started again may have another journal, with the same numbers.
     const last = state.changes.at(-1);
-    if (last && (head.changes[0]?.seq !== last.seq || head.changes[0].time !== last.time))
+    if (last && (head.changes[0]?.seq !== last.seq || head.changes[0].time !== last.time)) {
         stale = true;
+        reload_past();
+    }
     if (head.newest < state.newest || head.oldest > state.newest + 1 || head.newest - state.newest > first)
         stale = true;
     state.oldest = head.oldest;

@@ -72,8 +72,3 @@ export function suspicion_of(member) {
     const change = last_change((each) => is_of_member(each) && id_of(each, "member") === id);
     return change?.event === "member-suspect" ? change : undefined;
 }
-
-export const change_of = (seq) => {
-    const change = state.changes[seq - (state.changes[0]?.seq ?? 0)];
-    return change?.seq === seq ? change : undefined;
-};

@@ -1,7 +1,7 @@
 // Shows the cluster as it was at a past time. Sets `state.past` to match the view's `at`.
 import {ask, now, pause, seen} from "./agent.js";
 import {announce, by_id, set_text} from "./dom.js";
-import {change_of, state} from "./state.js";
+import {state} from "./state.js";
 import {navigate, view} from "./view.js";
 import {moment, sentence, shown} from "./words.js";
 
@@ -50,28 +50,63 @@ const timestamp = (time) => new Date(time).toISOString().replace(".000Z", "Z");
 const refusal = (message) => Object.assign(new Error(message), {refused: true});
 
 /**
- * Fetches the members at a change number, or at any time that the agent can parse.
+ * Fetches a change. The loaded history is not used, because it may belong to a previous journal.
+ * @param {number | string} seq
+ * @returns {Promise<import("./types.js").Change | undefined>} Undefined if the change has not happened yet.
+ */
+async function fetch_change(seq) {
+    const [change] = (await ask(`v1/history?from=${seq}&limit=1`)).changes;
+    if (change?.seq > Number(seq))
+        throw refusal(`The history starts at ${moment(change.time)} UTC.`);
+    return change;
+}
+
+/**
+ * Fetches the members after a change. A new journal reuses the numbers, so the result's `at` also has the
+ * change's time.
+ * @param {string} seq
+ * @param {string} [recorded] The time that the change must have.
+ * @returns {Promise<object>} A value for `state.past`.
+ */
+async function fetch_at_change(seq, recorded) {
+    const change = await fetch_change(seq);
+    if (recorded && change?.time !== recorded)
+        throw refusal("That change belongs to a different history. The agent has a new journal, or the URL is from another agent.");
+    if (!change)
+        throw refusal("The history has no such change.");
+    const {members} = await ask(`v1/members?at=${seq}`);
+    return {at: `${change.seq}@${change.time}`, seq: change.seq, time: Date.parse(change.time), members, change};
+}
+
+/**
+ * Fetches the members at any time that the agent can parse.
  * @param {string} at
  * @returns {Promise<object>} A value for `state.past`.
  */
-async function fetch_past(at) {
+async function fetch_at_time(at) {
     const time = /^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$/.test(at) ? Date.parse(at) : NaN;
     if (time > now() + 5000)
         throw refusal("That time is in the future.");
     const {index: seq, members} = await ask(`v1/members?at=${encodeURIComponent(at)}`);
-    const change = change_of(seq) ?? (await ask(`v1/history?from=${seq}&limit=1`)).changes[0];
-    if (!change || change.seq > seq)
-        throw refusal(change ? `The history starts at ${moment(change.time)} UTC.` : "The history has no such change.");
-    return {seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, change};
+    const change = await fetch_change(seq);
+    if (!change)
+        throw refusal("The history has no such change.");
+    return {at, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, change};
 }
 
 /**
- * @param {string} at
- * @param {?object} past
+ * @param {string} at The view's `at`.
+ * @returns {Promise<object>} A value for `state.past`. Its `at` is the form to put in the URL.
  */
-function set_past(at, past) {
+function fetch_past(at) {
+    const [, seq, recorded] = /^(\d+)(?:@(.+))?$/.exec(at) ?? [];
+    return seq ? fetch_at_change(seq, recorded) : fetch_at_time(at);
+}
+
+/** @param {?object} past */
+function set_past(past) {
     const banner_had_focus = by_id("past").contains(document.activeElement);
-    loaded_at = at;
+    loaded_at = past?.at ?? "";
     state.past = past;
     by_id("past").hidden = !past;
     document.documentElement.toggleAttribute("data-past", Boolean(past));
@@ -94,8 +129,8 @@ async function go_to(at, gesture = "") {
         const past = await fetch_past(at);
         if (request !== last_request)
             return;
-        set_past(at, past);
-        navigate({at}, {gesture});
+        set_past(past);
+        navigate({at: loaded_at}, {gesture});
     } catch (error) {
         if (request !== last_request)
             return;
@@ -118,7 +153,8 @@ export async function sync() {
         if (request !== last_request)
             return;
         show_error("");
-        set_past(at, past);
+        set_past(past);
+        navigate({at: loaded_at}, {replace: true});
     } catch (failure) {
         if (request !== last_request)
             return;
@@ -131,6 +167,15 @@ export async function sync() {
         if (request === last_request)
             sync();
     }
+}
+
+/** Discards the past view and loads it again. Call it when the agent may have a new journal. */
+export function reload() {
+    if (!state.past)
+        return;
+    set_past(null);
+    requested_at = "";
+    sync();
 }
 
 /** @param {string} [gesture] */

@@ -11,7 +11,7 @@
  * @property {Map<string, string>} tags
  * @property {string} group The key of the tag that members are grouped by.
  * @property {string} sort A column's key. A leading "-" reverses the order.
- * @property {string} at A change number or a timestamp.
+ * @property {string} at A time, or a change number that may be followed by "@" and the change's time.
  * @property {string} range The length of the timeline.
  * @property {string} ring
  * @property {string} events The kind of changes that the history lists.
@@ -68,8 +68,8 @@ export function url_of(changes) {
         params.set(tag_prefix + key, value);
     for (const key of plain_keys.filter((each) => next[each]))
         params.set(key, next[key]);
-    // Colons are valid in a query string, and timestamps are easier to read with them.
-    const query = params.toString().replaceAll("%3A", ":");
+    // ":" and "@" are valid in a query string, and `at` is easier to read with them.
+    const query = params.toString().replaceAll("%3A", ":").replaceAll("%40", "@");
     return new URL(query ? `?${query}` : "", location.origin + location.pathname).href;
 }
 
