@@ -149,3 +149,29 @@ def a_past_view_of_a_previous_journal_is_rejected(run):
     browser.driver.get(f"{agent.url}?at={seq}")
     wait_until(browser.in_past, 30, "the past view for a number alone")
     check(query(browser)["at"].startswith(f"{seq}@"), f"the change's time in the URL: {query(browser)}")
+
+
+@case(budget=150)
+def show_history_lists_only_the_changes_of_that_member(run):
+    agent, _ = simulate(run, {"web-1": {}, "web-10": {}, "\udcff": {}})
+    browser = run.closing(Browser()).open(agent, members=4)
+
+    def joins():
+        return sorted(text for text in browser.texts("#changes .what > bdi") if text.endswith(" joined"))
+
+    expect(lambda: len(joins()), 4, "the joins of all members")
+    activate(browser, '[data-id="text web-1"] .open')
+    activate(browser, '#details [data-key^="history"]')
+    expect(joins, ["web-1 joined"], "the history of web-1")
+    check_equal(query(browser), {"member": "web-1", "about": "web-1"}, "the URL")
+    browser.check_sound()
+    browser.driver.refresh()
+    expect(joins, ["web-1 joined"], "the history after a reload")
+    check_equal(browser.text("#history-member"), "member web-1", "the active filter")
+    activate(browser, "#history-member")
+    expect(lambda: len(joins()), 4, "the joins without the filter")
+
+    browser.driver.get(agent.url + "?about_base64=%2Fw%3D%3D")
+    expect(lambda: len(joins()), 1, "the history of a member whose name is not UTF-8")
+    browser.driver.get(agent.url + "?find=web-1")
+    expect(joins, ["web-1 joined", "web-10 joined"], "the substring search")

@@ -105,7 +105,7 @@ function reasons(member) {
 
 function buttons(member) {
     const button = el("button", {type: "button", "data-key": `history ${open}`}, "Show history");
-    button.addEventListener("click", () => show_history(member.name));
+    button.addEventListener("click", () => show_history(open));
     return el("p", {}, button);
 }
 

@@ -1,9 +1,9 @@
 // The history: followed as it is written, and shown as a list.
 import {ask, pause, seen} from "./agent.js";
 import {arrange, by_id, coalesced, el, set_text} from "./dom.js";
-import {state} from "./state.js";
+import {id_of, state} from "./state.js";
 import {go_to_change, reload as reload_past} from "./time-travel.js";
-import {navigate, view} from "./view.js";
+import {name_in, navigate, view} from "./view.js";
 import {bind_field} from "./widgets.js";
 import {events, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
@@ -24,6 +24,10 @@ export function start(on_change) {
     bind_field("history-text", "find");
     by_id("history-filter").addEventListener("input", () => (limit = step));
     by_id("history-filter").addEventListener("submit", (event) => event.preventDefault());
+    by_id("history-member").addEventListener("click", () => {
+        navigate({about: ""});
+        by_id("history-text").focus();
+    });
     by_id("history-more").addEventListener("click", show_more);
     by_id("changes").addEventListener("click", (event) => {
         const seq = Number(event.target.closest("button")?.dataset.seq);
@@ -32,9 +36,9 @@ export function start(on_change) {
     });
 }
 
-export function show_member(name) {
+export function show_member(id) {
     limit = step;
-    navigate({find: name, events: ""});
+    navigate({about: id, find: "", events: ""});
     by_id("history-text").focus();
     by_id("history").scrollIntoView({block: "start"});
 }
@@ -161,10 +165,14 @@ export async function load_past() {
 
 export const draw = coalesced(draw_list);
 
+const is_about = (change) => "member" in change && id_of(change, "member") === view.about;
+
 function chosen() {
     const wanted = view.events;
     const words = view.find.toLowerCase().split(/\s+/).filter(Boolean);
     return state.changes.filter((change) => {
+        if (view.about && !is_about(change))
+            return false;
         if (wanted === "trouble" ? !is_trouble(change) : wanted && kind(change) !== wanted)
             return false;
         const text = words.length ? `${change.member ?? ""} ${sentence(change)} ${why(change)}`.toLowerCase() : "";
@@ -174,6 +182,8 @@ function chosen() {
 
 function draw_list() {
     const some = chosen();
+    by_id("history-member").hidden = !view.about;
+    set_text(by_id("history-member-name"), view.about && shown(some[0]?.member ?? name_in(view.about)));
     const part = some.slice(-limit).reverse();
     const keep = new Set(part.map((each) => each.seq));
     for (const seq of [...items.keys()].filter((seq) => !keep.has(seq)))

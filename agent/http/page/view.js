@@ -15,10 +15,12 @@
  * @property {string} range The length of the timeline.
  * @property {string} ring
  * @property {string} events The kind of changes that the history lists.
+ * @property {string} about The member whose changes the history lists, as returned by id_of().
  * @property {string} find Words to find in the history.
  */
 
 const plain_keys = /** @type {const} */ (["q", "status", "service", "group", "sort", "at", "range", "ring", "events", "find"]);
+const member_keys = /** @type {const} */ (["member", "about"]);
 const tag_prefix = "tag.";
 
 /**
@@ -43,10 +45,12 @@ function parse(query) {
         return [key, (choices[key]?.test(value) ?? true) ? value : ""];
     });
     const tags = [...params].filter(([key]) => key.startsWith(tag_prefix));
-    const bytes = params.get("member_base64"), text = params.get("member");
+    const members = member_keys.map((key) => {
+        const bytes = params.get(`${key}_base64`), text = params.get(key);
+        return [key, bytes ? `bytes ${bytes}` : text ? `text ${text}` : ""];
+    });
     return {
-        ...Object.fromEntries(plain),
-        member: bytes ? `bytes ${bytes}` : text ? `text ${text}` : "",
+        ...Object.fromEntries([...plain, ...members]),
         tags: new Map(tags.map(([key, value]) => [key.slice(tag_prefix.length), value])),
     };
 }
@@ -62,8 +66,8 @@ export const view = parse(location.search);
 export function url_of(changes) {
     const next = {...view, ...changes};
     const params = new URLSearchParams();
-    if (next.member)
-        params.set(next.member.startsWith("bytes ") ? "member_base64" : "member", name_in(next.member));
+    for (const key of member_keys.filter((each) => next[each]))
+        params.set(next[key].startsWith("bytes ") ? `${key}_base64` : key, name_in(next[key]));
     for (const [key, value] of next.tags)
         params.set(tag_prefix + key, value);
     for (const key of plain_keys.filter((each) => next[each]))
