@@ -175,3 +175,21 @@ def show_history_lists_only_the_changes_of_that_member(run):
     expect(lambda: len(joins()), 1, "the history of a member whose name is not UTF-8")
     browser.driver.get(agent.url + "?find=web-1")
     expect(joins, ["web-1 joined", "web-10 joined"], "the substring search")
+
+
+@case(budget=120)
+def all_holders_and_waiters_of_a_lock_can_be_shown(run):
+    browser = open_with_leader(run)
+    holders, waiters = [f"h{i}" for i in range(10)], [f"w{i}" for i in range(60)]
+    show_locks(browser, ("<b>deploy</b>", holders, waiters))
+
+    def listed():
+        return [browser.texts(selector) for selector in (".holders .open", ".waiters .open", "#lock-list button")]
+
+    check_equal(listed(), [holders[:8], waiters[:8], ["Show 2 more", "Show 50 more"]], "the short lists")
+    activate(browser, ".holders + button")
+    activate(browser, ".waiters + button")
+    check_equal(listed(), [holders, waiters[:58], ["Show 2 more"]], "the lists after one click each")
+    activate(browser, ".waiters + button")
+    check_equal(listed(), [holders, waiters, []], "the full lists")
+    browser.check_sound()

@@ -1,6 +1,7 @@
 // The locks panel: each lock with its holders and waiters.
 import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
+import {Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
 import {badge, member_link, placeholder, render} from "./widgets.js";
 import {plural, shown} from "./words.js";
@@ -11,14 +12,16 @@ import {plural, shown} from "./words.js";
 const poll_interval_ms = 5000;
 const initial_locks = 6;
 const page_size = 50;
-const max_listed_members = 8;
+const initial_members = 8;
 
 /** @type {?Lock[]} */
 let locks = null;
 let error = "";
 let limit = initial_locks;
+const pager = new Pager(initial_members);
 
 export function start() {
+    pager.start(by_id("lock-list"), draw);
     by_id("lock-more").addEventListener("click", () => {
         limit += page_size;
         draw();
@@ -91,12 +94,9 @@ export function locks_of(id) {
  * @returns {HTMLElement[]}
  */
 function member_list(lock_name, title, class_name, entries, detail) {
-    const omitted = entries.length - max_listed_members;
-    const items = entries.slice(0, max_listed_members)
-        .map((entry) => el("li", {}, member_link(id_of(entry, "member"), entry.member, lock_name), detail(entry)));
-    if (omitted > 0)
-        items.push(el("li", {class: "hint"}, `and ${omitted.toLocaleString("en")} more`));
-    return items.length ? [el("dt", {}, title), el("dd", {}, el("ol", {class: class_name}, items))] : [];
+    const {visible, button} = pager.page(`${class_name} ${lock_name}`, entries);
+    const items = visible.map((entry) => el("li", {}, member_link(id_of(entry, "member"), entry.member, lock_name), detail(entry)));
+    return items.length ? [el("dt", {}, title), el("dd", {}, el("ol", {class: class_name}, items), button)] : [];
 }
 
 /**

@@ -2,6 +2,7 @@
 import {arrange, by_id, el, set_text} from "./dom.js";
 import {group_by_tag, has_filters, role_finder, sort_order, sorted_entries} from "./member-list.js";
 import {columns, MemberRow} from "./member-row.js";
+import {more_button} from "./paging.js";
 import {failures, members_shown, state} from "./state.js";
 import {navigate, view} from "./view.js";
 import {render, tag_button, target_of} from "./widgets.js";
@@ -182,7 +183,7 @@ function group_head({value, entries}, visible) {
         value === null ? el("bdi", {}, `no tag ${shown(view.group)}`) : tag_button(view.group, value),
         el("span", {class: "hint"}, plural(entries.length, "member")),
         ...problems,
-        ...(more ? [el("button", {type: "button", class: "text-button", "data-key": "more"}, `Show ${more} more`)] : []),
+        ...(more ? [more_button("group", more)] : []),
     ]);
     return row;
 }

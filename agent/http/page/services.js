@@ -2,6 +2,7 @@
 import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
 import {address, compare_text} from "./member-list.js";
+import {Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
 import {navigate, view} from "./view.js";
 import {member_link, placeholder, render, target_of} from "./widgets.js";
@@ -18,18 +19,15 @@ const page_size = 50;
 let catalog = null;
 let error = "";
 let service_limit = initial_services;
-/** @type {Map<string, number>} */
-const instance_limits = new Map();
+const pager = new Pager(initial_instances);
 
 export function start() {
+    pager.start(by_id("service-list"), draw);
     by_id("service-list").addEventListener("click", (/** @type {Event} */ event) => {
-        const {filter, more} = target_of(event, "button")?.dataset ?? {};
+        const {filter} = target_of(event, "button")?.dataset ?? {};
         if (filter) {
             navigate({service: view.service === filter ? "" : filter});
             by_id("member-filter").scrollIntoView({block: "nearest"});
-        } else if (more) {
-            instance_limits.set(more, (instance_limits.get(more) ?? initial_instances) + page_size);
-            draw();
         }
     });
     by_id("service-more").addEventListener("click", () => {
@@ -113,8 +111,7 @@ function instance_item(instance) {
 function service_item(name, instances) {
     const healthy = instances.filter((each) => each.healthy).length;
     const sorted = instances.toSorted((a, b) => moods[mood_of(a)].rank - moods[mood_of(b)].rank || compare_text(a.member, b.member));
-    const visible = sorted.slice(0, instance_limits.get(name) ?? initial_instances);
-    const more = Math.min(sorted.length - visible.length, page_size);
+    const {visible, button} = pager.page(name, sorted);
     const filter = {
         type: "button",
         class: "item-name text-button",
@@ -130,7 +127,7 @@ function service_item(name, instances) {
                  svg("svg", {class: "meter", "aria-hidden": "true"},
                      svg("rect", {width: `${(100 * healthy) / instances.length}%`, height: "100%"}))),
               el("ul", {class: "instances"}, visible.map(instance_item)),
-              more ? el("button", {type: "button", class: "text-button", "data-more": name, "data-key": `more ${name}`}, `Show ${more} more`) : null);
+              button);
 }
 
 /**
