@@ -1,7 +1,7 @@
 """What the page shows, and where the keyboard focus is, after its data or its URL has changed."""
 from browser import Browser, serving
 from cases_page import ask
-from cases_views import MEMBERS, activate, expect, expect_rows, last_change, query, simulate
+from cases_views import MEMBERS, activate, choose, expect, expect_rows, last_change, query, simulate
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
 
@@ -17,6 +17,22 @@ Promise.all([import('/state.js'), import('/cluster.js')]).then(([{state}, cluste
         cluster.draw_summary();
         return tile.lastChild.textContent;
     }));
+});
+"""
+
+# Lists the members at one point of the map, focuses "b" and redraws with "c" failed. Returns the list and the focus.
+MAP_REFRESH = """
+const done = arguments[0];
+Promise.all([import('/state.js'), import('/map.js')]).then(([{state}, map]) => {
+    state.members = ['a', 'b', 'c'].map((name) => ({...state.members[0], name}));
+    state.places = new Map(state.members.map(({name}) => [`text ${name}`, [0, 0]]));
+    map.draw();
+    document.querySelector('.place').dispatchEvent(new MouseEvent('click', {bubbles: true}));
+    document.querySelector('#map-here [data-id="text b"]').focus();
+    state.members[2].status = 'failed';
+    map.draw();
+    const names = [...document.querySelectorAll('#map-here button')].map((button) => button.textContent);
+    done([names, document.activeElement.dataset.id ?? null]);
 });
 """
 
@@ -192,4 +208,35 @@ def all_holders_and_waiters_of_a_lock_can_be_shown(run):
     check_equal(listed(), [holders, waiters[:58], ["Show 2 more"]], "the lists after one click each")
     activate(browser, ".waiters + button")
     check_equal(listed(), [holders, waiters, []], "the full lists")
+    browser.check_sound()
+
+
+@case(budget=90)
+def a_refresh_keeps_the_focus_in_the_list_under_the_map(run):
+    browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
+    check_equal(browser.driver.execute_async_script(MAP_REFRESH), [["c", "a", "b"], "text b"], "the list and the focus")
+
+
+@case(budget=180)
+def the_last_show_more_moves_the_focus_to_the_first_new_entry(run):
+    from selenium.webdriver.common.keys import Keys
+    members = {f"m{i:02}": {"zone": "ab"[i % 2], "svc.web": "80/up"} for i in range(52)}
+    agent, _ = simulate(run, members)
+    browser = run.closing(Browser()).open(agent, members=53)
+
+    def check_expansion(button, entries, first_new):
+        focus(browser, button)
+        browser.press(Keys.ENTER)
+        check_equal(focused_index(browser, entries), first_new, f"the focused entry after {button}")
+
+    expect(lambda: browser.text("#services .item-count"), "52 of 52 healthy", "the service")
+    check_expansion("#services [data-more]", "#services .open", 4)
+    expect(lambda: browser.text("#timeline-count"), "53 members changed", "the lanes")
+    check_expansion("#lanes-more", "#lanes .open", 6)
+    choose(browser, "member-group", "zone")
+    check_expansion(".group .text-button", "#member-rows .open", 5)
+    browser.resize(800)     # a narrow table has 25 rows per page
+    choose(browser, "member-group", "")
+    activate(browser, "#member-more")
+    check_expansion("#member-more", "#member-rows .open", 50)
     browser.check_sound()

@@ -1,7 +1,7 @@
 // The locks panel: each lock with its holders and waiters.
 import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
-import {Pager} from "./paging.js";
+import {draw_expanded, Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
 import {badge, member_link, placeholder, render} from "./widgets.js";
 import {plural, shown} from "./words.js";
@@ -24,7 +24,7 @@ export function start() {
     pager.start(by_id("lock-list"), draw);
     by_id("lock-more").addEventListener("click", () => {
         limit += page_size;
-        draw();
+        draw_expanded(by_id("lock-list"), draw);
     });
 }
 

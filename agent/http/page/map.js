@@ -3,6 +3,7 @@
 import {by_id, el, svg} from "./dom.js";
 import {round_trip} from "./member-list.js";
 import {id_of, state} from "./state.js";
+import {render} from "./widgets.js";
 import {milliseconds, plural, shown, status_of} from "./words.js";
 
 const width = 360, height = 270, margin = 20;
@@ -199,7 +200,7 @@ function choose(key) {
 function list() {
     const most = 60;
     const members = places.find((each) => each.key === chosen)?.members ?? [];
-    by_id("map-here").replaceChildren(...members.slice(0, most).map((member) =>
-        el("li", {"data-status": member.status}, status_of(member.status).sign, " ", el("button", {type: "button", class: "open", "data-id": id_of(member)}, shown(member.name)))),
-        ...(members.length > most ? [el("li", {class: "hint"}, `and ${members.length - most} more`)] : []));
+    render(by_id("map-here"), [...members.slice(0, most).map((member) =>
+        el("li", {"data-status": member.status}, status_of(member.status).sign, " ", el("button", {type: "button", class: "open", "data-id": id_of(member), "data-key": id_of(member)}, shown(member.name)))),
+        ...(members.length > most ? [el("li", {class: "hint"}, `and ${members.length - most} more`)] : [])]);
 }

@@ -2,7 +2,7 @@
 import {arrange, by_id, el, set_text} from "./dom.js";
 import {group_by_tag, has_filters, role_finder, sort_order, sorted_entries} from "./member-list.js";
 import {columns, MemberRow} from "./member-row.js";
-import {more_button} from "./paging.js";
+import {draw_expanded, more_button} from "./paging.js";
 import {failures, members_shown, state} from "./state.js";
 import {navigate, view} from "./view.js";
 import {render, tag_button, target_of} from "./widgets.js";
@@ -40,7 +40,7 @@ export function start(open_member) {
     by_id("member-head").append(...columns.map(header_cell));
     by_id("member-more").addEventListener("click", () => {
         ++pages;
-        draw();
+        draw_expanded(body, draw);
     });
     body.addEventListener("keydown", move_focus);
     body.addEventListener("focusin", (/** @type {Event} */ event) => {
@@ -168,7 +168,7 @@ function group_head({value, entries}, visible) {
         head.addEventListener("click", (/** @type {Event} */ event) => {
             if (target_of(event, ".text-button")) {
                 group_pages.set(value, (group_pages.get(value) ?? 0) + 1);
-                draw();
+                draw_expanded(by_id("member-rows"), draw);
             }
         });
         group_heads.set(value, /** @type {HTMLElement} */ (head));

@@ -12,6 +12,22 @@ const page_size = 50;
 export const more_button = (key, count) =>
     el("button", {type: "button", class: "text-button", "data-more": key, "data-key": `more ${key}`}, `Show ${count} more`);
 
+/**
+ * Calls `draw` to add entries to a list. If that removes or hides the focused button, the first new entry
+ * gets the focus.
+ * @param {HTMLElement} list
+ * @param {() => void} draw
+ */
+export function draw_expanded(list, draw) {
+    const entries = () => /** @type {HTMLElement[]} */ ([...list.querySelectorAll("[data-key]:not([data-more])")]);
+    const has_focus = () => !document.activeElement?.matches("body, [hidden]");
+    const keys = entries().map((entry) => entry.dataset.key);
+    const had_focus = has_focus();
+    draw();
+    if (had_focus && !has_focus())
+        entries().find((entry, i) => entry.dataset.key !== keys[i])?.focus();
+}
+
 /** Remembers how far the user has expanded each list of a panel. */
 export class Pager {
     /** @type {Map<string, number>} */
@@ -34,7 +50,7 @@ export class Pager {
             if (key === undefined)
                 return;
             this.#limits.set(key, this.#limit(key) + page_size);
-            draw();
+            draw_expanded(panel, draw);
         });
     }
 

@@ -2,7 +2,7 @@
 import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
 import {address, compare_text} from "./member-list.js";
-import {Pager} from "./paging.js";
+import {draw_expanded, Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
 import {navigate, view} from "./view.js";
 import {member_link, placeholder, render, target_of} from "./widgets.js";
@@ -32,7 +32,7 @@ export function start() {
     });
     by_id("service-more").addEventListener("click", () => {
         service_limit += page_size;
-        draw();
+        draw_expanded(by_id("service-list"), draw);
     });
 }
 

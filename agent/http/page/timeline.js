@@ -5,6 +5,7 @@ import {now} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
 import {build_lanes, merge_marks, spans_of, with_absent_members} from "./lanes.js";
 import {has_filters, matching_members} from "./member-list.js";
+import {draw_expanded} from "./paging.js";
 import {id_of, members_shown, state} from "./state.js";
 import {choose_period, position, ticks} from "./time-axis.js";
 import * as slider from "./time-slider.js";
@@ -49,7 +50,7 @@ export function start(load_older) {
     by_id("timeline-older").addEventListener("click", load_older);
     by_id("lanes-more").addEventListener("click", () => {
         lane_limit += lanes_per_page;
-        draw();
+        draw_expanded(by_id("lanes"), draw);
     });
     by_id("lanes-fewer").addEventListener("click", () => {
         lane_limit = initial_lanes;
