@@ -1,7 +1,11 @@
 """What the page shows, and where the keyboard focus is, after its data or its URL has changed."""
+import time
+from datetime import datetime, timezone
+from urllib.parse import quote
+
 from browser import Browser, serving
 from cases_page import ask
-from cases_views import MEMBERS, activate, choose, expect, expect_rows, last_change, query, simulate
+from cases_views import MEMBERS, activate, choose, expect, expect_rows, last_change, query, simulate, time_ms
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
 
@@ -240,3 +244,51 @@ def the_last_show_more_moves_the_focus_to_the_first_new_entry(run):
     activate(browser, "#member-more")
     check_expansion("#member-more", "#member-rows .open", 50)
     browser.check_sound()
+
+
+@case(budget=180)
+def a_relative_or_zoneless_time_is_replaced_with_a_timestamp(run):
+    agent = serving(run.cluster(), "n1").start()
+    wanted = int(time_ms(last_change(agent, "member-join")) / 1000) + 3
+    browser = run.closing(Browser())
+    browser.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Asia/Tokyo"})
+    wait_until(lambda: time.time() > wanted + 5, 30, "a gap after the last change")
+
+    def load(at):
+        browser.driver.get(f"{agent.url}?at={at}")
+        wait_until(browser.in_past, 30, lambda: f"the past view at {at}: {browser.text('#moment-error')}")
+        url_time = query(browser)["at"]
+        check(url_time.endswith("Z"), f"a timestamp in the URL: {url_time}")
+        check(browser.text("#past-when").startswith(url_time[:19].replace("T", " ")), browser.text("#past-when"))
+        return url_time
+
+    zoneless = datetime.fromtimestamp(wanted, timezone.utc).strftime("%Y-%m-%dT%H:%M:%S")
+    check_equal(load(zoneless), zoneless + "Z", "a time without a zone")
+    load("1s")
+
+    # The agent accepts times up to a minute ahead. The stub makes it accept this one, however slow the test is.
+    stub(browser, "v1/members", ask(agent, "v1/members"))
+    browser.js("history.pushState(null, '', '?at=2199-01-01'); dispatchEvent(new PopStateEvent('popstate'))")
+    expect(lambda: browser.text("#moment-error"), "Cannot show the cluster at 2199-01-01: That time is in the future.",
+           "the error")
+
+
+@case(budget=90)
+def the_page_parses_every_form_of_time_that_the_agent_accepts(run):
+    agent = serving(run.cluster()).start()
+    browser = run.closing(Browser()).open(agent, members=1)
+    times = {    # at 2026-11-27T23:00:00Z
+        "now": "27T23:00:00.000", "10m": "27T22:50:00.000", "1h30m": "27T21:30:00.000", "1.5s": "27T22:59:58.500",
+        "2 Days 1 hr ago": "25T22:00:00.000", "1w": "20T23:00:00.000", "250ms": "27T22:59:59.750",
+        "2026-11-26": "26T00:00:00.000", "today": "27T00:00:00.000", "yesterday 9:03": "26T09:03:00.000",
+        "03:12": "27T03:12:00.000", "00:30+02": "27T22:30:00.000", "2026-11-26T03:12:07": "26T03:12:07.000",
+        "2026-11-26 03:12:07,25 UTC": "26T03:12:07.250", "2026-11-26t03:12-0130": "26T04:42:00.000",
+    }
+    parsed = browser.driver.execute_async_script("""
+        const [texts, done] = arguments, now = Date.parse('2026-11-27T23:00:00Z');
+        import('/time-spec.js').then(
+            ({parse_time}) => done(texts.map((text) => new Date(parse_time(text, now)).toJSON())), () => done([]))""",
+                                                 list(times))
+    check_equal(parsed, [f"2026-11-{each}Z" for each in times.values()], "the times")
+    for text in times:
+        ask(agent, f"v1/history?until={quote(text)}")    # raises if the agent rejects the form

@@ -2,6 +2,7 @@
 import {ask, now, pause, seen} from "./agent.js";
 import {announce, by_id, set_text} from "./dom.js";
 import {state} from "./state.js";
+import {parse_time} from "./time-spec.js";
 import {navigate, view} from "./view.js";
 import {moment, sentence, shown} from "./words.js";
 
@@ -79,15 +80,18 @@ async function fetch_at_change(seq, recorded) {
 }
 
 /**
- * Fetches the members at any time that the agent can parse.
+ * Fetches the members at any time that the agent can parse. The result's `at` is a timestamp with a zone.
  * @param {string} at
  * @returns {Promise<object>} A value for `state.past`.
  */
 async function fetch_at_time(at) {
-    const time = /^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$/.test(at) ? Date.parse(at) : NaN;
+    // This request validates `at`. Its response also sets now() to the agent's clock.
+    const {index: seq, members} = await ask(`v1/members?at=${encodeURIComponent(at)}`);
+    const time = parse_time(at, now());
     if (time > now() + 5000)
         throw refusal("That time is in the future.");
-    const {index: seq, members} = await ask(`v1/members?at=${encodeURIComponent(at)}`);
+    if (!Number.isNaN(time) && !/^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$/.test(at))
+        return fetch_at_time(timestamp(time));
     const change = await fetch_change(seq);
     if (!change)
         throw refusal("The history has no such change.");
