@@ -201,7 +201,11 @@ void Relay::time_out(Pending& pending) {
         finish(pending, *pending.last);
     } else {
         const bool committing = pending.last && searching_since_ == never;
-        finish(pending, {State::Unavailable, committing ? Reason::Commit : Reason::NoLeader});
+        // The client repeats an Unkeep with this token, so that it cannot end a later hold.
+        const auto* unkeep = std::get_if<Unkeep>(&pending.body);
+        finish(pending, {.state = State::Unavailable,
+                         .reason = committing ? Reason::Commit : Reason::NoLeader,
+                         .token = unkeep != nullptr ? unkeep->token : 0});
     }
 }
 

@@ -3,6 +3,9 @@
 
 #include <poll.h>
 
+#include <algorithm>
+#include <type_traits>
+
 #include "agent/format/duration.h"
 #include "cli/commands/locks/agent_link.h"
 #include "cli/commands/locks/text.h"
@@ -19,17 +22,24 @@ inline constexpr Duration default_retry_time = std::chrono::seconds(30);
 template <class Request>
 Result<api::LockReply> request_until_handled(const Context& context,
                                              const api::Command<Request, api::LockReply>& command,
-                                             const Request& request, Duration wait) {
+                                             Request request, Duration wait) {
     const Clock::time_point start = Clock::now();
     AgentLink link(context.target());
     RetryLog log(context);
     bool in_doubt = false;
     for (;;) {
-        const Result<api::Outcome<api::LockReply>> outcome = link.exchange(command, request);
+        Result<api::Outcome<api::LockReply>> outcome = link.exchange(command, request);
         if (!outcome && is_setup_error(outcome.error()))
             return Error{lock_error_text(outcome.error())};
         if (outcome && outcome->error)
             return Error{lock_error_text(*outcome->error)};
+        // An attempt with an unknown outcome returns the token of the hold that it found. Retries
+        // name that hold, so they spare a later one. It counts as ended even if they find it gone.
+        if constexpr (std::is_same_v<Request, api::LockUnkeepRequest>) {
+            if (outcome)
+                outcome->reply.token = request.token =
+                    std::max(request.token, outcome->reply.token);
+        }
         if (outcome && outcome->reply.state != api::lock_state::unavailable)
             return outcome->reply;
         in_doubt = in_doubt || outcome || outcome.error().code != ErrorCode::NoAgent;

@@ -67,3 +67,23 @@ TEST_CASE("lock: values beyond the limits are usage errors") {
     CHECK(outcome.status == ExitStatus::Usage);
     CHECK_THAT(outcome.errors, Contains(text));
 }
+
+TEST_CASE("unlock: a retry names the hold that the first attempt found") {
+    Agent agent;
+    agent.backend.fake_locks.respond = [](const locks::Request& request) {
+        locks::Reply reply;
+        if (std::get<locks::Unkeep>(request).token == 0) {
+            reply.reason = locks::Reason::Commit;
+            reply.token = 7;
+        } else {
+            reply.state = locks::State::Released;  // the first attempt has ended the hold
+        }
+        return reply;
+    };
+    agent.start();
+    const Outcome outcome = muster_at(agent, {"unlock", "reboot"});
+    agent.stop();
+    CHECK(outcome.output == "this member no longer keeps lock \"reboot\"\n");
+    REQUIRE(agent.backend.fake_locks.requests.size() == 2);
+    CHECK(std::get<locks::Unkeep>(agent.backend.fake_locks.requests[1]).token == 7);
+}

@@ -67,6 +67,16 @@ TEST_CASE_METHOD(RelayFixture, "Relay: a client that does not wait still waits f
     CHECK(replies.size() == 1);
 }
 
+TEST_CASE_METHOD(RelayFixture, "Relay: an Unkeep that times out returns the token that it found") {
+    relay.submit(now, 1, Unkeep{"x", "m"});
+    respond({.state = State::Kept, .token = 7});
+    CHECK(std::get<Unkeep>(out.back().body).token == 7);
+    pass(1s);
+    REQUIRE(replies.size() == 1);
+    CHECK(replies[0].state == State::Unavailable);
+    CHECK(replies[0].token == 7);
+}
+
 TEST_CASE_METHOD(RelayFixture, "Relay: invalid, cancelled and excess requests end at once") {
     relay.submit(now, 1, Hold{"", 5});
     CHECK(replies.at(0).reason == Reason::Invalid);
