@@ -40,7 +40,9 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
         return;  // the web page lists the locks even if the cluster does not use them
     const TimePoint now = loop_.now();
     problems_.on_reply(now, reply);
-    counters_.unavailable += reply.state == State::Unavailable ? 1U : 0U;
+    // A request that was cancelled has no reason, and is no failure.
+    counters_.unavailable +=
+        reply.state == State::Unavailable && reply.reason != locks::Reason::None ? 1U : 0U;
     counters_.refused += reply.state == State::Refused ? 1U : 0U;
     counters_.jobs_claimed += reply.state == State::Claimed ? 1U : 0U;
     if (const auto* hold = std::get_if<locks::Hold>(&request))

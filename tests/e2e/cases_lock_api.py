@@ -101,6 +101,23 @@ def a_renewal_that_is_answered_after_the_release_holds_nothing(run):
     check_equal([counter("held"), counter("lost")], [0, 0], "the held and lost locks")
 
 
+@case(needs="muster", budget=90)
+def a_waiter_that_disconnects_is_not_counted_as_a_failure(run):
+    agent = run.cluster().add("muster", data=True, config=STEADY, extra=list(VOTER)).start()
+
+    def counter(name):
+        return int(agent.json("info")["locks"][name])
+
+    with LockApi(agent) as holder:
+        holder.acquire("job", 1)
+        failures = counter("unavailable")
+        with LockApi(agent) as waiter:
+            waiter.send("lock-hold", Name="job", ID=2, Wait=True)
+            wait_until(lambda: counter("leader_waiters") == 1, 30, "the waiter")
+        wait_until(lambda: counter("leader_waiters") == 0, 30, "the end of the waiter's place")
+    check_equal(counter("unavailable"), failures, "the unavailable requests")
+
+
 @case(needs="muster")
 def without_voters_the_lock_api_says_what_to_do(run):
     agent = serving(run.cluster()).start()
