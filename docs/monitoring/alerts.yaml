@@ -141,6 +141,24 @@ groups:
           description: "The service has instances, but no agent sees a healthy one."
           action: "`muster services NAME` gives each instance's reason. On its host, `muster services --local` shows the check's output."
 
+      - alert: MusterLockLost
+        expr: sum by (job, instance) (increase(muster_lock_events_total{event="lost"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A client of {{ $labels.instance }} lost a lock"
+          description: "A lease ended without a release, because its holder was killed, paused or cut off from the leader."
+          action: "`muster doctor` on the host names the lock and the reason. A longer TTL survives longer outages."
+
+      - alert: MusterLockRefused
+        expr: sum by (job, instance) (increase(muster_lock_failures_total{reason="refused"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Requests about locks or jobs from {{ $labels.instance }} were refused"
+          description: "A limit is reached, or clocks disagree. A command or a scheduled job did not run."
+          action: "`muster doctor` on the host shows the error. Compare `muster locks` with the limits in docs/locks.md."
+
       - alert: MusterHookStopped
         expr: muster_hook_stopped == 1
         for: 1m

@@ -385,3 +385,26 @@ tests:
         exp_samples:
           - labels: '{alertname="MusterServiceDown", service="web"}'
             value: 1
+
+  - name: Lost and refused locks fire, and released locks and a brief outage do not
+    interval: 15s
+    input_series:
+      - series: 'muster_lock_events_total{job="muster", instance="a", event="released"}'
+        values: '0+1x20'
+      - series: 'muster_lock_failures_total{job="muster", instance="a", reason="unavailable"}'
+        values: '0 3x19'
+      - series: 'muster_lock_events_total{job="muster", instance="a", event="lost"}'
+        values: '0x8 1x11'
+      - series: 'muster_lock_failures_total{job="muster", instance="b", reason="refused"}'
+        values: '0x8 1x11'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m15s
+        exp_samples:
+          - labels: '{alertname="MusterLockLost", instance="a"}'
+            value: 1
+          - labels: '{alertname="MusterLockRefused", instance="b"}'
+            value: 1

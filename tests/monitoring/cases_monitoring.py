@@ -146,12 +146,6 @@ def prometheus_scrapes_three_agents_and_a_killed_member_and_a_lost_quorum_fire_t
     wait_until(lambda: server.value("min(muster_probe_round_trip_seconds_count)") >= 3, 30, "round trips")
     check(server.value("sum(muster_messages_total{kind='ping',direction='in'})") > 0, "pings were counted")
 
-    # ---- the dashboard ----
-    shown = expressions()
-    check(len(shown) > 40, f"{len(shown)} expressions")
-    for title, expression in shown:
-        wait_until(lambda e=expression: server.query(e), 20, f"data for {title}: {expression}")
-
     # ---- one is killed: not the leader, so that there is one all the time ----
     victim, other = [agent for agent in agents if agent.cli("leader", "--am-i").returncode != 0][:2]
     victim.kill()
@@ -171,3 +165,10 @@ def prometheus_scrapes_three_agents_and_a_killed_member_and_a_lost_quorum_fire_t
     gone = {"MusterAgentDown", "MusterMembersFailed", "MusterQuorumLost", "MusterNoLeader"}
     wait_until(lambda: not gone & server.firing(), 60, lambda: f"the end of these alerts: {server.firing()}")
     check(server.value("max(muster_members_returned_total)") >= 1, "that somebody came back")
+
+    # ---- the dashboard ----
+    add_service(agents[0])
+    shown = expressions()
+    check(len(shown) > 40, f"{len(shown)} expressions")
+    for title, expression in shown:
+        wait_until(lambda e=expression: server.query(e), 20, f"data for {title}: {expression}")
