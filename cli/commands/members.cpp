@@ -10,6 +10,7 @@
 #include "agent/format/timestamp.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
+#include "cli/user_tags.h"
 
 namespace muster::cli {
 
@@ -17,13 +18,10 @@ namespace {
 
 using format::printable;
 
-// Omits the encoded muster tag. The status column shows a drain.
 std::string user_tag_list(const format::TextMap& tags) {
     std::string text;
-    for (const auto& [key, value] : tags) {
-        if (key != cluster::muster_tag_name)
-            text += (text.empty() ? "" : ",") + printable(key) + "=" + tag_value_text(value);
-    }
+    for (const std::string& tag : user_tag_texts(tags))
+        text += (text.empty() ? "" : ",") + tag;
     return text;
 }
 

@@ -6,9 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
 #include "agent/format/escape.h"
-#include "cli/table.h"
+#include "cli/user_tags.h"
 
 namespace muster::cli {
 
@@ -87,12 +86,7 @@ int severity_rank(BytesView status) {
 }
 
 std::vector<std::string> tag_texts(const api::MemberInfo& member) {
-    std::vector<std::string> texts;
-    for (const auto& [key, value] : member.tags) {
-        if (key != cluster::muster_tag_name)
-            texts.push_back(format::printable(key) + "=" + tag_value_text(value));
-    }
-    return texts;
+    return user_tag_texts(member.tags);
 }
 
 std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::int64_t now_ns) {
@@ -110,7 +104,8 @@ std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::i
         row.member = &member;
         row.since_ns = member.since_ns.value_or(0);
         const auto found = coordinates.find(member.name);
-        if (own != coordinates.end() && found != coordinates.end() && found != own)
+        const bool is_gone = member.status == "failed" || member.status == "left";
+        if (!is_gone && own != coordinates.end() && found != coordinates.end() && found != own)
             row.rtt = cluster::distance(*own->second, *found->second);
         if (const auto count = failures.find(member.name); count != failures.end())
             row.failures = count->second;

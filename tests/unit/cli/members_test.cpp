@@ -72,6 +72,13 @@ TEST_CASE("members: a tag value with a comma is quoted") {
                Contains(R"(a="x,b=\"y\"",c=z)"));
 }
 
+TEST_CASE("members: the table omits the tags that only agents can interpret") {
+    api::MemberInfo member = muster_member();
+    member.tags = {{"muster", "1"}, {"muster.svc", "3f"}, {"svc.web", "80/up"}};
+    CHECK_THAT(members_text({.index = 1, .members = {member}}, false),
+               Contains(" svc.web=80/up\n"));
+}
+
 TEST_CASE("members: the JSON has the documented shape") {
     CHECK(api::to_json(api::MembersReply{.index = 41, .members = {muster_member()}}) ==
           "{\"index\":41,\"members\":[{\"name\":\"n1\",\"addr\":\"10.0.0.1\",\"port\":7946,"

@@ -138,7 +138,7 @@ TEST_CASE("top: the whole display fits in 80 by 24") {
                    "Suspected  n4 for 3 s (reported by n2)\n"
                    "\n"
                    "NAME      STATUS v      RTT    FAILED     FOR  ADDRESS        TAGS\n"
-                   "n3        failed     2.0 ms         2   1 min  10.0.0.3:7946  role=web\n"
+                   "n3        failed          -         2   1 min  10.0.0.3:7946  role=web\n"
                    "n4        suspect         -         0     3 s  10.0.0.4:7946  role=web\n"
                    "n1        alive           -         0   1 min  10.0.0.1:7946  role=db\n"
                    "n2        alive      4.0 ms         0   1 min  10.0.0.2:7946  role=web\n") &&
@@ -169,7 +169,8 @@ TEST_CASE("top: shows since when the agent has not replied") {
 }
 
 TEST_CASE("top: sorts by each column in both directions") {
-    const Model model = sample_model();
+    Model model = sample_model();
+    model.coordinates.all.push_back(place("n4", 0.003));
     UiState ui;
     CHECK(names(model, ui) == Names{"n3", "n4", "n1", "n2"});
     type(ui, "s");
@@ -177,7 +178,7 @@ TEST_CASE("top: sorts by each column in both directions") {
     type(ui, "r");
     CHECK(names(model, ui) == Names{"n4", "n3", "n2", "n1"});
     type(ui, "s");  // by round trip: members without one come last
-    CHECK(names(model, ui) == Names{"n3", "n2", "n1", "n4"});
+    CHECK(names(model, ui) == Names{"n4", "n2", "n1", "n3"});
     type(ui, "s");  // by failures
     CHECK(names(model, ui).front() == "n3");
     type(ui, "s");  // by the newest change
