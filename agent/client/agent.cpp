@@ -10,6 +10,13 @@ namespace muster::client {
 
 namespace {
 
+client::Error request_error(std::string_view command, const muster::Error& error) {
+    if (error.code != ErrorCode::UnknownCommand)
+        return client::Error(error.text);
+    return client::Error("this musterd does not support the request '" + std::string(command) +
+                         "': upgrade it");
+}
+
 std::vector<Instance> to_instances(const std::vector<api::InstanceInfo>& records) {
     std::vector<Instance> instances;
     instances.reserve(records.size());
@@ -39,7 +46,7 @@ struct Agent::Parts {
                const std::type_identity_t<Request>& request = {}) {
         Result<Reply> reply = connection.call(command, request, deadline_in(timeout));
         if (!reply)
-            throw client::Error(reply.error().text);
+            throw request_error(command.name, reply.error());
         return *std::move(reply);
     }
 
@@ -95,7 +102,7 @@ std::vector<Instance> Agent::pick(const std::string& name, const PickOptions& op
         return to_instances(reply->instances);
     if (reply.error().code == ErrorCode::NoInstance)
         return {};
-    throw client::Error(reply.error().text);
+    throw request_error(api::commands::pick.name, reply.error());
 }
 
 void Agent::report(const std::string& instance, bool passing, const std::string& note) {

@@ -681,9 +681,11 @@ def _service_request(command, path, patience, **fields):
     line = _ServiceLine(path, patience)
     try:
         return line.request(command, _end(patience), **fields)
-    except _Refused:
+    except _Refused as error:
         if line.code == "no-instance":
             return {"Instances": []}
+        if str(error) == "Unsupported command":     # one of the API's stable messages
+            raise RefusedError(f"this musterd does not support the request '{command}': upgrade it") from None
         raise
     finally:
         line.close()

@@ -1,7 +1,14 @@
 """Locks in a cluster whose voter runs the previous release."""
+import os
+import sys
+
 from cases_upgrade import PREVIOUS, TODAY, leader_of, use
+from harness.agents import ROOT
 from harness.cases import case
 from harness.waiting import check
+
+sys.path.insert(0, os.path.join(ROOT, "agent/client"))
+import muster  # noqa: E402
 
 
 @case(budget=120)
@@ -22,3 +29,14 @@ def lock_commands_ask_for_an_upgrade_until_the_voters_have_it(run):
     for command in commands:
         done = worker.cli(*command.split(), timeout=60)
         check(done.returncode == 0, done)
+
+
+@case(budget=60)
+def the_python_client_asks_for_an_upgrade_of_an_agent_that_lacks_a_request(run):
+    agent = use(run.cluster().add("muster"), PREVIOUS).start()
+    for request in (muster.locks, muster.services):
+        try:
+            outcome = request(path=agent.socket)
+        except muster.RefusedError as error:
+            outcome = error
+        check("upgrade it" in str(outcome), outcome)
