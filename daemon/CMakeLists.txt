@@ -9,7 +9,6 @@ add_library(muster_daemon STATIC
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
-    config/hook_warnings.cpp
     config/import_serf.cpp
     config/keyring_source.cpp
     config/load.cpp
@@ -21,6 +20,7 @@ add_library(muster_daemon STATIC
     config/serf_config.cpp
     config/serf_flags.cpp
     config/serf_limits.cpp
+    config/spec_warnings.cpp
     config/table_reader.cpp
     config/toml_file.cpp
     config/toml_text.cpp

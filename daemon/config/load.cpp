@@ -11,12 +11,12 @@
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
 #include "daemon/config/hook_tables.h"
-#include "daemon/config/hook_warnings.h"
 #include "daemon/config/keyring_source.h"
 #include "daemon/config/normalize.h"
 #include "daemon/config/origin.h"
 #include "daemon/config/provide_tables.h"
 #include "daemon/config/ring_tables.h"
+#include "daemon/config/spec_warnings.h"
 #include "daemon/config/toml_file.h"
 #include "daemon/config/validate.h"
 
@@ -71,8 +71,7 @@ public:
         values_.insert(values_.end(), flags_.values.begin(), flags_.values.end());
         apply();
         add_hooks();
-        out_.settings.agent.services =
-            parse_provide_tables(provide_tables_, out_.settings, environment_, out_.errors);
+        add_services();
         resolve_storage();
         if (std::optional<Error> error = find_keys(out_.settings, environment_)) {
             out_.only_keyring_failed =
@@ -229,6 +228,16 @@ private:
             if (out_.action == LoadedConfig::Action::Validate)
                 warn_about_program(spec, environment_, out_.warnings);
         }
+    }
+
+    void add_services() {
+        Settings& s = out_.settings;
+        s.agent.services = parse_provide_tables(provide_tables_, s, environment_, out_.errors);
+        // A running agent reports a missing program as the check's result.
+        if (out_.action != LoadedConfig::Action::Validate)
+            return;
+        for (const services::Spec& spec : s.agent.services)
+            warn_about_program(spec, environment_, out_.warnings);
     }
 
     // Resolves data_dir against ephemeral, and defaults them. If both are set, the source of higher

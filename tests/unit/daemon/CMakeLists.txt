@@ -5,7 +5,6 @@ muster_test(daemon_tests
     election_options_test.cpp
     shutdown_mode_test.cpp
     hook_tables_test.cpp
-    hook_warnings_test.cpp
     import_serf_test.cpp
     journal_options_test.cpp
     keyring_source_test.cpp
@@ -17,6 +16,7 @@ muster_test(daemon_tests
     rehearse_test.cpp
     ring_tables_test.cpp
     effective_config_test.cpp
+    spec_warnings_test.cpp
     LIBS muster_daemon muster_rehearse muster_json)
 if(TARGET daemon_tests)
     target_compile_definitions(daemon_tests PRIVATE MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/docs/muster.toml.5")

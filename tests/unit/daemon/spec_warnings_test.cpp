@@ -1,4 +1,4 @@
-#include "daemon/config/hook_warnings.h"
+#include "daemon/config/spec_warnings.h"
 
 #include <catch2/catch.hpp>
 
@@ -6,7 +6,8 @@ using namespace muster;
 
 namespace {
 
-std::string program_warning(const hooks::Spec& spec) {
+template <class Spec>
+std::string program_warning(const Spec& spec) {
     std::vector<std::string> warnings;
     warn_about_program(spec, process_environment(), warnings);
     return warnings.empty() ? "" : warnings.front();
@@ -41,6 +42,16 @@ TEST_CASE("warn_about_program: checks a shell command only if it starts with a l
     spec.shell = true;
     spec.arguments = {"/bin/sh", "-c", command};
     CHECK(program_warning(spec).empty() != warns);
+}
+
+TEST_CASE("warn_about_program: checks the program of a health check") {
+    services::Spec spec{.name = {"db", "main"}};
+    CHECK(program_warning(spec).empty());
+    spec.arguments = {"sh", "-c", "true"};
+    CHECK(program_warning(spec).empty());
+    spec.arguments = {"/nonexistent/ready"};
+    CHECK(program_warning(spec) ==
+          "health check of 'db.main': the program '/nonexistent/ready' does not exist");
 }
 
 TEST_CASE("warn_about_event_names: a * after the colon is not a wildcard") {

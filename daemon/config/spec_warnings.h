@@ -1,11 +1,12 @@
-// Warns about hooks that are valid but will probably not work. Pure: all reads go through
-// Environment.
+// Warns about hooks and health checks that are valid but will probably not work. Pure: all reads go
+// through Environment.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "agent/hooks/spec.h"
+#include "agent/services/spec.h"
 #include "daemon/config/environment.h"
 
 namespace muster {
@@ -16,6 +17,10 @@ void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& w
 // Adds a warning if the hook's program is missing or not executable. A shell command is checked
 // only if it starts with an absolute path, because any other word may belong to the shell.
 void warn_about_program(const hooks::Spec& spec, const Environment& environment,
+                        std::vector<std::string>& warnings);
+
+// Adds a warning if the instance has a command check whose program is missing or not executable.
+void warn_about_program(const services::Spec& spec, const Environment& environment,
                         std::vector<std::string>& warnings);
 
 }  // namespace muster

@@ -1,0 +1,73 @@
+#include "daemon/config/spec_warnings.h"
+
+#include <cerrno>
+
+#include "agent/format/input.h"
+
+namespace muster {
+
+namespace {
+
+// Returns the program that the hook starts, or an empty string if only the shell can tell.
+std::string program_of(const hooks::Spec& spec) {
+    if (spec.shell) {
+        const std::string_view command = format::trim(spec.arguments.back());
+        const std::string_view word = command.substr(0, command.find_first_of(" \t\n;&|<>"));
+        const bool is_literal = word.find_first_of("$`\\\"'*?[{(") == std::string_view::npos;
+        return std::string(word.starts_with('/') && is_literal ? word : "");
+    }
+    const std::string& name = spec.arguments.front();
+    const bool is_relative = !name.starts_with('/') && name.find('/') != std::string::npos;
+    return is_relative && !spec.directory.empty() ? spec.directory + "/" + name : name;
+}
+
+std::string inherited_search_path(const Environment& environment) {
+    const char* const inherited = environment.variable("PATH");
+    return inherited != nullptr ? inherited : "";
+}
+
+// Returns why the program cannot be started, or an empty string if it can or that is unknown.
+std::string program_problem(const std::string& program, const std::string& search_path,
+                            const Environment& environment) {
+    if (program.empty() || !environment.check_program)
+        return "";
+    const int error = environment.check_program(program, search_path);
+    if (error == 0)
+        return "";
+    const char* const problem = error != ENOENT                          ? "is not executable"
+                                : program.find('/') == std::string::npos ? "is not in PATH"
+                                                                         : "does not exist";
+    return "the program '" + program + "' " + problem;
+}
+
+}  // namespace
+
+void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& warnings) {
+    for (const std::string& filter : hooks::EventSet::split(spec.on_text)) {
+        if (filter.find('*', filter.find(':')) != std::string::npos)
+            warnings.push_back("hook '" + spec.name + "': the * in '" + filter +
+                               "' is not a wildcard (list each name, or omit the name for all)");
+    }
+}
+
+void warn_about_program(const hooks::Spec& spec, const Environment& environment,
+                        std::vector<std::string>& warnings) {
+    const auto own = spec.environment.find("PATH");
+    const std::string search_path =
+        own != spec.environment.end() ? own->second : inherited_search_path(environment);
+    const std::string problem = program_problem(program_of(spec), search_path, environment);
+    if (!problem.empty())
+        warnings.push_back("hook '" + spec.name + "': " + problem);
+}
+
+void warn_about_program(const services::Spec& spec, const Environment& environment,
+                        std::vector<std::string>& warnings) {
+    if (spec.arguments.empty())
+        return;
+    const std::string problem =
+        program_problem(spec.arguments.front(), inherited_search_path(environment), environment);
+    if (!problem.empty())
+        warnings.push_back("health check of '" + spec.name.to_string() + "': " + problem);
+}
+
+}  // namespace muster
