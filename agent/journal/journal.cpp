@@ -444,7 +444,8 @@ void Journal::submit_read(Reader reader, Callback<T> done,
         return done(too_many_reads());
     if (stalled_ && reader != Reader::Hooks)
         return done(Error{last_error_});
-    if (reader == Reader::General)  // flush first, so the read sees all recorded changes
+    // The read sees all recorded changes, except those that wait behind a write in progress.
+    if (reader == Reader::General)
         flush_now();
     const auto found = std::make_shared<std::optional<Result<T>>>();
     pending_reads_.emplace(++last_ticket_,
