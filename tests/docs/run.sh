@@ -11,7 +11,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # Build first, because the README's demo also runs the build. A host that copied a program while it was being linked
 # would get a file that is not yet executable.
-(cd "$here/../.." && cmake --preset release && cmake --build --preset release --target musterd muster) >/dev/null
+bash "$here/../support/build.sh" release musterd muster >/dev/null
 SERF=${SERF:-$("$here/../support/unpack.sh" serf)/serf}
 export SERF PYTHONPATH="$here:$here/../interop" PYTHONDONTWRITEBYTECODE=1
 exec python3 "$here/scenes.py" "$@"

@@ -8,6 +8,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 lint=$PWD/tests/lint
+if [ ! -e .git ]; then
+    echo "git lists the files to check, but this is not a git checkout"
+    exit 77
+fi
 
 # new_files GLOB...
 new_files() {

@@ -158,7 +158,7 @@ apt() {
     on_host apt-get -y -q -o Acquire::Retries=3 -o Dpkg::Use-Pty=0 --no-install-recommends "$@"
 }
 expect "apt-get update" apt update
-expect "it has none of the libraries yet" bash -c "! ls '$host'/usr/lib/*/libsqlite3.so.0"
+expect "it lacks a library that muster needs" bash -c "! ls '$host'/usr/lib/*/libevent_core*"
 expect "apt installs it, and what it depends on" apt install "/root/${deb##*/}"
 expect "musterd runs" [ "$(on_host musterd --version)" = "musterd $version" ]
 expect "muster runs" grep -qF "$version" <<<"$(on_host muster --version)"

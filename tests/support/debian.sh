@@ -31,6 +31,7 @@ enter_root() {
     cd "$root"
     mount -t proc proc proc
     mount -t sysfs -o ro sysfs sys
+    mount -t cgroup2 cgroup2 sys/fs/cgroup  # for systemd-nspawn
     mount -t tmpfs -o mode=755 tmpfs run
     mount -t tmpfs -o mode=755 tmpfs dev
     for device in null zero full random urandom tty; do
@@ -61,6 +62,6 @@ in_debian() {
         shared=$2
         shift 2
     fi
-    unshare --mount --propagation private --pid --ipc --uts --fork --kill-child \
+    unshare --mount --propagation private --pid --ipc --uts --cgroup --fork --kill-child \
         bash -c "$(declare -f enter_root); enter_root \"\$@\"" bash "$1" "$shared" "${@:2}"
 }

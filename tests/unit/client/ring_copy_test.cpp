@@ -56,7 +56,7 @@ TEST_CASE("a copied ring has the owners of the specification, made anew or from 
         const Result<RingCopy> copy = copy_ring(told(vector), before);
         REQUIRE(copy);
         const Ring ring(*copy);
-        CHECK(ring.fingerprint() == vector.at("fingerprint"));
+        CHECK(ring.fingerprint() == vector.at("fingerprint").get<std::string>());
         for (const json& question : vector.at("owners")) {
             std::vector<std::string> expected;
             for (const json& name : question.at("owners"))

@@ -114,7 +114,7 @@ TEST_CASE("fingerprint, points, shares and owners are those of the specification
     for_each("ring", [](const json& vector) {
         const SharedRing ring = ring_of(function_of(vector), members_of(vector.at("members")));
         CHECK(ring->fingerprint() == hex(vector.at("fingerprint")));
-        CHECK(fingerprint_text(ring->fingerprint()) == vector.at("fingerprint"));
+        CHECK(fingerprint_text(ring->fingerprint()) == vector.at("fingerprint").get<std::string>());
         std::vector<std::uint64_t> shares;
         for (const json& share : vector.at("shares")) {
             shares.push_back(decimal(share));
