@@ -96,12 +96,19 @@ endif()
 add_library(muster_version INTERFACE)
 target_compile_definitions(muster_version INTERFACE MUSTER_VERSION="${PROJECT_VERSION}")
 
+# Some distributions put the static C++ runtime in an optional package.
+include(CheckLinkerFlag)
+check_linker_flag(CXX "-static-libstdc++;-static-libgcc" MUSTER_HAS_STATIC_RUNTIME)
+
+# After `sudo cmake --install`, the manifest belongs to root, and the user could not rewrite it.
+install(CODE "file(REMOVE [[${PROJECT_BINARY_DIR}/install_manifest.txt]])")
+
 # muster_program(TARGET) installs a program with shell completions generated from its help. The C++
 # runtime is linked statically, which saves an idle agent about 0.4 MB of resident memory. C libraries
 # stay shared, so that they get the host's security updates.
 function(muster_program target)
     target_link_libraries(${target} PRIVATE muster_version muster_options)
-    if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT MUSTER_SANITIZE)
+    if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT MUSTER_SANITIZE AND MUSTER_HAS_STATIC_RUNTIME)
         target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc)
     endif()
     install(TARGETS ${target} RUNTIME)
