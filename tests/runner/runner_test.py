@@ -3,6 +3,7 @@ import contextlib
 import dataclasses
 import io
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -158,6 +159,13 @@ class Selection(unittest.TestCase):
         files = [str(path.relative_to(ROOT)) for folder in folders for path in (folder, *folder.rglob("*"))]
         globs = {glob for each in suites.STEPS for glob in each.paths}
         self.assertEqual([glob for glob in globs if not any(fnmatchcase(file, glob) for file in files)], [])
+
+    def test_a_suite_without_a_network_finds_its_packages_installed(self):
+        for each in suites.STEPS:
+            installed = {name for needed in selection.with_needs([each.name], suites.STEPS) for name in needed.packages}
+            for line in re.findall(r"^install_packages ([a-z0-9 ]+)", (ROOT / each.command[1]).read_text(), re.M):
+                if not each.online:
+                    self.assertEqual(set(line.split()) - installed - {"runner"}, set(), each.name)
 
     def test_a_mistyped_suite_is_refused_with_a_suggestion(self):
         code = "import sys; from runner.cli import main; main(['interopp'])"

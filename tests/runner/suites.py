@@ -145,8 +145,8 @@ STEPS = (
     download("etcd", "etcd-server"),
     Step("bench", "memory, leave time and CLI time as ratios to Serf",
          bash("tests/bench/run.sh --short idle leave members-process"), Load.ALONE, 10,
-         needs=("release", "serf", "etcd"), packages=("unit", "harness", "faults"), counts_cases=True, needs_root=True,
-         paths=("tests/bench/*",)),
+         needs=("release", "serf", "etcd"), packages=("unit", "harness", "faults", "grpc"), counts_cases=True,
+         needs_root=True, paths=("tests/bench/*",)),
 )
 
 QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
