@@ -186,7 +186,7 @@ def push_pulls_of_a_serf_and_a_musterd_have_the_same_shape(run):
     check_equal(set(user_states[1]["StatusLTimes"]), set(user_states[0]["StatusLTimes"]), "the members with a time")
 
 
-@case(budget=60, provoking=[r"Failed fallback ping: EOF"])
+@case(budget=60, provoking=[r"Failed fallback (TCP )?ping: EOF"])
 def a_hand_made_member_is_probed_accused_and_buried_by_the_rules(run):
     cluster, agents, peer = a_pair_and_a_peer(run)
     peer.join(*agents)
@@ -226,7 +226,7 @@ def a_hand_made_member_is_probed_accused_and_buried_by_the_rules(run):
     check_equal(peer.broken, [], "packets that do not follow the protocol")
 
 
-@case(budget=60, provoking=[r"Failed fallback ping: EOF"])
+@case(budget=60, provoking=[r"Failed fallback (TCP )?ping: EOF"])
 def a_hand_made_member_leaves_and_gossip_to_it_is_well_formed(run):
     cluster, agents, peer = a_pair_and_a_peer(run, profile="lan")  # four copies: of two, none may go to the peer
     peer.join(*agents)

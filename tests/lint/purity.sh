@@ -24,7 +24,7 @@ judge() {
             return
         fi
     done
-    echo "nobody has said that it is pure: read its manual, then allow or ban it in purity.txt"
+    echo "is not known to be pure: read its manual, then allow or ban it in purity.txt"
 }
 
 declare -A judged

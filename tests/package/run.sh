@@ -25,7 +25,7 @@ expect() { # expect WHAT COMMAND...
         passed=$((passed + 1))
     else
         failed=$((failed + 1))
-        echo "not so: $what"
+        echo "failed $what"
         sed 's/^/  /' "$work/said"
     fi
 }

@@ -37,6 +37,7 @@ enter_root() {
     for device in null zero full random urandom tty; do
         cp -a "/dev/$device" dev/
     done
+    [ ! -e /dev/net/tun ] || cp -a --parents /dev/net/tun .  # for the virtual IP example
     mkdir -m 1777 dev/pts dev/shm run/lock
     mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
     ln -s pts/ptmx dev/ptmx

@@ -11,6 +11,8 @@ constexpr int fatal_warnings = Catch::WarnAbout::NoAssertions;
 constexpr int fatal_warnings = Catch::WarnAbout::NoAssertions | Catch::WarnAbout::NoTests;
 #endif
 
+#include <cstdio>
+
 #include "tests/support/vectors.h"
 
 std::string muster::test::vectors_file(const char* name) {
@@ -18,6 +20,8 @@ std::string muster::test::vectors_file(const char* name) {
 }
 
 int main(int argc, char** argv) {
+    // Under ThreadSanitizer, _exit() flushes stdout, so a forked child would repeat buffered lines.
+    static_cast<void>(std::setvbuf(stdout, nullptr, _IOLBF, 0));
     Catch::Session session;
     if (const int error = session.applyCommandLine(argc, argv); error != 0)
         return error;

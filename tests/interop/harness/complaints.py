@@ -12,7 +12,7 @@ ALWAYS = [
 ]
 GONE = "(connection refused|i/o timeout|connection reset|EOF|broken pipe|use of closed)"
 AFTER_DEATHS = [
-    (rf"\[ERR\] memberlist: Failed fallback ping: .*{GONE}", "a stream ping to a host that is gone, or goes meanwhile"),
+    (rf"\[ERR\] memberlist: Failed fallback (TCP )?ping: .*{GONE}", "a stream ping to a host that is gone, or goes meanwhile"),
     (rf"\[ERR\] memberlist: Push/Pull with .* failed: .*{GONE}", "a push/pull with a host that is gone"),
     (rf"\[ERR\] memberlist: (Failed to (send|receive)|Error sending|Error responding|error reading).*{GONE}",
      "the other host went meanwhile"),
