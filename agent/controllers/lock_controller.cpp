@@ -40,7 +40,7 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
         return;  // the web page lists the locks even if the cluster does not use them
     const TimePoint now = loop_.now();
     problems_.on_reply(now, reply);
-    // A request that was cancelled has no reason, and is no failure.
+    // Cancelled requests end as Unavailable with Reason::None. Do not count them as failures.
     counters_.unavailable +=
         reply.state == State::Unavailable && reply.reason != locks::Reason::None ? 1U : 0U;
     counters_.refused += reply.state == State::Refused ? 1U : 0U;

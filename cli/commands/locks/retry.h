@@ -33,8 +33,9 @@ Result<api::LockReply> request_until_handled(const Context& context,
             return Error{lock_error_text(outcome.error())};
         if (outcome && outcome->error)
             return Error{lock_error_text(*outcome->error)};
-        // An attempt with an unknown outcome returns the token of the hold that it found. Retries
-        // name that hold, so they spare a later one. It counts as ended even if they find it gone.
+        // An unlock that times out returns the token of the hold that it found. Send that token in
+        // each retry, so that a retry cannot release a newer hold. Also keep it in the reply, so
+        // that the command reports the release even if an earlier attempt performed it.
         if constexpr (std::is_same_v<Request, api::LockUnkeepRequest>) {
             if (outcome)
                 outcome->reply.token = request.token =
