@@ -56,7 +56,7 @@ def the_files_of_conf_d_add_to_the_one_beside_them_and_a_reload_reads_them_all(r
     os.remove(f"{folder}/30-hook.toml")
     agent.send_signal(signal.SIGHUP)
     wait_until(lambda: "hook.three" not in in_effect(agent), 20, "SIGHUP reading them too")
-    check("label changed, but needs a restart to take effect" in agent.log(), "the log of the reload")
+    agent.wait_for_log("label changed, but needs a restart to take effect")
 
 
 @case(budget=60)

@@ -262,9 +262,8 @@ def the_log_has_a_line_for_every_change_with_its_reason(run):
     cluster.converge()
     agents[2].terminate()
     cluster.converge()
-    log = agents[0].log().splitlines()
     for agent, word in ((agents[1], "failed"), (agents[2], "left")):
-        check(any(agent.name in line and word in line for line in log), f"a line says that {agent} {word}")
+        agents[0].wait_for_log(agent.name, word)
     structured = run.cluster().add("muster", extra=["--log-format=json"]).start()
     structured.terminate()
     for line in structured.log().splitlines():

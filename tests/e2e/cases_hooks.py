@@ -79,7 +79,7 @@ def hooks_that_hang_flood_fork_and_fail_hold_up_nothing_but_themselves(run):
     check_equal(len(forked.left()), 10, "whom it left behind is let live")
     for name, why in (("fails", "exit code 3"), ("is-not-there", "exit code 127")):
         wait_until(lambda: logged(agent, f"hook {name}", why, "became a dead letter"), 20, f"a line about {name}")
-        check(logged(agent, f"hook {name} keeps failing: it is stopped for"), f"the breaker of {name}")
+        agent.wait_for_log(f"hook {name} keeps failing: it is stopped for")
     check(not logged(agent, "hook is-deaf:"), "who does not read has not failed")
     wait_until(lambda: logged(agent, "hook floods: timed out after 8 s"), 40, "the end of the flood")
     check(resident_kb(agent) < 64 * 1024, f"{resident_kb(agent)} kB, after a flood")

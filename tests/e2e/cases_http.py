@@ -206,7 +206,7 @@ def the_page_is_where_the_program_is_and_its_absence_is_said(run):
     cluster = run.cluster()
     check(b"<html" in answer(serving(cluster).start(), "/").body, "the page")
     without = serving(cluster, config='http_files = "/no/such/place"\n').start()
-    check("the web page is disabled: /no/such/place is not a directory (see http_files)" in without.log(), without.log())
+    without.wait_for_log("the web page is disabled: /no/such/place is not a directory (see http_files)")
     check_equal(error(without, "/", 404), "path '/' not found: the web page is disabled (see http_files)", "the reason")
 
 

@@ -129,7 +129,7 @@ def a_damaged_state_file_is_set_aside_and_a_newer_one_refused(run):
     agent.start()
     aside = [name for name in os.listdir(os.path.dirname(state_of(agent))) if ".damaged-" in name]
     check(aside, "the damaged file is kept")
-    check(any("is damaged" in line and " error " in line for line in agent.log().splitlines()), "it says so, loudly")
+    agent.wait_for_log("is damaged", " error ")
     agent.kill()
     with contextlib.closing(sqlite3.connect(state_of(agent))) as db:     # by itself it stays open, and locked
         db.execute("pragma user_version = 99")
@@ -169,7 +169,7 @@ def a_full_disk_costs_the_memory_and_nothing_else(run):
 def what_is_kept_is_said_at_the_start(run):
     cluster = run.cluster()
     keeping = cluster.add("muster", data=True).start()
-    check(f"saving state in {os.path.dirname(state_of(keeping))}" in keeping.log(), "where")
+    keeping.wait_for_log(f"saving state in {os.path.dirname(state_of(keeping))}")
     ephemeral = cluster.add("muster").start()
-    check("state is not saved" in ephemeral.log(), "or nowhere")
+    ephemeral.wait_for_log("state is not saved")
     check_equal(json.loads(keeping.cli("--format=json", "info").stdout)["node"], keeping.name, "info")

@@ -228,7 +228,7 @@ def an_address_that_changes_is_followed(run):
     world.change_address(host, "10.77.0.99")
     mover.ip = "10.77.0.99"
     wait_until(lambda: mover.table()[mover.name][0] == mover.ip, 30, f"{mover} noticing its new address")
-    check(any("10.77.0.99" in line for line in mover.log().splitlines()), "a line in its log names the new address")
+    mover.wait_for_log("10.77.0.99")
     cluster.converge(deadline=60)
 
 

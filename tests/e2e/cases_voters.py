@@ -129,7 +129,7 @@ def two_clusters_that_meet_say_so_and_one_is_reset(run):
                lambda: f"each leader telling of the other: {asked(ours, 'leader')}, {asked(theirs, 'leader')}")
     check(leads(ours) and leads(theirs), "each goes on leading its own: terms are never mixed")
     check(term_of(ours) and "conflict with another voter set" in ours.cli("leader").stdout, "the text says so")
-    check("voter set conflict" in ours.log(), "so does the log")
+    ours.wait_for_log("voter set conflict")
     check("--force" in theirs.cli("leader", "reset").stderr, "a leader is not reset by mistake")
     for agent in agents[3:]:
         done = agent.cli("leader", "reset", "--force", timeout=40)

@@ -170,6 +170,11 @@ class Agent:
         with open(self.log_path, "rb") as log:
             return packing.text(log.read())
 
+    def wait_for_log(self, *texts):
+        """Waits for a log line that contains all of the texts. A line can appear after the event that it reports."""
+        wait_until(lambda: any(all(text in line for text in texts) for line in self.log().splitlines()), 20,
+                   f"a line with {texts} in the log of {self}")
+
     def log_tail(self, lines=25) -> str:
         kept = [line for line in self.log().splitlines() if "[DEBUG]" not in line]
         return "\n".join("        " + line for line in kept[-lines:])
