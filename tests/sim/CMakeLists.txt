@@ -38,6 +38,7 @@ muster_test(sim_tests
     services_test.cpp
     slots_test.cpp
     storm_test.cpp
+    updates_test.cpp
     LIBS muster_sim_vocabulary
     APART rules_test storm_test queries_test ring_test seal_test detection_test machine_test
         memory_test gossip_test scenarios_test events_test join_test leave_test hold_test)
@@ -48,7 +49,7 @@ foreach(name sim_tests leader_sim_tests)
     muster_link_first(${name} muster_swim muster_cluster muster_election muster_node muster_sim)
 endforeach()
 
-# Storms by the thousand, without a test framework: tests/sim/run.sh and tests/mutants/run.sh.
+# Storms by the thousand, without a test framework: tests/sim/run.sh.
 add_executable(storms storms.cpp)
 target_link_libraries(storms PRIVATE muster_storm muster_lock_sim muster_options)
 add_subdirectory(election)

@@ -2,6 +2,7 @@
 #include <map>
 
 #include "agent/sim/invariants.h"
+#include "swim/wire/repair_messages.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -30,6 +31,19 @@ void check_told_once(const Sim& sim, BytesView name) {
         CAPTURE(host, name);
         CHECK(told(sim, host, name) == 1);
     }
+}
+
+bool carries_event(BytesView packet, BytesView name) {
+    return carries<swim::User>(
+        packet, [&](const swim::User& user) { return user.payload.find(name) != BytesView::npos; });
+}
+
+// A copy that a member requested through repair is not gossip, and has a rate limit of its own.
+bool gossips_event(BytesView packet, BytesView name) {
+    const auto is_repair = [](const swim::User& user) {
+        return swim::is_repair_message(user.payload);
+    };
+    return carries_event(packet, name) && !carries<swim::User>(packet, is_repair);
 }
 
 TEST_CASE("an event reaches most within a second, its sender at once, and all by and by") {
@@ -162,6 +176,34 @@ TEST_CASE("events that are taken one after the other, without end, hold up none 
             CHECK(sim.host(host).user_events.size() == taken);
         }
     }
+}
+
+// Newer events are sent first, so a queue of constant length could hold the oldest one forever.
+TEST_CASE("User events: a flood is throttled before the oldest queued event becomes too old") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Sim sim{seed};
+    sim.start(3);
+    const std::size_t buffer = sim.config(0).cluster.event_buffer;
+    const Bytes payload(100, 'x');
+    std::size_t newer = 0;
+    std::size_t newer_at_last_copy = 0;
+    sim.tap([&](const SentDatagram& sent) {
+        if (sent.from == 0 && gossips_event(sent.packet, "first")) {
+            newer_at_last_copy = newer;
+        }
+    });
+    REQUIRE(sim.user_event(0, "first", payload));
+    for (const TimePoint end = sim.now() + 1min; newer <= buffer && sim.now() < end;) {
+        if (sim.user_event(0, "later", payload)) {
+            ++newer;
+        } else {
+            sim.run_for(10ms);
+        }
+    }
+    REQUIRE(newer > buffer);
+    REQUIRE(sim.run_until([&] { return sim.node(0).stats().event_queue == 0; }, 1min));
+    CHECK(newer_at_last_copy >= buffer / 2);
+    CHECK(newer_at_last_copy <= 3 * buffer / 4);
 }
 
 TEST_CASE("who is alone may fire any number of events") {
@@ -426,23 +468,34 @@ TEST_CASE("a burst that may be coalesced is told as its last event") {
     CHECK(once * 100 >= 6 * run.size() * 90);
 }
 
-TEST_CASE("no member sends an event more often than its limit, and an idle cluster sends none") {
+TEST_CASE("User events: each member gossips an event four times, and sends more only on request") {
     const auto seed = GENERATE(from_range(seeds(3)));
+    const bool one_is_missed = GENERATE(false, true);
+    CAPTURE(one_is_missed);
     Options options = lan();
     options.node.swim.push_pull_interval = 0s;
     Sim sim{seed, options};
     sim.start(9);
-    std::map<HostId, unsigned> sent;
-    sim.tap([&](const SentDatagram& passage) {
-        sent[passage.from] += carries<swim::User>(passage.packet, [&](const swim::User& user) {
-            return user.payload.find("deploy") != BytesView::npos;
-        });
+    std::map<HostId, std::size_t> gossiped;
+    std::size_t repaired = 0;
+    sim.filter([&](const SentDatagram& sent) {
+        if (gossips_event(sent.packet, "deploy")) {
+            ++gossiped[sent.from];
+            return one_is_missed && sent.to == HostId{8};
+        }
+        if (sent.to && carries_event(sent.packet, "deploy")) {
+            CHECK(told(sim, *sent.to, "deploy") == 0);
+            ++repaired;
+        }
+        return false;
     });
     REQUIRE(sim.user_event(0, "deploy", ""));
     sim.run_for(20s);
+    check_told_once(sim, "deploy");
+    CHECK(repaired >= one_if(one_is_missed));
     for (HostId host = 0; host < 9; ++host) {
         CAPTURE(host);
-        CHECK(sent[host] == (told(sim, host, "deploy") > 0 ? 4 : 0));
+        CHECK(gossiped[host] == 4);
     }
 }
 
