@@ -144,13 +144,28 @@ expect "no live link" '^5 found' "$said"
 # ---- mutants ----
 clean
 plant swim/page.cpp 'int a = 1;'
-for value in 1 2; do
-    plant "tests/mutants/of-$value.patch" "$(printf '%s\n' 'Another number.' '' 'diff --git a/swim/page.cpp b/swim/page.cpp' \
-        '--- a/swim/page.cpp' '+++ b/swim/page.cpp' '@@ -1 +1 @@' "-int a = $value;" '+int a = 3;')"
-done
+plant swim/page.h 'int a = 1;'
+plant tests/sim/page_test.cpp 'TEST_CASE("Page: a " "is 1") {}'
+plant tests/sim/unbuilt_test.cpp 'TEST_CASE("Page: a is 1") {}'
+plant tests/sim/CMakeLists.txt 'muster_test(page_tests page_test.cpp)'
+# plant_fault NAME SOURCE OLD_VALUE TEST_FILE TEST_CASE
+plant_fault() {
+    plant "tests/mutants/$1.patch" "$(printf '%s\n' 'Another number.' '' "Test-file: tests/sim/$4" "Test-case: $5" '' \
+        "diff --git a/$2 b/$2" "--- a/$2" "+++ b/$2" '@@ -1 +1 @@' "-int a = $3;" '+int a = 3;')"
+}
+plant_fault valid swim/page.cpp 1 page_test.cpp 'Page: a is 1'
+plant_fault stale swim/page.cpp 2 page_test.cpp 'Page: a is 1'
+plant_fault header swim/page.h 1 page_test.cpp 'Page: a is 1'
+plant_fault renamed swim/page.cpp 1 page_test.cpp 'Page: a'
+plant_fault unbuilt swim/page.cpp 1 unbuilt_test.cpp 'Page: a is 1'
+plant tests/mutants/unnamed.patch 'Another number.'
 said=$(bash "$lints/mutants.sh" "$tree")
-expect "a planted fault for what is no longer there" '^tests/mutants/of-2.patch:1: \[mutant\]' "$said"
-expect "no fault that applies" '^1 found' "$said"
+expect "a fault that does not apply" '^tests/mutants/stale.patch:1: \[mutant\] .*no longer applies' "$said"
+expect "a fault in a header" '^tests/mutants/header.patch:1: .*only existing .cpp' "$said"
+expect "a fault whose test does not exist" '^tests/mutants/renamed.patch:1: .*no test case' "$said"
+expect "a fault whose test is not built" '^tests/mutants/unbuilt.patch:1: .*no test program' "$said"
+expect "a fault that names no test" '^tests/mutants/unnamed.patch:1: .*must start with' "$said"
+expect "no valid fault" '^5 found' "$said"
 
 # ---- purity: checks compiled code, whichever headers it includes ----
 clean
