@@ -10,13 +10,14 @@ namespace muster {
 
 namespace {
 
-ring::Eligibility eligibility_of(const cluster::Member* member) {
+ring::Eligibility eligibility_of(const cluster::Member* member, bool held_out) {
     if (member == nullptr) {
         return ring::Eligibility::Unavailable;
     }
-    switch (cluster::reported_status(*member)) {
+    switch (member->status) {
         case cluster::Status::Alive:
-            return ring::Eligibility::Eligible;
+            return held_out || member->held ? ring::Eligibility::HeldOut
+                                            : ring::Eligibility::Eligible;
         case cluster::Status::Leaving:
         case cluster::Status::Left:
             return ring::Eligibility::Left;
@@ -39,12 +40,9 @@ void RingUpdater::start(TimePoint now, const std::vector<ring::RingSettings>& se
 
 void RingUpdater::update_member(TimePoint now, BytesView name, bool held_out) {
     const cluster::Member* member = members_.find(name);
-    ring::Eligibility eligibility = eligibility_of(member);
-    if (held_out && eligibility == ring::Eligibility::Eligible) {
-        eligibility = ring::Eligibility::Unavailable;
-    }
+    const ring::Eligibility eligibility = eligibility_of(member, held_out);
     cluster::Tags tags;
-    if (eligibility == ring::Eligibility::Eligible) {
+    if (eligibility == ring::Eligibility::Eligible || eligibility == ring::Eligibility::HeldOut) {
         tags = cluster::decode_tags(member->meta);
     }
     rings_->update_member(now, name, eligibility, tags, cluster::is_drained(tags));

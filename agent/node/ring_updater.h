@@ -19,7 +19,7 @@ public:
     // times out. Otherwise a node that has not joined yet would own every key.
     void start(TimePoint now, const std::vector<ring::RingSettings>& settings, bool wait_for_join);
     // Passes a member's current status and tags to every ring. REQUIRES: started.
-    // `held_out` makes it unavailable whatever its status.
+    // `held_out` is for this node's own hold, which the member list does not show.
     void update_member(TimePoint now, BytesView name, bool held_out);
     // Applies the changes that have settled and appends them to `changes`. The two flags come from
     // JoinCoordinator. REQUIRES: started.

@@ -14,8 +14,8 @@ public:
     // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
     Rings(std::vector<RingSettings> settings, TimePoint start_time);
 
-    // Reports a member's current state to every ring. `tags` is read only if the member is
-    // eligible.
+    // Reports a member's current state to every ring. `tags` is read only for Eligible and
+    // HeldOut.
     void update_member(TimePoint now, BytesView name, Eligibility eligibility,
                        const cluster::Tags& tags, bool drained);
     // Keeps all rings empty until on_join_finished() is called or startup_period has passed. An

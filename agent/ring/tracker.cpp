@@ -6,6 +6,13 @@
 #include "swim/base/assert.h"
 
 namespace muster::ring {
+namespace {
+
+bool is_owner(const std::optional<Member>& member) {
+    return member && member->weight > 0;
+}
+
+}  // namespace
 
 Tracker::Tracker(RingSettings settings, TimePoint start_time)
     : settings_(std::move(settings)),
@@ -17,6 +24,15 @@ Tracker::Tracker(RingSettings settings, TimePoint start_time)
 
 void Tracker::update_member(TimePoint now, BytesView name, Eligibility eligibility,
                             const cluster::Tags& tags, bool drained) {
+    has_updates_ = true;
+    if (eligibility == Eligibility::HeldOut && settings_.matches_filter(tags)) {
+        const Member member = member_of(name, tags, settings_.tags, drained);
+        held_.insert_or_assign(Bytes(name), member);
+        return set_eligible(now, name, uses_held_ ? std::optional(member) : std::nullopt);
+    }
+    if (const auto held = held_.find(name); held != held_.end()) {
+        held_.erase(held);
+    }
     if (eligibility == Eligibility::Eligible && settings_.matches_filter(tags)) {
         return set_eligible(now, name, member_of(name, tags, settings_.tags, drained));
     }
@@ -54,6 +70,39 @@ void Tracker::record_change(TimePoint now) {
     last_change_ = now;
 }
 
+// ---- The last owners ----
+
+bool Tracker::keeps_owning(const Member& used) const {
+    const Member* eligible = find_eligible(used.name);
+    return used.weight > 0 && eligible != nullptr && eligible->weight > 0;
+}
+
+bool Tracker::has_unheld_owner() const {
+    const std::vector<Member>& used = in_use_->members();
+    return std::any_of(used.begin(), used.end(),
+                       [this](const Member& each) {
+                           return keeps_owning(each) && !held_.contains(each.name);
+                       }) ||
+           std::any_of(differences_.begin(), differences_.end(), [this](const auto& each) {
+               return is_owner(each.second) && !held_.contains(each.first);
+           });
+}
+
+// Decides whether the held-out members are needed, and whether the eligible set can wait.
+void Tracker::protect_last_owners(TimePoint now) {
+    const bool needs_held = !held_.empty() && !has_unheld_owner();
+    if (needs_held != std::exchange(uses_held_, needs_held)) {
+        for (const auto& [name, member] : held_) {
+            set_eligible(now, name, needs_held ? std::optional(member) : std::nullopt);
+        }
+    }
+    const std::vector<Member>& used = in_use_->members();
+    lacks_owner_ = std::none_of(used.begin(), used.end(),
+                                [this](const Member& each) { return keeps_owning(each); }) &&
+                   std::any_of(differences_.begin(), differences_.end(),
+                               [](const auto& each) { return is_owner(each.second); });
+}
+
 // ---- Timing ----
 
 TimePoint Tracker::settled_at() const {
@@ -63,7 +112,7 @@ TimePoint Tracker::settled_at() const {
     if (apply_immediately_) {
         return last_change_;
     }
-    if (last_change_ < startup_end_) {
+    if (last_change_ < startup_end_ || lacks_owner_) {
         return std::max(last_change_, since_ + min_change_interval);
     }
     return std::min(last_change_ + settings_.settle,
@@ -75,7 +124,11 @@ TimePoint Tracker::next_deadline() const {
 }
 
 void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
+    if (std::exchange(has_updates_, false)) {
+        protect_last_owners(now);
+    }
     if (settled_at() <= now) {
+        lacks_owner_ = false;
         apply(now, eligible_now(), ring_changes);
         differences_.clear();
         first_change_ = last_change_ = never;
@@ -86,15 +139,29 @@ void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
     apply_immediately_ = false;
 }
 
-// Removes the members that left from the set in use. Other pending changes keep waiting.
+// Removes the members that left from the set in use, and adds the owners that are waiting.
+// Otherwise a rolling restart would remove members faster than they return. Other pending changes
+// keep waiting.
 void Tracker::drop_left(TimePoint now, std::vector<Change>& ring_changes) {
     std::erase_if(left_, [this](const Bytes& name) { return find_eligible(name) != nullptr; });
     if (left_.empty()) {
         return;
     }
-    std::vector<Member> members = in_use_->members();
-    std::erase_if(members, [this](const Member& member) { return left_.count(member.name) > 0; });
-    for (const Bytes& name : std::exchange(left_, {})) {
+    std::set<Bytes, std::less<>> applied = std::exchange(left_, {});
+    std::vector<Member> members;
+    for (const auto& [name, member] : differences_) {
+        const Member* used = find_in_use(name);
+        if (member && (used == nullptr || used->weight == 0)) {
+            members.push_back(*member);
+            applied.insert(name);
+        }
+    }
+    for (const Member& used : in_use_->members()) {
+        if (!applied.contains(used.name)) {
+            members.push_back(used);
+        }
+    }
+    for (const Bytes& name : applied) {
         differences_.erase(name);
     }
     apply(now, std::make_shared<const MemberSet>(in_use_->placement(), std::move(members)),

@@ -5,6 +5,9 @@
 // not move keys. Changes during startup and graceful leaves are applied immediately. There is one
 // timer and no per-member history, so all agents converge on the same set once membership is quiet.
 //
+// Neither a hold nor the settle time leaves a ring without a working owner. An owner is a member
+// whose weight is not 0.
+//
 // Invariant: the set in use differs from the eligible set only while next_deadline() is in the
 // future, and for at most 5 * settle.
 //
@@ -31,7 +34,8 @@ namespace muster::ring {
 enum class Eligibility : std::uint8_t {
     Eligible,     // alive or suspect, and neither leaving nor held out
     Left,         // leaving or left, gracefully or by force-leave
-    Unavailable,  // failed, held out or unknown
+    Unavailable,  // failed or unknown
+    HeldOut,      // eligible only while the ring has no other owner
 };
 
 // For this long after starting, an agent is still discovering members and applies changes
@@ -51,7 +55,7 @@ public:
 
     // ---- Inputs: each may cause a Change at the next tick() ----
 
-    // Reports a member's current state. `tags` is read only if the member is eligible.
+    // Reports a member's current state. `tags` is read only for Eligible and HeldOut.
     void update_member(TimePoint now, BytesView name, Eligibility eligibility,
                        const cluster::Tags& tags, bool drained);
     // Call when this agent's first join has succeeded or failed. The next tick() applies the
@@ -85,6 +89,10 @@ private:
     // Returns when the whole eligible set is due to be applied. Members that left are dropped
     // earlier.
     TimePoint settled_at() const;
+    // Returns true if the member in use is an owner and is still eligible as one.
+    bool keeps_owning(const Member& used) const;
+    bool has_unheld_owner() const;
+    void protect_last_owners(TimePoint now);
     void drop_left(TimePoint now, std::vector<Change>& ring_changes);
     void apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes);
     SharedMembers eligible_now() const;
@@ -99,7 +107,11 @@ private:
     // The eligible set is stored as its differences from the set in use, so that a quiet ring holds
     // each member once. nullopt stands for a member that is in use but not eligible.
     std::map<Bytes, std::optional<Member>, std::less<>> differences_;
-    std::set<Bytes, std::less<>> left_;  // members to drop from the set in use
+    std::set<Bytes, std::less<>> left_;          // members to drop from the set in use
+    std::map<Bytes, Member, std::less<>> held_;  // held-out members that match the filter
+    bool uses_held_ = false;                     // `held_` is part of the eligible set
+    bool lacks_owner_ = false;  // the only working owners are waiting to be applied
+    bool has_updates_ = false;  // since the last tick()
     SharedMembers in_use_;
     TimePoint since_;
     std::uint64_t changes_ = 0;

@@ -4,6 +4,7 @@
 #include "agent/cluster/muster_tag.h"
 #include "agent/node/internal_responder.h"
 #include "agent/node/node.h"
+#include "agent/node/ring_updater.h"
 #include "agent/ring/rings.h"
 
 using namespace muster;
@@ -171,4 +172,30 @@ TEST_CASE("answers to the rings' question leave one after the other, within thei
     CHECK(taken.front().at < now + 20ms);
     CHECK(taken.back().at > now + 80ms);
     CHECK(answers.next_deadline() == never);
+}
+
+TEST_CASE("RingUpdater: a held-out member replaces the last other owner") {
+    const TimePoint now{1000s};
+    cluster::Members members(10);
+    cluster::Members::Events events;
+    RingUpdater updater(members);
+    updater.start(now, {}, /*wait_for_join=*/false);
+    const auto only_owner = [&](Duration later) {
+        for (const Bytes& name : members.take_touched()) {
+            updater.update_member(now + later, name, /*held_out=*/false);
+        }
+        std::vector<ring::Change> changes;
+        updater.tick(now + later, /*first_join_done=*/true, /*has_join_targets=*/false, changes);
+        REQUIRE(changes.at(0).after->members().size() == 1);
+        return changes.at(0).after->members().front().name;
+    };
+    swim::WireEvent event{};
+    for (const char* name : {"held", "other"}) {
+        event.name = name;
+        members.joined(now, event, {}, nullptr, events);
+    }
+    members.hold(now, "held", {}, events);
+    CHECK(only_owner(0s) == "other");
+    members.left(now + 1min, event, events);
+    CHECK(only_owner(1min) == "held");
 }

@@ -158,7 +158,7 @@ TEST_CASE("who comes and goes again within settle was never there") {
     CHECK(ring.view.next_deadline() == never);
 }
 
-TEST_CASE("who leaves is out at once, and nobody else's time is shortened") {
+TEST_CASE("Tracker: a leave applies at once, with pending additions but no other change") {
     Watched ring = Watched::settled({"a", "b", "c"});
     SECTION("alone") {
         ring.put(2h, "b", Eligibility::Left);
@@ -168,12 +168,21 @@ TEST_CASE("who leaves is out at once, and nobody else's time is shortened") {
     SECTION("while another waits to be used") {
         ring.put(2h, "d", Eligibility::Eligible);
         ring.put(2h + 1s, "b", Eligibility::Left);
-        CHECK(ring.used() == Names{"a", "c"});
-        CHECK(Watched::names(ring.view.pending()) == Names{"a", "c", "d"});
-        ring.pass(2h + 3999ms);
-        CHECK(ring.used() == Names{"a", "c"});
-        ring.pass(2h + 4s);
         CHECK(ring.used() == Names{"a", "c", "d"});
+        CHECK(ring.adoptions.size() == 1);
+        CHECK(ring.view.next_deadline() == never);
+    }
+    SECTION("while a failure and the end of a drain are pending") {
+        ring.put(90min, "d", Eligibility::Eligible, {}, /*drained=*/true);
+        ring.pass(2h);
+        ring.put(2h, "d", Eligibility::Eligible);
+        ring.put(2h, "c", Eligibility::Unavailable);
+        ring.put(2h + 1s, "b", Eligibility::Left);
+        CHECK(ring.view.in_use()->members().back().weight == 1);
+        ring.pass(2h + 3999ms);
+        CHECK(ring.used() == Names{"a", "c", "d"});
+        ring.pass(2h + 4s);
+        CHECK(ring.used() == Names{"a", "d"});
     }
     SECTION("after it failed: somebody says that it has left") {
         ring.put(2h, "b", Eligibility::Unavailable);
@@ -237,7 +246,7 @@ TEST_CASE("agents with different pasts use the same within five settles of the l
     Watched old_one = Watched::settled({"n1", "n2", "n3"});
     Duration now = 2h;
     const auto standing = [&random] {
-        return static_cast<Eligibility>(random.below(std::uint64_t{3}));
+        return static_cast<Eligibility>(random.below(std::uint64_t{4}));
     };
     const auto name = [&random] { return "n" + std::to_string(random.below(std::uint64_t{6})); };
     for (int i = 0; i < 60; ++i) {
@@ -275,4 +284,45 @@ TEST_CASE("agents with different pasts use the same within five settles of the l
         CHECK(view->next_deadline() == never);
     }
     CHECK(*old_one.view.in_use() == *new_one.in_use());
+}
+
+TEST_CASE("Tracker: held-out members are used only while there is no other owner") {
+    Watched ring = Watched::settled({"a", "b", "c"});
+    ring.put(2h, "b", Eligibility::HeldOut);
+    ring.put(2h, "c", Eligibility::HeldOut);
+    ring.put(2h, "c", Eligibility::Unavailable);
+    ring.pass(3h);
+    REQUIRE(ring.used() == Names{"a"});
+    const auto state = GENERATE(Eligibility::Left, Eligibility::Unavailable, Eligibility::Eligible);
+    ring.put(4h, "a", state, {}, /*drained=*/true);
+    CHECK(ring.used() == (state == Eligibility::Eligible ? Names{"a", "b"} : Names{"b"}));
+    ring.put(5h, "a", Eligibility::Eligible);
+    CHECK(ring.used() == Names{"a"});
+}
+
+TEST_CASE("Tracker: a hold on the only member changes nothing") {
+    Watched ring = Watched::settled({"a"});
+    ring.put(2h, "a", Eligibility::HeldOut);
+    ring.pass(3h);
+    ring.put(3h, "a", Eligibility::Eligible);
+    ring.pass(4h);
+    CHECK(ring.adoptions.empty());
+}
+
+TEST_CASE("Tracker: a held-out member must still match the filter") {
+    RingSettings settings;
+    settings.filter = {{"role", "cache"}};
+    Watched ring = Watched::settled({}, settings);
+    ring.put(2h, "a", Eligibility::HeldOut);
+    ring.put(2h, "b", Eligibility::HeldOut, settings.filter);
+    CHECK(ring.used() == Names{"b"});
+}
+
+TEST_CASE("Tracker: a ring without a working owner does not wait for settle") {
+    Watched ring = Watched::settled({"a"});
+    ring.put(2h, "a", GENERATE(Eligibility::Left, Eligibility::Unavailable));
+    ring.put(2h + 1s, "b", Eligibility::Eligible);
+    CHECK(ring.used() == Names{"b"});
+    ring.put(2h + 2s, "c", Eligibility::Eligible);
+    CHECK(ring.used() == Names{"b"});
 }
