@@ -48,6 +48,7 @@ add_library(muster_agent STATIC
     runtime/loss_reporter.cpp
     runtime/node_driver.cpp
     runtime/notice_log.cpp
+    runtime/saved_checks.cpp
     runtime/service_monitor.cpp
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent

@@ -33,6 +33,7 @@
 #include "agent/runtime/loss_reporter.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
+#include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
 #include "swim/base/assert.h"
@@ -121,7 +122,7 @@ struct Agent::Impl {
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
-    ServiceMonitor checks{loop, driver, notices.writer(), random_seed()};
+    ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), random_seed()};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter};
@@ -212,7 +213,6 @@ std::optional<Error> Agent::Impl::start() {
     losses.start();
     health.start(now + settling_time);
     driver.start(now);
-    checks.start(now, config.services);
     transport.start();
     loop.rearm();
     return std::nullopt;
@@ -243,7 +243,6 @@ std::optional<Error> Agent::Impl::create_node() {
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
-    node.services = services::initial_tags(config.services);
     node.has_seeds = !config.seeds.empty();
     node.cluster.sends_beacons = config.http.has_value();
     // The view's index starts at the wall time in milliseconds. No run makes more changes than it
@@ -256,6 +255,8 @@ std::optional<Error> Agent::Impl::create_node() {
     if (std::optional<Error> error = leader.open(snapshotter.directory(), node))
         return error;
     losses.report(leader.lost_state());
+    load_saved_checks(node, journal, loop.clock());
+    node.services = checks.start(config.services, node);
     driver.create_node(node);
     return std::nullopt;
 }
@@ -465,6 +466,7 @@ void Agent::Impl::on_journal_written() {
 
 void Agent::Impl::stop(int code) {
     exit_code = code;
+    checks.stop();
     dispatcher.finish();
     journal.finish();  // first, because the snapshot covers only the events that it has written
     if (driver.has_node())

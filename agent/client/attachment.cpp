@@ -1,4 +1,6 @@
 // Implements client::Attachment. The instance is up while the connection that attached it is open.
+#include <chrono>
+#include <exception>
 #include <thread>
 #include <utility>
 
@@ -15,6 +17,12 @@ struct Attachment::Parts {
         connection.stop();
         if (thread.joinable())
             thread.join();
+        // An exception is not a planned stop. If the request fails, closing the connection
+        // detaches.
+        if (api::Client* const agent = connection.connected();
+            agent != nullptr && std::uncaught_exceptions() == 0)
+            (void)agent->call(api::commands::service_detach, {},
+                              {.deadline = deadline_in(std::chrono::milliseconds(250))});
     }
 
     void run();

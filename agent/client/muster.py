@@ -760,12 +760,20 @@ class Attachment:
 
     def close(self):
         """Takes the instance down. Keep serving for a moment afterwards, until the other hosts know."""
+        connection = self._line.connection
+        if connection and self._line.process == os.getpid():
+            try:
+                connection.send(b'{"Command": "service-detach", "Seq": 0}\n')      # marks the stop as planned
+            except OSError:
+                pass        # closing the connection also detaches
         self._line.stop()
 
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, _type: object = None, error: object = None, _traceback: object = None) -> None:
+        if isinstance(error, Exception):    # a failure, unlike SystemExit and KeyboardInterrupt
+            self._line.stop()
         self.close()
 
 

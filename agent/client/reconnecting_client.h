@@ -45,6 +45,8 @@ public:
     }
     // Returns true if it is connected and no failure was recorded since the last success.
     bool is_working() const { return ready_ && last_error().empty(); }
+    // Returns the client if it is connected, even after stop(). Otherwise returns null.
+    api::Client* connected() { return ready_ ? &*client_ : nullptr; }
     // Returns the deadline for the response to a request that is sent now.
     api::Deadline response_deadline() const;
     // Records an error and closes the connection. The next open() reconnects after a backoff.

@@ -11,14 +11,14 @@ namespace muster {
 // instances from the agent's tags.
 std::vector<api::InstanceInfo> ServiceController::local_instances() const {
     const Node& node = driver_.node();
-    const services::Host host{
+    services::Host host{
         .name = node.name(),
         .endpoint = node.advertise(),
         .tags = {},
-        .status = node.leaving() ? cluster::Status::Leaving : cluster::Status::Alive,
-        .held_out = node.own_hold().has_value()};
+        .status = node.leaving() ? cluster::Status::Leaving : cluster::Status::Alive};
     std::vector<api::InstanceInfo> all;
     for (const auto& [name, entry] : monitor_.instances().all()) {
+        host.held_out = node.own_hold() && monitor_.is_offered_elsewhere(name.service);
         const services::ServiceTag tag = entry.check.spec().tag(node.announcer().is_up(name));
         api::InstanceInfo& info = all.emplace_back(
             api::InstanceInfo::of(services::instance_of(host, node.draining(), tag)));
@@ -37,9 +37,9 @@ api::CheckInfo ServiceController::check_info(const services::LocalInstances::Ent
     if (check.checked_at())
         info.checked_ns = loop_.clock().stable_wall(*check.checked_at());
     const TimePoint now = loop_.now();
-    if (const TimePoint up_at = driver_.node().announcer().up_at(check.spec().name);
-        check.passing() && up_at > now)
-        info.up_in = up_at - now;
+    const services::Damper::Series series = monitor_.instances().damper().series(check.spec().name);
+    if (check.passing() && series.damped && series.release_time() > now)
+        info.up_in = series.release_time() - now;
     return info;
 }
 

@@ -99,6 +99,20 @@ std::vector<cluster::IncomingEvent> Journal::recent_user_events() const {
     return events;
 }
 
+std::optional<Journal::LastEntry> Journal::last_entry(BytesView member) const {
+    history::Query last;
+    last.newest = true;
+    last.limit = 1;
+    const Result<history::Page> page = db_->read(last);
+    if (!page || page->changes.empty())
+        return std::nullopt;
+    const Result<history::PastSnapshot> view = db_->view_at({.seq = page->newest});
+    if (!view || !view->members.contains(member))
+        return std::nullopt;
+    const history::Change& change = page->changes.back();
+    return LastEntry{view->members.find(member)->second, change.wall_ns, change.clock_ns};
+}
+
 cluster::LamportTime Journal::earliest_unwritten_ltime() const {
     cluster::LamportTime earliest = cluster::max_lamport_time;
     const auto scan = [&](const std::vector<history::Change>& changes) {

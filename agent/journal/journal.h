@@ -74,6 +74,14 @@ public:
     // Returns the user events among the latest changes. Blocks on the disk, so call it only at
     // startup.
     std::vector<cluster::IncomingEvent> recent_user_events() const;
+    // A member as of the journal's last change, and the times of that change.
+    struct LastEntry {
+        history::MemberEntry member;
+        std::int64_t wall_ns = 0;
+        std::int64_t clock_ns = 0;
+    };
+    // Returns nullopt if the member is unknown. Blocks on the disk, so call it only at startup.
+    std::optional<LastEntry> last_entry(BytesView member) const;
     // Returns the earliest Lamport time of any unwritten user event, or max_lamport_time if there
     // is none.
     cluster::LamportTime earliest_unwritten_ltime() const;

@@ -64,16 +64,24 @@ ElectionDriver::ElectionDriver(std::optional<election::Setup> setup, const Bytes
 ElectionDriver::~ElectionDriver() = default;
 
 Bytes ElectionDriver::muster_tag() const {
-    return election_ ? election::encode(election_->candidate_tag())
-                     : Bytes(cluster::plain_muster_tag);
+    if (election_) {
+        return election::encode(election_->candidate_tag());
+    }
+    // The first alive message precedes start(). It must already have the stored identity, or a
+    // restart would look like a demotion and a promotion.
+    if (may_use_voters() && setup_->loaded.slot) {
+        const Election stored(setup_->config, setup_->loaded, TimePoint{}, Random(0));
+        return election::encode(stored.candidate_tag());
+    }
+    return Bytes(cluster::plain_muster_tag);
 }
 
-Bytes ElectionDriver::longest_muster_tag() const {
-    if (!setup_) {
+Bytes ElectionDriver::longest_muster_tag(const std::optional<election::Setup>& setup) {
+    if (!setup) {
         return Bytes(cluster::plain_muster_tag);
     }
-    const auto& slot = setup_->loaded.slot;
-    return election::longest_candidate_tag(setup_->config.candidate ||
+    const auto& slot = setup->loaded.slot;
+    return election::longest_candidate_tag(setup->config.candidate ||
                                            (slot && slot->state.is_bound()));
 }
 

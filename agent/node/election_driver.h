@@ -48,7 +48,7 @@ public:
     // Returns the value that this node's muster tag should have (agent/cluster/muster_tag.h).
     Bytes muster_tag() const;
     // Returns the longest value that muster_tag() can have, so that the tags can leave room for it.
-    Bytes longest_muster_tag() const;
+    static Bytes longest_muster_tag(const std::optional<election::Setup>& setup);
 
     // ---- inputs ----
 

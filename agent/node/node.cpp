@@ -170,9 +170,10 @@ Node::Impl::Impl(NodeConfig initial)
                config.election ? random.split() : Random(config.seed)),
       snapshot_tracker(config.saves_snapshots),
       metadata(config.tags,
-               services::Announcer(config.services, static_cast<std::uint8_t>(config.seed)),
-               config.snapshot, election.longest_muster_tag(), config.cluster.broadcast_timeout,
-               swim, snapshot_tracker),
+               services::Announcer(config.services, static_cast<std::uint8_t>(config.seed),
+                                   config.snapshot.service_counter),
+               config.snapshot, ElectionDriver::longest_muster_tag(config.election),
+               config.cluster.broadcast_timeout, swim, snapshot_tracker),
       joins(config.has_seeds, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
       responder(config.cluster.query_response_size_limit, swim, cluster,
@@ -541,6 +542,7 @@ SnapshotDelta Node::Impl::take_snapshot(bool full) {
     saved.coordinate = coordinates.find(config.swim.name);
     saved.live_tags = live_tags(metadata.configured_tags(), metadata.tags());
     saved.drained_until = metadata.drained_until();
+    saved.service_counter = metadata.announcer().counter();
     saved.events = cluster.saved_events();
     const auto& table = cluster.members().table();
     const auto save = [&](const Bytes& name, const cluster::Member& member) {

@@ -7,6 +7,7 @@
 //     events       digests of the recent user events, so that an unseen one is still delivered
 //     the node     its name, address and incarnation, and whether it left gracefully
 //     live tags    tags that were set at run time and differ from the configuration
+//     services     the state of the health checks, which is valid until the host reboots
 //
 // The snapshot is only a hint. Without one the agent starts as a new member, and its contents may
 // be out of date (docs/state.md, "What a crash can lose"). Pure.
@@ -22,6 +23,7 @@
 #include "agent/cluster/muster_tag.h"
 #include "agent/cluster/snapshot.h"
 #include "agent/cluster/tags.h"
+#include "agent/services/saved_state.h"
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
 #include "swim/config.h"
@@ -40,8 +42,12 @@ struct Snapshot {
     std::vector<cluster::IncomingEvent> delivered_events;
     std::optional<cluster::Coordinate> coordinate;
     cluster::Tags live_tags;
-    std::optional<TimePoint> drained_until;     // nullopt if not drained; may be `never`
-    std::vector<cluster::SavedMember> members;  // excluding this node
+    std::optional<TimePoint> drained_until;            // nullopt if not drained; may be `never`
+    std::vector<cluster::SavedMember> members;         // excluding this node
+    std::optional<std::uint8_t> service_counter = {};  // see services::Announcer::counter()
+    // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
+    // version wrote the snapshot.
+    std::optional<services::SavedState> checks = {};
 
     bool empty() const { return name.empty(); }
 };

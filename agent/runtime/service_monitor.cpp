@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/node/election_driver.h"
+#include "agent/ring/rings.h"
 #include "agent/services/announcer.h"
 #include "swim/base/assert.h"
 
@@ -10,11 +12,40 @@ namespace muster {
 
 using services::LocalInstances;
 
-ServiceMonitor::ServiceMonitor(EventLoop& loop, NodeDriver& driver, LogFn log, std::uint64_t seed)
-    : loop_(loop), driver_(driver), log_(std::move(log)), instances_(seed) {}
+namespace {
 
-void ServiceMonitor::start(TimePoint now, const std::vector<services::Spec>& specs) {
+// Returns true if `instances` displace none of the tags that the node would start with.
+bool fit_at_start(const std::vector<services::ServiceTag>& instances, const NodeConfig& node) {
+    const Bytes muster_tag = ElectionDriver::longest_muster_tag(node.election);
+    return !services::check_room(tags_at_start(node.tags, node.snapshot.live_tags, muster_tag),
+                                 instances, muster_tag);
+}
+
+}  // namespace
+
+ServiceMonitor::ServiceMonitor(EventLoop& loop, NodeDriver& driver, store::Snapshotter& snapshotter,
+                               LogFn log, std::uint64_t seed)
+    : loop_(loop),
+      driver_(driver),
+      snapshotter_(snapshotter),
+      log_(std::move(log)),
+      instances_(seed) {}
+
+std::vector<services::ServiceTag> ServiceMonitor::start(const std::vector<services::Spec>& specs,
+                                                        const NodeConfig& node) {
+    MUSTER_ASSERT(node.snapshot.checks.has_value());
+    const services::SavedState& saved = *node.snapshot.checks;
+    const TimePoint now = loop_.now();
     instances_.configure(now, specs);
+    instances_.restore(now, saved, node.snapshot.left);
+    // A new configuration may have taken their room or their names.
+    if (!fit_at_start(instances_.tags(), node))
+        instances_.erase_undeclared();
+    publish_at_ = now;
+    snapshotter_.on_write([this, boot_id = saved.boot_id](Snapshot& snapshot) {
+        snapshot.checks = services::SavedState{boot_id, stopped_at_, instances_.save()};
+    });
+    return instances_.tags();
 }
 
 Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<services::Spec>& specs,
@@ -31,15 +62,16 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
             loop_.post(each.second);
         return is_revoked;
     });
+    publish_at_ = loop_.now();  // a damped instance may have become the last one
     const std::optional<Error> error = driver_.configure_tags(tags, instances_.tags());
     MUSTER_ASSERT(!error);
     return changes;
 }
 
-Result<std::function<void()>> ServiceMonitor::attach(const services::InstanceName& name,
-                                                     std::uint16_t port,
-                                                     std::optional<std::uint32_t> weight,
-                                                     std::function<void()> on_revoked) {
+Result<std::function<void(bool)>> ServiceMonitor::attach(const services::InstanceName& name,
+                                                         std::uint16_t port,
+                                                         std::optional<std::uint32_t> weight,
+                                                         std::function<void()> on_revoked) {
     LocalInstances next = instances_;
     const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, port, weight);
     if (!ticket)
@@ -49,21 +81,24 @@ Result<std::function<void()>> ServiceMonitor::attach(const services::InstanceNam
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
     publish();
-    return std::function<void()>([weak = std::weak_ptr(self_), attachment = *ticket] {
-        if (const auto alive = weak.lock()) {
-            ServiceMonitor& self = **alive;
-            self.on_revoked_.erase(attachment);
-            self.instances_.detach(self.loop_.now(), attachment);
-            self.publish_at_ = self.loop_.now();
-            self.loop_.rearm();
-        }
-    });
+    loop_.rearm();
+    return std::function<void(bool)>(
+        [weak = std::weak_ptr(self_), attachment = *ticket](bool planned) {
+            if (const auto alive = weak.lock()) {
+                ServiceMonitor& self = **alive;
+                self.on_revoked_.erase(attachment);
+                self.instances_.detach(self.loop_.now(), attachment, planned);
+                self.publish_at_ = self.loop_.now();
+                self.loop_.rearm();
+            }
+        });
 }
 
 std::optional<Error> ServiceMonitor::report(const services::InstanceName& name,
                                             services::CheckResult result) {
     if (std::optional<Error> error = instances_.report(loop_.now(), name, std::move(result)))
         return error;
+    snapshotter_.mark_dirty(loop_.now());  // the TTL must survive a crash
     publish();
     loop_.rearm();
     return std::nullopt;
@@ -84,8 +119,9 @@ void ServiceMonitor::tick(TimePoint now) {
 }
 
 TimePoint ServiceMonitor::next_deadline() const {
-    return std::min(
-        {publish_at_, instances_.next_deadline(), runner_ ? runner_->next_deadline() : never});
+    const bool needs_review = reviewed_index_ && *reviewed_index_ != driver_.node().index();
+    return std::min({publish_at_, needs_review ? reviewed_at_ + services::announcement_gap : never,
+                     instances_.next_deadline(), runner_ ? runner_->next_deadline() : never});
 }
 
 std::optional<Error> ServiceMonitor::open_runner() {
@@ -115,12 +151,53 @@ void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
     runner_->start(now, check.spec, target, done);
 }
 
+bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags& required) const {
+    std::vector<MemberView> members;
+    driver_.node().members(members);
+    return std::any_of(members.begin(), members.end(), [&](const MemberView& each) {
+        return !each.self && !each.suspect &&
+               services::serves({each.name, each.endpoint, each.tags, each.status}, service,
+                                required);
+    });
+}
+
+// Returns true if neither `service` nor a ring that requires it depends on this member.
+bool ServiceMonitor::can_spare(BytesView service) const {
+    const Node& node = driver_.node();
+    const auto needs_this_member = [&](const ring::Tracker& tracker) {
+        const ring::RingSettings& settings = tracker.settings();
+        return settings.service == service && services::has_tags(node.tags(), settings.filter) &&
+               !is_offered_elsewhere(service, settings.filter);
+    };
+    const std::vector<ring::Tracker>& rings = node.rings().all();
+    return is_offered_elsewhere(service) &&
+           std::none_of(rings.begin(), rings.end(), needs_this_member);
+}
+
+void ServiceMonitor::review_damping() {
+    const Node& node = driver_.node();
+    if (node.draining())
+        instances_.forgive();  // whatever stops on a drained host was planned
+    reviewed_index_.reset();
+    if (!instances_.withholds_any())
+        return;
+    reviewed_index_ = node.index();
+    reviewed_at_ = loop_.now();
+    // Before the join, every service seems to have no other instance.
+    if (node.has_joined())
+        instances_.release_last(reviewed_at_,
+                                [this](BytesView service) { return can_spare(service); });
+}
+
 void ServiceMonitor::publish() {
     publish_at_ = never;
     log_changes();
+    review_damping();
     std::vector<services::ServiceTag> tags = instances_.tags();
-    if (tags != driver_.node().announcer().wanted())
-        driver_.set_services(std::move(tags));
+    if (tags == driver_.node().announcer().wanted())
+        return;
+    snapshotter_.expedite(loop_.now());  // a crash must not bring back an instance that failed
+    driver_.set_services(std::move(tags));
 }
 
 void ServiceMonitor::log_changes() {

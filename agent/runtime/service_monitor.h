@@ -16,6 +16,7 @@
 #include "agent/runtime/node_driver.h"
 #include "agent/services/local_instances.h"
 #include "agent/services/runner/check_runner.h"
+#include "agent/store/snapshotter.h"
 
 namespace muster {
 
@@ -26,10 +27,15 @@ public:
         std::uint64_t passes = 0;
     };
 
-    ServiceMonitor(EventLoop& loop, NodeDriver& driver, LogFn log, std::uint64_t seed);
+    ServiceMonitor(EventLoop& loop, NodeDriver& driver, store::Snapshotter& snapshotter, LogFn log,
+                   std::uint64_t seed);
 
-    // Starts the checks. REQUIRES: the node has started with services::initial_tags(specs).
-    void start(TimePoint now, const std::vector<services::Spec>& specs);
+    // Creates the checks with their saved state, and returns the instances that the node must start
+    // with. REQUIRES: load_saved_checks() was called for `node`.
+    std::vector<services::ServiceTag> start(const std::vector<services::Spec>& specs,
+                                            const NodeConfig& node);
+    // Records the time of the agent's exit. Call it before the final snapshot.
+    void stop() { stopped_at_ = loop_.now(); }
     // Applies the instances and the tags of a reloaded configuration, and returns a phrase for each
     // changed instance. They share the node's metadata, so either both are applied or neither.
     Result<std::vector<std::string>> configure(const std::vector<services::Spec>& specs,
@@ -38,31 +44,42 @@ public:
     // See LocalInstances::attach(). Returns the function that detaches. That function gives the
     // node no input, so it may be called at any time, even after this object is destroyed.
     // `on_revoked` is posted to the loop if configure() ends the attachment.
-    Result<std::function<void()>> attach(const services::InstanceName& name, std::uint16_t port,
-                                         std::optional<std::uint32_t> weight,
-                                         std::function<void()> on_revoked);
+    Result<std::function<void(bool planned)>> attach(const services::InstanceName& name,
+                                                     std::uint16_t port,
+                                                     std::optional<std::uint32_t> weight,
+                                                     std::function<void()> on_revoked);
     std::optional<Error> report(const services::InstanceName& name, services::CheckResult result);
 
     void tick(TimePoint now);
     TimePoint next_deadline() const;
 
     const services::LocalInstances& instances() const { return instances_; }
+    // Returns true if another member has a healthy instance of `service`, has the `required` tags
+    // and is not suspected.
+    bool is_offered_elsewhere(BytesView service, const cluster::Tags& required = {}) const;
     const Counters& counters() const { return counters_; }
 
 private:
     std::optional<Error> open_runner();
     void run(TimePoint now, const services::LocalInstances::Run& check);
+    bool can_spare(BytesView service) const;
+    void review_damping();
     void publish();
     void log_changes();
 
     EventLoop& loop_;
     NodeDriver& driver_;
+    store::Snapshotter& snapshotter_;
     const LogFn log_;
     services::LocalInstances instances_;
     std::unique_ptr<services::CheckRunner> runner_;  // null until a check has to run
     TimePoint publish_at_ = never;                   // set after a detach
     std::map<services::InstanceName, bool> logged_;  // whether each check passed, as last logged
     std::map<services::LocalInstances::Ticket, std::function<void()>> on_revoked_;
+    // The view in which a withheld instance was last found to be dispensable, if there is one.
+    std::optional<std::uint64_t> reviewed_index_;
+    TimePoint reviewed_at_;
+    std::optional<TimePoint> stopped_at_;
     Counters counters_;
     const std::shared_ptr<ServiceMonitor*> self_ = std::make_shared<ServiceMonitor*>(this);
 };

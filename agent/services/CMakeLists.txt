@@ -3,10 +3,12 @@ add_library(muster_services STATIC
     announcer.cpp
     catalog.cpp
     check.cpp
+    damper.cpp
     http_check.cpp
     instance.cpp
     local_instances.cpp
     picker.cpp
+    saved_state.cpp
     spec.cpp)
 target_link_libraries(muster_services PUBLIC muster_cluster muster_ring)
 

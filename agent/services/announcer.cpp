@@ -53,10 +53,12 @@ std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<Ser
                  (instances.empty() ? "" : " (this includes the tags of this agent's services)")};
 }
 
-Announcer::Announcer(std::vector<ServiceTag> instances, std::uint8_t counter)
-    : wanted_(sorted_by_name(std::move(instances))), announced_(wanted_), counter_(counter) {
-    plan();
-}
+Announcer::Announcer(std::vector<ServiceTag> instances, std::uint8_t counter,
+                     std::optional<std::uint8_t> saved_counter)
+    : wanted_(sorted_by_name(std::move(instances))),
+      announced_(wanted_),
+      counter_(saved_counter.value_or(counter)),
+      has_counter_(saved_counter || !wanted_.empty()) {}
 
 void Announcer::set(std::vector<ServiceTag> instances) {
     wanted_ = sorted_by_name(std::move(instances));
@@ -68,17 +70,10 @@ TimePoint Announcer::next_deadline(TimePoint quiet_until) const {
 }
 
 void Announcer::announce(TimePoint now) {
-    std::vector<ServiceTag> next = allowed_at(now);
-    if (next == announced_)
+    if (wanted_ == announced_)
         return;
-    std::erase_if(histories_, [now](const auto& each) {
-        return now - each.second.downs.back() >= damping_window;
-    });
-    for (const ServiceTag& instance : announced_) {
-        if (instance.up && !stays_up(instance.name))
-            note_down(now, instance.name);
-    }
-    announced_ = std::move(next);
+    announced_ = wanted_;
+    has_counter_ = true;
     ++counter_;
     ++announcements_;
     earliest_ = now + announcement_gap;
@@ -89,7 +84,7 @@ cluster::Tags Announcer::tags() const {
     cluster::Tags all;
     for (const ServiceTag& instance : announced_)
         all.emplace(instance.name.tag_name(), instance.value());
-    if (!all.empty() || announcements_ > 0)
+    if (has_counter_)
         all.emplace(cluster::service_counter_tag_name, counter_text(counter_));
     return all;
 }
@@ -98,43 +93,16 @@ bool Announcer::is_up(const InstanceName& name) const {
     return has_up(announced_, name);
 }
 
-TimePoint Announcer::up_at(const InstanceName& name) const {
-    const auto found = histories_.find(name);
-    return found != histories_.end() ? found->second.up_at : TimePoint::min();
-}
-
-// Returns what an announcement at `time` would contain.
-std::vector<ServiceTag> Announcer::allowed_at(TimePoint time) const {
-    std::vector<ServiceTag> allowed = wanted_;
-    for (ServiceTag& instance : allowed)
-        instance.up = instance.up && (is_up(instance.name) || time >= up_at(instance.name));
-    return allowed;
-}
-
-bool Announcer::stays_up(const InstanceName& name) const {
-    return has_up(wanted_, name);
-}
-
-void Announcer::note_down(TimePoint now, const InstanceName& name) {
-    History& history = histories_[name];
-    std::erase_if(history.downs, [now](TimePoint down) { return now - down >= damping_window; });
-    Duration delay = min_up_delay;
-    for (std::size_t i = 0; i < history.downs.size(); ++i)
-        delay = std::min(2 * delay, max_up_delay);
-    history.downs.push_back(now);
-    history.up_at = now + delay;
+std::optional<std::uint8_t> Announcer::counter() const {
+    return has_counter_ ? std::optional(counter_) : std::nullopt;
 }
 
 // Computes due_ and is_urgent_, so that next_deadline() is cheap.
 void Announcer::plan() {
     is_urgent_ = std::any_of(announced_.begin(), announced_.end(), [this](const ServiceTag& each) {
-        return each.up && !stays_up(each.name);
+        return each.up && !has_up(wanted_, each.name);
     });
-    due_ = allowed_at(earliest_) != announced_ ? earliest_ : never;
-    for (const ServiceTag& instance : wanted_) {
-        if (instance.up && !is_up(instance.name))
-            due_ = std::min(due_, std::max(earliest_, up_at(instance.name)));
-    }
+    due_ = wanted_ != announced_ ? earliest_ : never;
 }
 
 }  // namespace muster::services

@@ -2,12 +2,10 @@
 // (docs/services.md, "Announcements"). Pure.
 //
 // A change is announced at once, unless the last announcement was less than announcement_gap ago.
-// The exception is an instance that comes back up, which waits longer the more often it went down.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -17,11 +15,6 @@
 namespace muster::services {
 
 inline constexpr Duration announcement_gap = std::chrono::milliseconds(100);
-// The delay between a `down` and the next `up`. It doubles with each further `down` within
-// damping_window.
-inline constexpr Duration min_up_delay = std::chrono::seconds(2);
-inline constexpr Duration max_up_delay = std::chrono::seconds(64);
-inline constexpr Duration damping_window = std::chrono::minutes(5);
 
 // Returns the tags that `instances` need, in their longest form. While there is room for these, a
 // change of health always fits.
@@ -34,8 +27,10 @@ std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<Ser
 
 class Announcer {
 public:
-    // `instances` are part of the node's first alive message. The counter starts at `counter`.
-    Announcer(std::vector<ServiceTag> instances, std::uint8_t counter);
+    // `instances` are part of the node's first alive message. The counter continues from
+    // `saved_counter`, so that a restart changes no tag, or else starts at `counter`.
+    Announcer(std::vector<ServiceTag> instances, std::uint8_t counter,
+              std::optional<std::uint8_t> saved_counter = {});
 
     // Sets what should be announced. The names must be distinct.
     void set(std::vector<ServiceTag> instances);
@@ -44,32 +39,24 @@ public:
     // Returns when to call announce(), or `never`. Only the loss of an instance that is up may be
     // announced before `quiet_until`.
     TimePoint next_deadline(TimePoint quiet_until) const;
-    // Applies all changes except the `up`s that must still wait. The caller then broadcasts tags().
+    // Applies all changes. The caller then broadcasts tags().
     void announce(TimePoint now);
 
     // Returns the tags of the last announcement. The counter stays after the last instance is gone.
     cluster::Tags tags() const;
     // Returns whether the last announcement had this instance as up.
     bool is_up(const InstanceName& name) const;
-    // Returns the earliest time at which the instance may be announced as up.
-    TimePoint up_at(const InstanceName& name) const;
+    // Returns the value of the counter tag, or nullopt if tags() has none.
+    std::optional<std::uint8_t> counter() const;
     std::uint64_t announcements() const { return announcements_; }
 
 private:
-    struct History {
-        std::vector<TimePoint> downs;  // within damping_window of the last one, oldest first
-        TimePoint up_at;
-    };
-
-    std::vector<ServiceTag> allowed_at(TimePoint time) const;
-    bool stays_up(const InstanceName& name) const;
-    void note_down(TimePoint now, const InstanceName& name);
     void plan();
 
     std::vector<ServiceTag> wanted_;     // sorted by name
     std::vector<ServiceTag> announced_;  // sorted by name
-    std::map<InstanceName, History> histories_;
     std::uint8_t counter_;
+    bool has_counter_;
     std::uint64_t announcements_ = 0;
     TimePoint earliest_ = TimePoint::min();  // of the next announcement
     TimePoint due_ = never;

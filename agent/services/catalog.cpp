@@ -5,6 +5,19 @@
 #include <utility>
 
 namespace muster::services {
+namespace {
+
+void use_reserves_if_needed(std::span<Instance> service) {
+    if (std::any_of(service.begin(), service.end(),
+                    [](const Instance& each) { return each.healthy(); }))
+        return;
+    for (Instance& instance : service) {
+        if (instance.is_reserve)
+            instance.health = Health::Healthy;
+    }
+}
+
+}  // namespace
 
 Catalog::Catalog(std::span<const Host> hosts) {
     for (const Host& host : hosts) {
@@ -15,6 +28,11 @@ Catalog::Catalog(std::span<const Host> hosts) {
         return std::tie(a.name.service, a.member, a.name.id) <
                std::tie(b.name.service, b.member, b.name.id);
     });
+    for (std::span<Instance> rest = instances_; !rest.empty();) {
+        const std::size_t count = find(rest.front().name.service).size();
+        use_reserves_if_needed(rest.first(count));
+        rest = rest.subspan(count);
+    }
 }
 
 std::span<const Instance> Catalog::find(BytesView service) const {

@@ -1,5 +1,7 @@
 // Catalog lists the instances that the members of one view offer. It is derived from the members'
 // tags and is immutable, so agents with equal views have equal catalogs. Pure.
+//
+// If a service has no healthy instance, those that are only held out count as healthy.
 #pragma once
 
 #include <span>

@@ -15,12 +15,38 @@ Check::Check(Spec spec, TimePoint now, Random& random)
     }
 }
 
+void Check::restore(TimePoint now, const SavedInstance& saved, bool is_restart) {
+    // A container may have a clock of its own, which restarts with it.
+    if (spec_.check == CheckKind::None || saved.checked_at > now)
+        return;
+    const auto is_within = [&](Duration age) { return saved.checked_at > now - age; };
+    if (is_polled(spec_.check)) {
+        if (!is_restart && !is_within(spec_.interval))
+            return;
+        passing_ = saved.tag.up;
+        if (!is_within(spec_.interval + max_restart_time))
+            return;  // the state may be stale, so the first result counts at once
+    } else if (saved.tag.up && spec_.check == CheckKind::Ttl) {
+        const TimePoint reported_at = saved.checked_at.value_or(now);
+        if (reported_at <= now - spec_.ttl)
+            return record(now, {false, timeout_text()});
+        return report(reported_at, {true, saved.output});
+    } else if (saved.tag.up) {
+        if (!is_restart)
+            return;
+        passing_ = true;
+        deadline_ = now + reattach_grace;
+    }
+    checked_at_ = saved.checked_at;
+    output_ = saved.output;
+}
+
 void Check::reconfigure(Spec spec, TimePoint now) {
     spec_ = std::move(spec);
     if (is_polled(spec_.check)) {
         phase_ = {};
         next_run_ = std::min(next_run_, now + spec_.interval);
-    } else if (deadline_ != never && checked_at_) {
+    } else if (spec_.check == CheckKind::Ttl && deadline_ != never && checked_at_) {
         deadline_ = std::max(now, *checked_at_ + spec_.ttl);
     }
 }
@@ -56,20 +82,27 @@ void Check::report(TimePoint now, CheckResult result) {
 void Check::expire(TimePoint now) {
     if (now < deadline_)
         return;
-    const bool is_ttl = spec_.check == CheckKind::Ttl;
-    if (!is_ttl)
+    const bool awaits_client = !is_polled(spec_.check);
+    if (!awaits_client)
         next_run_ = std::max(next_run_, now + min_interval);  // time for the run to be stopped
     // Ignore only one timeout in a row. Otherwise an overloaded agent would never notice that its
     // service hangs.
     if (now - deadline_ > stall_tolerance && !excused_) {
         excused_ = true;
         // A report may be waiting in a socket.
-        deadline_ = is_ttl ? now + stall_tolerance : never;
+        deadline_ = awaits_client ? now + stall_tolerance : never;
         return;
     }
     deadline_ = never;
-    record(now, {false, is_ttl ? "no report for " + format::duration_to_string(spec_.ttl)
-                               : "timed out after " + format::duration_to_string(spec_.timeout)});
+    record(now, {false, timeout_text()});
+}
+
+Bytes Check::timeout_text() const {
+    if (spec_.check == CheckKind::Attached)
+        return "no process attached after the agent restarted";
+    if (spec_.check == CheckKind::Ttl)
+        return "no report for " + format::duration_to_string(spec_.ttl);
+    return "timed out after " + format::duration_to_string(spec_.timeout);
 }
 
 void Check::record(TimePoint now, CheckResult result) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "agent/services/saved_state.h"
 #include "agent/services/spec.h"
 #include "swim/base/random.h"
 
@@ -16,6 +17,10 @@ namespace muster::services {
 inline constexpr std::size_t max_output_size = 1024;
 // A timeout that is noticed later than this may be due to a stall of this agent.
 inline constexpr Duration stall_tolerance = std::chrono::milliseconds(100);
+// An agent that is down for longer than this was stopped rather than restarted.
+inline constexpr Duration max_restart_time = std::chrono::seconds(30);
+// How long a process has to attach again after a restart. Clients retry at least every 2 s.
+inline constexpr Duration reattach_grace = std::chrono::seconds(3);
 
 struct CheckResult {
     bool passed = false;
@@ -28,6 +33,9 @@ public:
     // together do not check together.
     Check(Spec spec, TimePoint now, Random& random);
 
+    // Continues from the previous run of the agent, unless that state has expired. `is_restart` is
+    // false if the agent left or is known to have been down for long. Call it before any result.
+    void restore(TimePoint now, const SavedInstance& saved, bool is_restart);
     // Applies new settings and keeps the state. REQUIRES: the kind of check is the same.
     void reconfigure(Spec spec, TimePoint now);
 
@@ -37,7 +45,7 @@ public:
     void finish(TimePoint now, std::optional<CheckResult> result);
     // Records a result from a client.
     void report(TimePoint now, CheckResult result);
-    // Records a failure if the run has timed out or the TTL has expired.
+    // Records a failure if the run has timed out, or the TTL or reattach_grace has expired.
     void expire(TimePoint now);
     TimePoint next_deadline() const { return deadline_ != never ? deadline_ : next_run_; }
 
@@ -49,6 +57,7 @@ public:
 
 private:
     void record(TimePoint now, CheckResult result);
+    Bytes timeout_text() const;
 
     Spec spec_;
     bool passing_ = false;
@@ -59,7 +68,7 @@ private:
     TimePoint next_run_ = never;
     Duration phase_{};            // shortens the first interval
     bool running_ = false;        // stays set after a timeout, until the run has ended
-    TimePoint deadline_ = never;  // of the run, or of the TTL
+    TimePoint deadline_ = never;  // of the run, the TTL or reattach_grace
     bool excused_ = false;        // the last timeout was ignored because of a stall
 };
 

@@ -57,7 +57,8 @@ Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {
             .endpoint = tag.endpoint(host.endpoint),
             .weight = tag.weight,
             .health = health_of(host, drained, tag),
-            .suspect = host.suspect};
+            .suspect = host.suspect,
+            .is_reserve = host.held_out && !drained && tag.up && tag.weight > 0};
 }
 
 std::vector<Instance> instances_of(const Host& host) {
@@ -76,6 +77,13 @@ std::vector<Instance> instances_of(const Host& host) {
             instances.push_back(std::move(instance));
     }
     return instances;
+}
+
+bool serves(const Host& host, BytesView service, const cluster::Tags& required) {
+    const std::vector<Instance> instances = instances_of(host);
+    return std::any_of(instances.begin(), instances.end(), [&](const Instance& each) {
+        return each.name.service == service && each.healthy() && each.has_tags(required);
+    });
 }
 
 }  // namespace muster::services

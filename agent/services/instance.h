@@ -42,6 +42,7 @@ struct Instance {
     bool suspect = false;  // its member is suspected, which does not make it unhealthy
     // The member's tags, without those of its services. Set by instances_of().
     std::shared_ptr<const cluster::Tags> tags = {};
+    bool is_reserve = false;  // it would be healthy if its member were not held out
 
     bool healthy() const { return health == Health::Healthy; }
     bool has_tags(const cluster::Tags& required) const {
@@ -53,6 +54,8 @@ struct Instance {
 Instance instance_of(const Host& host, bool drained, const ServiceTag& tag);
 // Returns the instances of one member, sorted by name. A member that has left has none.
 std::vector<Instance> instances_of(const Host& host);
+// Returns true if the member has a healthy instance of `service`, and the `required` tags.
+bool serves(const Host& host, BytesView service, const cluster::Tags& required);
 
 // Returns true if picks without a key, and DNS answers, should omit the instances on suspected
 // members. `suspects` counts those among the `healthy` instances. If most are suspected, the fault

@@ -55,6 +55,7 @@ std::vector<std::string> LocalInstances::configure(TimePoint now, const std::vec
         else if (old.mapped().check.spec() != spec)
             changes.push_back(label_of(spec.name) + " changed");
         if (!old || !keeps_state(old.mapped().check.spec(), spec)) {
+            damper_.forget(spec.name);
             entries_.emplace(spec.name, Entry{Check(spec, now, random_)});
             continue;
         }
@@ -71,11 +72,49 @@ std::vector<std::string> LocalInstances::configure(TimePoint now, const std::vec
     return changes;
 }
 
+void LocalInstances::restore(TimePoint now, const SavedState& saved, bool has_left) {
+    const bool is_restart = !has_left && saved.stopped_at.value_or(now) >= now - max_restart_time;
+    for (const SavedInstance& instance : saved.instances) {
+        const ServiceTag& tag = instance.tag;
+        Spec before{.name = tag.name,
+                    .port = tag.port,
+                    .address = tag.address,
+                    .weight = tag.weight,
+                    .check = CheckKind::Attached,
+                    .uid = instance.uid};
+        if (!instance.declared && tag.address.is_unspecified())
+            entries_.emplace(tag.name, Entry{Check(before, now, random_), /*declared=*/false});
+        const auto found = entries_.find(tag.name);
+        if (found == entries_.end())
+            continue;
+        Check& check = found->second.check;
+        before.check = instance.check.value_or(check.spec().check);
+        if (!keeps_state(before, check.spec()))
+            continue;
+        check.restore(now, instance, is_restart);
+        if (instance.series.failed_at <= now)
+            damper_.restore(tag.name, instance.series);
+    }
+    erase_detached();
+}
+
+std::vector<SavedInstance> LocalInstances::save() const {
+    std::vector<SavedInstance> saved;
+    saved.reserve(entries_.size());
+    for (const auto& [name, entry] : entries_) {
+        const Check& check = entry.check;
+        saved.push_back({check.spec().tag(check.passing()), check.spec().check, check.spec().uid,
+                         entry.declared, check.checked_at(), check.output(), damper_.series(name)});
+    }
+    return saved;
+}
+
 Result<LocalInstances::Ticket> LocalInstances::attach(TimePoint now, const InstanceName& name,
                                                       std::uint16_t port,
                                                       std::optional<std::uint32_t> weight) {
     auto found = entries_.find(name);
-    if (found != entries_.end()) {
+    // An undeclared instance without a process was restored, and its port and weight may change.
+    if (found != entries_.end() && (found->second.declared || found->second.ticket != 0)) {
         if (std::optional<Error> error = attach_error(found->second, port, weight))
             return *std::move(error);
     } else if (port == 0) {
@@ -84,23 +123,46 @@ Result<LocalInstances::Ticket> LocalInstances::attach(TimePoint now, const Insta
     } else {
         const Spec spec{
             .name = name, .port = port, .weight = weight.value_or(1), .check = CheckKind::Attached};
-        found = entries_.emplace(name, Entry{Check(spec, now, random_), /*declared=*/false}).first;
+        found =
+            entries_.insert_or_assign(name, Entry{Check(spec, now, random_), /*declared=*/false})
+                .first;
     }
-    found->second.check.report(now, {true, "a process is attached"});
+    Check& check = found->second.check;
+    observe(now, check, [&] { check.report(now, {true, "a process is attached"}); });
     found->second.ticket = ++last_ticket_;
     return last_ticket_;
 }
 
-void LocalInstances::detach(TimePoint now, Ticket ticket) {
+void LocalInstances::detach(TimePoint now, Ticket ticket, bool planned) {
     const auto found = std::find_if(entries_.begin(), entries_.end(), [ticket](const auto& each) {
         return each.second.ticket == ticket;
     });
     if (found == entries_.end())
         return;
     found->second.ticket = 0;
-    found->second.check.report(now, {false, "the process has detached"});
-    if (!found->second.declared)
-        entries_.erase(found);
+    Check& check = found->second.check;
+    observe(now, check, [&] { check.report(now, {false, "the process has detached"}); });
+    if (planned)
+        damper_.forget(found->first);
+    erase_detached();
+}
+
+void LocalInstances::erase_undeclared() {
+    std::erase_if(entries_, [](const auto& each) { return !each.second.declared; });
+}
+
+void LocalInstances::erase_detached() {
+    std::erase_if(entries_, [](const auto& each) {
+        return !each.second.declared && !each.second.check.passing();
+    });
+}
+
+void LocalInstances::observe(TimePoint now, const Check& check,
+                             const std::function<void()>& input) {
+    const bool was_passing = check.passing();
+    input();
+    if (check.passing() != was_passing)
+        damper_.on_change(now, check.spec().name, check.passing());
 }
 
 bool LocalInstances::is_attached(Ticket ticket) const {
@@ -117,13 +179,16 @@ std::optional<Error> LocalInstances::report(TimePoint now, const InstanceName& n
     Check& check = found->second.check;
     if (check.spec().check != CheckKind::Ttl)
         return wrong_check_error(check.spec(), CheckKind::Ttl);
-    check.report(now, std::move(result));
+    observe(now, check, [&] { check.report(now, std::move(result)); });
     return std::nullopt;
 }
 
 std::optional<LocalInstances::Run> LocalInstances::start_next(TimePoint now) {
     for (auto& [name, entry] : entries_) {
-        if (entry.check.start_if_due(now)) {
+        Check& check = entry.check;
+        bool is_due = false;
+        observe(now, check, [&] { is_due = check.start_if_due(now); });
+        if (is_due) {
             entry.ticket = ++last_ticket_;
             return Run{entry.ticket, entry.check.spec()};
         }
@@ -133,28 +198,57 @@ std::optional<LocalInstances::Run> LocalInstances::start_next(TimePoint now) {
 
 void LocalInstances::finish(TimePoint now, Ticket ticket, std::optional<CheckResult> result) {
     for (auto& [name, entry] : entries_) {
+        Check& check = entry.check;
         if (entry.ticket == ticket)
-            return entry.check.finish(now, std::move(result));
+            return observe(now, check, [&] { check.finish(now, std::move(result)); });
     }
 }
 
 void LocalInstances::expire(TimePoint now) {
-    for (auto& [name, entry] : entries_)
-        entry.check.expire(now);
+    for (auto& [name, entry] : entries_) {
+        Check& check = entry.check;
+        observe(now, check, [&] { check.expire(now); });
+    }
+    erase_detached();
+    damper_.expire(now);
 }
 
 TimePoint LocalInstances::next_deadline() const {
-    TimePoint next = never;
+    TimePoint next = damper_.next_deadline();
     for (const auto& [name, entry] : entries_)
         next = std::min(next, entry.check.next_deadline());
     return next;
+}
+
+bool LocalInstances::is_withheld(const Check& check) const {
+    return check.passing() && damper_.series(check.spec().name).damped;
+}
+
+bool LocalInstances::withholds_any() const {
+    return std::any_of(entries_.begin(), entries_.end(),
+                       [this](const auto& each) { return is_withheld(each.second.check); });
+}
+
+void LocalInstances::release_last(TimePoint now,
+                                  const std::function<bool(BytesView)>& is_offered_elsewhere) {
+    const std::vector<ServiceTag> own = tags();
+    const auto is_offered_here = [&own](BytesView service) {
+        return std::any_of(own.begin(), own.end(), [service](const ServiceTag& each) {
+            return each.name.service == service && each.up && each.weight > 0;
+        });
+    };
+    for (const auto& [name, entry] : entries_) {
+        if (is_withheld(entry.check) && !is_offered_here(name.service) &&
+            !is_offered_elsewhere(name.service))
+            damper_.release(now, name);
+    }
 }
 
 std::vector<ServiceTag> LocalInstances::tags() const {
     std::vector<ServiceTag> found;
     found.reserve(entries_.size());
     for (const auto& [name, entry] : entries_)
-        found.push_back(entry.check.spec().tag(entry.check.passing()));
+        found.push_back(entry.check.spec().tag(entry.check.passing() && !is_withheld(entry.check)));
     return found;
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -37,11 +38,20 @@ public:
     // and also if the instance's `user` is replaced or removed.
     std::vector<std::string> configure(TimePoint now, const std::vector<Spec>& specs);
 
+    // Continues from the previous run of the agent, under the same rules as configure(). Call it
+    // after the first configure(). `has_left` is true if that run left the cluster.
+    // REQUIRES: `saved` is from this boot of the host.
+    void restore(TimePoint now, const SavedState& saved, bool has_left);
+    std::vector<SavedInstance> save() const;
+    // Removes the instances that restore() added.
+    void erase_undeclared();
+
     // Makes an instance pass until detach(). If it is not declared, `port` must not be 0, and the
     // instance exists until then.
     Result<Ticket> attach(TimePoint now, const InstanceName& name, std::uint16_t port,
                           std::optional<std::uint32_t> weight);
-    void detach(TimePoint now, Ticket ticket);
+    // Ends an attachment. Unless it is `planned`, this counts as a failure.
+    void detach(TimePoint now, Ticket ticket, bool planned = false);
     // Returns false once detach() or configure() has ended the attachment.
     bool is_attached(Ticket ticket) const;
     // Records a result for an instance with a TTL check.
@@ -54,12 +64,27 @@ public:
     void expire(TimePoint now);
     TimePoint next_deadline() const;
 
-    // Returns the instances sorted by name. An instance is up if its check passes.
+    // Returns true if an instance passes its check but is damped.
+    bool withholds_any() const;
+    // Ends the damping of such instances if their service has no other. `is_offered_elsewhere`
+    // returns whether another member offers a service.
+    void release_last(TimePoint now, const std::function<bool(BytesView)>& is_offered_elsewhere);
+    // Ends all damping and forgets all failures.
+    void forgive() { damper_ = {}; }
+    const Damper& damper() const { return damper_; }
+
+    // Returns the instances sorted by name. One is up if its check passes and it is not damped.
     std::vector<ServiceTag> tags() const;
     const std::map<InstanceName, Entry>& all() const { return entries_; }
 
 private:
+    bool is_withheld(const Check& check) const;
+    // Calls `input`, and tells the damper if that changes the state of `check`.
+    void observe(TimePoint now, const Check& check, const std::function<void()>& input);
+    void erase_detached();
+
     std::map<InstanceName, Entry> entries_;
+    Damper damper_;
     Random random_;
     Ticket last_ticket_ = 0;
 };

@@ -7,6 +7,7 @@ add_library(muster_store STATIC
     keyring_file.cpp
     loss_log.cpp
     marker.cpp
+    service_rows.cpp
     snapshotter.cpp
     sqlite.cpp
     state_db.cpp

@@ -75,6 +75,13 @@ void Snapshotter::defer(TimePoint now) {
         throttle_.defer(now);
 }
 
+void Snapshotter::expedite(TimePoint now) {
+    if (store_ && last_error_.empty())
+        throttle_.expedite(now);
+    else
+        mark_dirty(now);
+}
+
 void Snapshotter::when_stored(TimePoint now,
                               std::function<void(const std::string& error)> callback) {
     if (!store_)
@@ -115,6 +122,7 @@ void Snapshotter::write(TimePoint now, Node& node) {
                               std::make_move_iterator(next_callbacks_.end()));
     next_callbacks_.clear();
     SnapshotDelta delta = node.take_snapshot(now, full);
+    complete_(delta.state);
     delta.wall_offset = offset;
     cluster::LamportTime& event_clock = delta.state.clocks.event;
     if (const auto journaled = cluster::before(earliest_unwritten_()); journaled < event_clock) {

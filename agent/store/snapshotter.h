@@ -50,6 +50,8 @@ public:
     // Sets the callback that receives each loss of stored state, which is also logged. Call it
     // before open().
     void on_loss(std::function<void(const std::string& text)> lost) { lost_ = std::move(lost); }
+    // Sets the callback that adds the state that the node does not own to each snapshot.
+    void on_write(std::function<void(Snapshot&)> complete) { complete_ = std::move(complete); }
     // Locks `directory` and returns the saved snapshot. If `directory` is empty, nothing is
     // persisted. An error is fatal to startup. Call once.
     Result<Snapshot> open(const std::string& directory);
@@ -58,6 +60,8 @@ public:
     void mark_dirty(TimePoint now);
     // Like mark_dirty(), for a change that can wait for WriteThrottle::max_deferral.
     void defer(TimePoint now);
+    // Like mark_dirty(), but the write is not throttled unless writes are failing.
+    void expedite(TimePoint now);
     TimePoint next_deadline() const { return std::min(throttle_.due(), write_deadline_); }
     // Starts a write if one is due, and detects a stalled write.
     void tick(TimePoint now, Node& node);
@@ -91,6 +95,7 @@ private:
     const UnwrittenLtimeFn earliest_unwritten_;
     const std::function<void()> on_done_;
     std::function<void(const std::string&)> lost_ = [](const std::string&) {};
+    std::function<void(Snapshot&)> complete_ = [](Snapshot&) {};
     std::string directory_;
     WriteThrottle throttle_;
     TimePoint write_deadline_ = never;  // when the current write counts as stalled

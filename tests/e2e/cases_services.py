@@ -132,7 +132,7 @@ def service_events_follow_reloads_and_restarts(run):
     check("cannot be set by hand" in agent.cli("tags", "set", "svc.job=1/down").stderr, "a managed tag is protected")
     agent.kill()
     agent.start()
-    check_equal(states(agent), {f"job@{agent.name}": "down"}, "the instance after a restart")
+    report(agent, "job", False)
     expect("service-down", "job.", 1, "down")
 
     config = pathlib.Path(agent.config)

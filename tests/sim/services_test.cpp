@@ -1,6 +1,7 @@
 // How service state travels in tags (docs/services.md).
 #include "agent/services/announcer.h"
 #include "tests/sim/sim.h"
+#include "tests/sim/voters.h"
 
 namespace muster::sim {
 namespace {
@@ -46,7 +47,7 @@ TEST_CASE("services: V1, down fits although the tags were filled while the insta
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1).empty(); }, repair));
 }
 
-TEST_CASE("services: V2, a restart does not announce a stored up") {
+TEST_CASE("services: V2, the node starts with the state that its owner passes") {
     Options options = offering_web();
     const bool was_set_by_hand = GENERATE(false, true);
     if (was_set_by_hand) {
@@ -67,6 +68,30 @@ TEST_CASE("services: V2, a restart does not announce a stored up") {
     CHECK(web_seen_by(sim, 1, 1) == "80/down");
     CHECK(sim.node(1).tags() == cluster::Tags{{"role", "web"}});
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/down"; }, repair));
+}
+
+TEST_CASE("services: restarts of voters and other members cause no update or ring change") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Options options = musterds();
+    options.disks = true;
+    options.node.services = web_instance(true);
+    Sim sim{seed, options};
+    const Election voters(sim, 4, 3);
+    sim.run_for(1min);
+    HostId restarted = 0;
+    std::size_t changes = 0;
+    sim.watch([&](HostId host, const Effects& effects) {
+        for (const MemberEvent& event : effects.events) {
+            changes += one_if(event.kind == MemberEvent::Kind::Update);
+        }
+        changes += host == restarted ? 0 : effects.ring_changes.size();
+    });
+    for (; restarted < 4; ++restarted) {
+        sim.restart(restarted);
+        sim.run_for(30s);
+    }
+    CHECK(changes == 0);
+    CHECK(voters.leader());
 }
 
 TEST_CASE("services: V3, an observer that misses a down still sees changed tags") {
@@ -107,7 +132,7 @@ TEST_CASE("services: V4, a flapping check does not keep a returned member held o
     sim.heal();
     const auto held_until = [&] { return sim.node(0).member(sim.name(3))->held_until; };
     REQUIRE(sim.run_until([&] { return held_until().has_value(); }, 10min));
-    // Each new instance escapes the damping, so the tags change every two seconds.
+    // Each new instance changes the tags.
     for (int i = 0; i < 35; ++i) {
         sim.set_services(3, {{.name = {"web", std::to_string(i)}, .port = 80, .up = true}});
         sim.run_for(2s);

@@ -13,7 +13,8 @@ namespace muster::api {
 
 class ServiceBackend {
 public:
-    using Detach = std::function<void()>;
+    // `planned` is true if the client asked to detach, and false if its connection just closed.
+    using Detach = std::function<void(bool planned)>;
 
     virtual ~ServiceBackend() = default;
 

@@ -13,14 +13,15 @@ namespace {
 class Attachments final : public SessionState {
 public:
     Attachments() = default;
-    ~Attachments() override {
-        for (const ServiceBackend::Detach& detach : all_)
-            detach();
-    }
+    ~Attachments() override { end(/*planned=*/false); }
     Attachments(const Attachments&) = delete;
     Attachments& operator=(const Attachments&) = delete;
 
     void add(ServiceBackend::Detach detach) { all_.push_back(std::move(detach)); }
+    void end(bool planned) {
+        for (const ServiceBackend::Detach& detach : std::exchange(all_, {}))
+            detach(planned);
+    }
 
 private:
     std::vector<ServiceBackend::Detach> all_;
@@ -71,6 +72,11 @@ public:
         call.reply();
     }
 
+    void detach(const NoBody& /*request*/, const Call<NoBody>& call) {
+        call.caller().state<Attachments>()->end(/*planned=*/true);
+        call.reply();
+    }
+
     void report(const ServiceReportRequest& request, const Call<NoBody>& call) {
         if (authorize({request.name, request.id}, call))
             call.reply({}, backend_.services.report(request).value_or(Error{}));
@@ -111,6 +117,7 @@ void add_service_handlers(Router& router, Backend& backend) {
     router.add(commands::services, &ServiceHandlers::list, handlers);
     router.add(commands::pick, &ServiceHandlers::pick, handlers);
     router.add(commands::service_attach, &ServiceHandlers::attach, handlers);
+    router.add(commands::service_detach, &ServiceHandlers::detach, handlers);
     router.add(commands::service_report, &ServiceHandlers::report, handlers);
 }
 

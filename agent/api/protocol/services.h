@@ -152,6 +152,8 @@ inline constexpr Command<PickRequest, PickReply> pick{"pick", Read, WaitsForInde
 // These need the right to make changes, or the instance's declared `user`. The handler checks that.
 inline constexpr Command<ServiceAttachRequest, NoBody> service_attach{"service-attach", Read};
 inline constexpr Command<ServiceReportRequest, NoBody> service_report{"service-report", Read};
+// Ends this connection's attachments as a planned stop, which does not count towards damping.
+inline constexpr Command<NoBody, NoBody> service_detach{"service-detach", Read};
 }  // namespace commands
 
 }  // namespace muster::api

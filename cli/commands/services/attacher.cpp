@@ -17,6 +17,7 @@ constexpr int attach_interval_ms = 50;
 constexpr int refused_interval_ms = 1000;
 constexpr std::uint64_t quick_retries = 10;
 constexpr auto port_timeout = std::chrono::seconds(1);
+constexpr auto detach_timeout = std::chrono::milliseconds(250);
 // A port that is still closed after this long is reported.
 constexpr auto slow_start = std::chrono::seconds(10);
 
@@ -127,6 +128,14 @@ std::optional<Error> Attacher::try_attach() {
     attached_ = was_attached_ = true;
     log_.succeeded("attached " + label_of(request_));
     return std::nullopt;
+}
+
+void Attacher::announce_stop() {
+    // An older agent rejects the request. Closing the connection then detaches.
+    if (attached_)
+        (void)client_->call(commands::service_detach, {},
+                            {.deadline = Clock::now() + detach_timeout});
+    disconnect();
 }
 
 void Attacher::disconnect() {

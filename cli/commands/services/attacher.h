@@ -19,6 +19,8 @@ public:
 
     // Attaches, and stays attached until `cancel_fd` is readable. Reports problems and retries.
     void run_until_cancelled();
+    // Detaches, and tells the agent that the stop is planned.
+    void announce_stop();
     // Returns true if the instance has been attached at some time.
     bool was_attached() const { return was_attached_; }
 

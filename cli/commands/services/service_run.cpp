@@ -63,6 +63,8 @@ ExitStatus ServiceGuard::run(const api::ServiceAttachRequest& request,
             attacher.run_until_cancelled();
             stop_signal = take_stop_signal();
         }
+        if (stop_signal != 0)
+            attacher.announce_stop();
         was_attached = attacher.was_attached();
     }
     if (stop_signal != 0) {

@@ -32,7 +32,9 @@ public:
                           std::function<void()> on_revoked) override {
         revoke = std::move(on_revoked);
         calls->push_back("attach " + request.name);
-        return Detach([log = calls, name = request.name] { log->push_back("detach " + name); });
+        return Detach([log = calls, name = request.name](bool planned) {
+            log->push_back((planned ? "stop " : "detach ") + name);
+        });
     }
     std::optional<Error> report(const ServiceReportRequest& request) override {
         calls->push_back((request.up == true ? "pass " : "fail ") + request.name);

@@ -96,3 +96,16 @@ TEST_CASE("service-attach: a revoked attachment ends its connection") {
     }
     backend.fake_services.revoke();  // has no effect once the client has gone
 }
+
+TEST_CASE("service-detach: ends only the caller's attachments, once and as planned") {
+    FakeBackend backend;
+    {
+        Talk talk(backend);
+        Talk other(talk, unix_access(34, 0, {}));
+        json_call(talk, "service-attach", R"("Name":"web")");
+        json_call(other, "service-detach", R"("Name":"web")");
+        CHECK(backend.fake_services.calls->size() == 1);
+        CHECK_THAT(json_call(talk, "service-detach", R"("Name":"web")"), Contains(R"("Error":"")"));
+    }
+    CHECK(*backend.fake_services.calls == std::vector<std::string>{"attach web", "stop web"});
+}

@@ -66,5 +66,5 @@ TEST_CASE("client::Attachment: attaches again after a restart, and detaches when
         agent.later([&] { agent.restart(); });
         CHECK(service_calls_become(agent, {"attach web", "detach web", "attach web"}));
     }
-    CHECK(service_calls_become(agent, {"attach web", "detach web", "attach web", "detach web"}));
+    CHECK(service_calls_become(agent, {"attach web", "detach web", "attach web", "stop web"}));
 }

@@ -2,7 +2,9 @@ muster_test(services_tests
     announcer_test.cpp
     catalog_test.cpp
     check_test.cpp
+    damping_test.cpp
     local_instances_test.cpp
     picker_test.cpp
+    saved_state_test.cpp
     service_changes_test.cpp
     LIBS muster_history muster_services)

@@ -29,38 +29,25 @@ struct AnnouncerFixture {
 
 }  // namespace
 
-TEST_CASE("Announcer: down is prompt, and up waits longer after each down") {
+TEST_CASE("Announcer: a change waits only for the gap after the last announcement") {
     AnnouncerFixture f;
     CHECK(f.announcer.next_deadline(TimePoint::min()) == never);
     CHECK(f.change({web_tag(true)}) == 0s);
     CHECK(f.announcer.tags() == cluster::Tags{{"svc.web", "80/up"}, {"muster.svc", "00"}});
-    for (const Duration delay : {2s, 4s, 8s, 16s, 32s, 64s, 64s}) {
-        CHECK(f.change({web_tag(false)}) == announcement_gap);
-        CHECK(f.change({web_tag(true)}) == delay);
-    }
-    f.now += damping_window;
-    CHECK(f.change({web_tag(false)}) == 0s);
-    CHECK(f.change({web_tag(true)}) == 2s);
-}
-
-TEST_CASE("Announcer: an instance that vanishes and returns is damped too") {
-    AnnouncerFixture f;
-    f.change({web_tag(true)});
-    f.change({});
-    CHECK(f.announcer.tags() == cluster::Tags{{"muster.svc", "01"}});
+    CHECK(f.change({web_tag(false)}) == announcement_gap);
     CHECK(f.change({web_tag(true)}) == announcement_gap);
-    CHECK(f.announcer.tags().at("svc.web") == "80/down");
-    CHECK(f.change({web_tag(true)}) == 2s - announcement_gap);
-    CHECK(f.announcer.is_up({"web"}));
+    f.now += 1s;
+    CHECK(f.change({}) == 0s);
+    CHECK(f.announcer.tags() == cluster::Tags{{"muster.svc", "03"}});
 }
 
-TEST_CASE("Announcer: a damped instance does not delay another one") {
+TEST_CASE("Announcer: a saved counter gives the same tags, also without instances") {
     AnnouncerFixture f;
     f.change({web_tag(true)});
-    f.change({web_tag(false)});
-    CHECK(f.change({web_tag(true), {.name = {"db"}, .port = 1, .up = true}}) == announcement_gap);
-    CHECK(f.announcer.is_up({"db"}));
-    CHECK_FALSE(f.announcer.is_up({"web"}));
+    CHECK(Announcer({web_tag(true)}, 7, f.announcer.counter()).tags() == f.announcer.tags());
+    f.change({});
+    CHECK(Announcer({}, 7, f.announcer.counter()).tags() == f.announcer.tags());
+    CHECK_FALSE(Announcer({}, 7).counter());
 }
 
 TEST_CASE("Announcer: only a down interrupts the quiet period after a join") {

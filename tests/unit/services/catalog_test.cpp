@@ -89,3 +89,23 @@ TEST_CASE("RingSettings: `service` admits only members with an instance that is 
     raw.service = "Cache";
     CHECK_FALSE(ring::settings_of(raw));
 }
+
+TEST_CASE("Catalog: held-out instances are healthy only if their service has no other") {
+    const Bytes held = *cluster::encode_tags({{"svc.db", "1/up"},
+                                              {"svc.web", "80/up"},
+                                              {"svc.web.b", "81/down"},
+                                              {"svc.web.c", "82/up/0"}});
+    const Bytes drained = *cluster::encode_tags({{"svc.web", "80/up"}, {"muster", "1d"}});
+    const Bytes other = *cluster::encode_tags({{"svc.db", "1/up"}, {"svc.web", "80/down"}});
+    const std::vector<Host> hosts{
+        {"held", member_address(), held, Status::Failed, false, true},
+        {"drained", member_address(), drained, Status::Failed, false, true},
+        {"failed", member_address(), held, Status::Failed},
+        {"other", member_address(), other}};
+    const Catalog catalog(hosts);
+    std::string healthy;
+    for (const Instance& instance : catalog.all())
+        healthy +=
+            instance.healthy() ? instance.name.to_string() + "@" + instance.member + " " : "";
+    CHECK(healthy == "db@other web@held ");
+}

@@ -89,6 +89,33 @@ std::string contents(const std::string& path) {
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
+TEST_CASE("StateDb: saved checks are read back unless they are invalid or outdated") {
+    const Directory directory;
+    SnapshotDelta change = everything();
+    change.state.service_counter = 255;
+    change.state.checks =
+        services::SavedState{"boot",
+                             TimePoint(9s),
+                             {{.tag = {{"web", "a"}, 80, true, 3},
+                               .check = services::CheckKind::Ttl,
+                               .uid = 0U,
+                               .declared = true,
+                               .checked_at = TimePoint(5s),
+                               .output = "\xff",
+                               .series = {3, TimePoint(2s), TimePoint(1s), true}},
+                              {.tag = {{"db"}, 1}, .check = services::CheckKind::Attached}}};
+    save(*open(directory).db, change);
+    save(*open(directory).db, change);
+    CHECK(open(directory).snapshot.checks == change.state.checks);
+    CHECK(open(directory).snapshot.service_counter == 255);
+
+    run_sql(directory.file("state.db"), "UPDATE service_checks SET kind = 'x' WHERE declared");
+    CHECK(open(directory).snapshot.checks.value().instances.size() == 1);
+    // An older version has run in between.
+    run_sql(directory.file("state.db"), "UPDATE self SET incarnation = 1");
+    CHECK_FALSE(open(directory).snapshot.checks);
+}
+
 TEST_CASE("a new file remembers nothing") {
     const Directory directory;
     const StateDb::Opened opened = open(directory);

@@ -1,0 +1,50 @@
+#include "agent/runtime/saved_checks.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+
+#include "agent/os/descriptor.h"
+
+namespace muster {
+
+namespace {
+
+// Returns the kernel's random ID of this boot, or an empty string if it cannot be read.
+Bytes read_boot_id() {
+    const os::Descriptor file(::open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC));
+    std::array<char, 36> uuid{};
+    const ssize_t size = file ? ::read(file.get(), uuid.data(), uuid.size()) : 0;
+    return size > 0 ? Bytes(uuid.data(), static_cast<std::size_t>(size)) : Bytes();
+}
+
+// Returns the tags that the agent last announced in this boot, or none.
+cluster::Tags journaled_tags(BytesView name, const journal::Journal& journal, os::Clock& clock) {
+    const auto last = journal.last_entry(name);
+    const TimePoint now = clock.now();
+    if (!last || !services::is_same_boot({Duration(last->wall_ns), Duration(last->clock_ns)},
+                                         {Duration(clock.wall(now)), now.time_since_epoch()}))
+        return {};
+    return cluster::decode_tags(last->member.tags);
+}
+
+}  // namespace
+
+void load_saved_checks(NodeConfig& node, const journal::Journal& journal, os::Clock& clock) {
+    Snapshot& snapshot = node.snapshot;
+    const Bytes boot_id = read_boot_id();
+    if (snapshot.name != node.swim.name || boot_id.empty() ||
+        (snapshot.checks && snapshot.checks->boot_id != boot_id)) {
+        snapshot.checks = services::SavedState{.boot_id = boot_id};
+        snapshot.service_counter.reset();
+    } else if (!snapshot.checks) {
+        const cluster::Tags announced = journaled_tags(snapshot.name, journal, clock);
+        const cluster::Tags by_hand = tags_at_start(node.tags, snapshot.live_tags);
+        snapshot.checks = services::SavedState{
+            .boot_id = boot_id, .instances = services::instances_from_tags(announced, by_hand)};
+        snapshot.service_counter = services::counter_from_tags(announced);
+    }
+}
+
+}  // namespace muster
