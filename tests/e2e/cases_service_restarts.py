@@ -119,7 +119,8 @@ def a_damped_instance_returns_when_its_service_or_ring_needs_it(run: Any) -> Non
     cluster = run.cluster()
     other = cluster.add("muster", tags={"zone": "a"}).start()
     ring = '[[ring]]\nname = "r"\nservice = "job"\nfilter = {zone = "a"}\n'
-    agent = cluster.add("muster", tags={"zone": "a"}, config=ring + provide("job", 1, check="ttl", ttl="1h")).start(other)
+    agent = cluster.add("muster", tags={"zone": "a"},
+                        config=ring + provide("job", 1, check="ttl", ttl="1h")).start(other)
     own = f"job@{agent.name}"
     wait_for_states(agent, {own: "down"})
 
