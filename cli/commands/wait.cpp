@@ -8,6 +8,7 @@
 #include "agent/format/duration.h"
 #include "agent/format/input.h"
 #include "agent/format/suggest.h"
+#include "cli/commands/services/errors.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
 
@@ -15,7 +16,8 @@ namespace muster::cli {
 
 namespace {
 
-// No event announces that an agent has started, that the rings agree or that a leader is lost.
+// No event announces that an agent has started or joined, that the rings agree or that a leader is
+// lost.
 constexpr auto wait_poll_interval = std::chrono::milliseconds(500);
 
 // Returns why the agents do not agree on the ring, or an empty string if they do.
@@ -33,9 +35,20 @@ Result<std::string> ring_disagreement(Client& client, const Bytes& ring,
     return std::string(status->pending ? "a ring change is pending" : "");
 }
 
+// Returns why the service does not meet the condition, or an empty string if it does.
+Result<std::string> missing_instances(Client& client, const ServiceCondition& condition) {
+    const auto list = client.call(commands::services, {.name = condition.name.service});
+    if (list)
+        return condition.unmet(*list);
+    if (list.error().code == ErrorCode::NotJoined)
+        return std::string("the agent has not joined yet");
+    return Error{service_error_text(list.error()), list.error().code};
+}
+
 struct WaitForCluster final : Command {
     WaitConditions conditions;
     std::vector<std::string> member_flags;
+    ServiceCondition service;
     bool ring_agreed = false;
     Bytes ring;
     Duration timeout{};
@@ -47,6 +60,22 @@ struct WaitForCluster final : Command {
         flags.option("--member", "NAME=STATUS", member_flags,
                      "this member is alive, suspect, leaving, left, failed or none (unknown); "
                      "repeatable");
+        flags
+            .option("--service", "NAME[.ID]", service.name.service,
+                    "the service has a healthy instance")
+            .assign = [this](const std::string& text) -> std::string {
+            const Result<cluster::InstanceName> name = cluster::InstanceName::parse(text);
+            if (!name)
+                return name.error().text;
+            service.name = *name;
+            return {};
+        };
+        flags.option("--count", "N", service.count, "require N healthy instances (default: 1)")
+            .range(1, api::max_picks)
+            .needs("--service");
+        flags.option("--on", "MEMBER", service.member, "count only this member's instances")
+            .not_empty()
+            .needs("--service");
         flags.toggle("--leader", conditions.leader, "there is a leader");
         flags
             .option("--voters", "N", conditions.voters,
@@ -71,17 +100,21 @@ struct WaitForCluster final : Command {
                        text + "'";
             conditions.statuses.emplace_back(text.substr(0, equals), status);
         }
-        if (conditions.members || !member_flags.empty() || needs_election() || ring_agreed)
+        if (conditions.members || !member_flags.empty() || needs_service() || needs_election() ||
+            ring_agreed)
             return {};
-        return "a condition is required: --members, --member, --leader, --voters or --ring-agreed";
+        return "a condition is required: --members, --member, --service, --leader, --voters or "
+               "--ring-agreed";
     }
 
+    bool needs_service() const { return !service.name.service.empty(); }
     bool needs_election() const { return conditions.leader || conditions.voters; }
 
     // Retries while nothing listens, because the agent may be starting.
     Result<Client> connect_by(const Context& context, Clock::time_point deadline) const {
         for (;;) {
-            Result<Client> client = ring_agreed ? context.connect_to_musterd() : context.connect();
+            Result<Client> client =
+                ring_agreed || needs_service() ? context.connect_to_musterd() : context.connect();
             const Clock::duration left = deadline - Clock::now();
             if (client || client.error().code != ErrorCode::NoAgent || left.count() <= 0)
                 return client;
@@ -103,6 +136,11 @@ struct WaitForCluster final : Command {
             if (!election)
                 return election.error();
             Result<std::string> unmet = conditions.unmet(*list, *election);
+            const Result<std::string> instances =
+                needs_service() ? missing_instances(client, service) : std::string();
+            if (!instances)
+                return instances.error();
+            *unmet += (unmet->empty() || instances->empty() ? "" : "; ") + *instances;
             const bool checks_ring = ring_agreed && unmet->empty();
             if (checks_ring)
                 unmet = ring_disagreement(client, ring, deadline);
@@ -111,8 +149,8 @@ struct WaitForCluster final : Command {
             missing = *unmet;
             if (missing.empty())
                 break;
-            const Clock::time_point next =
-                needs_election() || checks_ring ? Clock::now() + wait_poll_interval : deadline;
+            const bool polls = needs_election() || needs_service() || checks_ring;
+            const Clock::time_point next = polls ? Clock::now() + wait_poll_interval : deadline;
             if (const auto changed = wait_for_change(client, std::min(next, deadline)); !changed)
                 return changed.error();
         } while (Clock::now() < deadline);
@@ -172,6 +210,26 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
     return text;
 }
 
+std::string ServiceCondition::unmet(const api::ServicesReply& list) const {
+    std::uint64_t healthy = 0;
+    std::string example;
+    for (const api::InstanceInfo& instance : list.instances) {
+        if ((!name.id.empty() && instance.id != name.id) ||
+            (!member.empty() && instance.member != member))
+            continue;
+        if (instance.healthy)
+            ++healthy;
+        else if (example.empty())
+            example = " (" + format::printable(instance.member) + ": " +
+                      format::printable(instance.reason) + ")";
+    }
+    if (healthy >= count)
+        return {};
+    return name.to_string() + " has " + std::to_string(healthy) + " of " + std::to_string(count) +
+           " healthy instances" + (member.empty() ? "" : " on " + format::printable(member)) +
+           example;
+}
+
 std::string wait_text(Duration elapsed, const std::string& missing) {
     const std::string time =
         format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(elapsed));
@@ -192,7 +250,8 @@ std::string wait_json(Duration elapsed, const std::string& missing) {
 void add_wait_command(CommandTable& table) {
     table.add<WaitForCluster>(
         {"wait", Topic::Members, "Wait until the cluster meets the given conditions",
-         "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m",
+         "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m\n"
+         "wait --service web --on web-3 --timeout 1m",
          "All conditions must hold at once. If no agent is running yet, the command waits for it. "
          "Exits with code 3 if the timeout expires."});
 }

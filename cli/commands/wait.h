@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/services.h"
 #include "cli/command.h"
 
 namespace muster::cli {
@@ -25,6 +26,15 @@ struct WaitConditions {
 
     // Describes the conditions that do not hold. Returns an empty string if all of them hold.
     std::string unmet(const api::MembersReply& list, const api::LeaderReply& election) const;
+};
+
+struct ServiceCondition {
+    cluster::InstanceName name = {};  // without an ID, every instance of the service counts
+    std::uint64_t count = 1;
+    Bytes member = {};  // if not empty, only this member's instances count
+
+    // Describes what is missing. Returns an empty string if enough instances are healthy.
+    std::string unmet(const api::ServicesReply& list) const;
 };
 
 // `missing` is empty if the wait succeeded.

@@ -97,6 +97,35 @@ TEST_CASE("wait: returns at once if the condition holds") {
     CHECK_THAT(outcome.output, StartsWith("{\"reached\":true,\"after_ms\":"));
 }
 
+TEST_CASE("wait: --service counts the healthy instances that match") {
+    Agent agent;
+    agent.backend.add("a", "10.0.0.3:7946", {{"svc.web", "80/up"}, {"svc.web.x", "81/up"}});
+    agent.backend.add("b", "10.0.0.4:7946", {{"svc.web", "80/down"}, {"svc.db", "5432/up"}});
+    agent.start();
+    const auto [name, flag, missing] = GENERATE(table<const char*, const char*, std::string>({
+        {"web", "--count=2", ""},
+        {"web", "--count=3", "web has 2 of 3 healthy instances (b: down)"},
+        {"web", "--on=a", ""},
+        {"web", "--on=b", "web has 0 of 1 healthy instances on b (b: down)"},
+        {"web.x", "--on=a", ""},
+        {"web.x", "--count=2", "web.x has 1 of 2 healthy instances"},
+        {"mail", "--members=9", "members are alive; mail has 0 of 1 healthy instances"},
+    }));
+    const Outcome outcome = muster_at(agent, {"wait", "--service", name, flag, "--timeout=0s"});
+    CHECK(outcome.status == (missing.empty() ? ExitStatus::Done : ExitStatus::NotReached));
+    CHECK_THAT(outcome.output, Contains(missing + "\n"));
+}
+
+TEST_CASE("wait: --service waits for the agent to join") {
+    Agent agent;
+    agent.backend.add("a", "10.0.0.3:7946", {{"svc.web", "80/up"}});
+    agent.backend.fake_services.joined = false;
+    agent.start();
+    const Outcome outcome = muster_at(agent, {"wait", "--service=web", "--timeout=20ms"});
+    CHECK(outcome.status == ExitStatus::NotReached);
+    CHECK_THAT(outcome.output, Contains("has not joined"));
+}
+
 TEST_CASE("wait: an event triggers another check") {
     Agent agent;
     // The change happens after the first check, so only the stream reports it.
