@@ -20,6 +20,7 @@ add_library(muster_cli STATIC
     commands/ring.cpp
     commands/run.cpp
     commands/services/attacher.cpp
+    commands/services/isolation_guard.cpp
     commands/services/output_file.cpp
     commands/services/proxy_config.cpp
     commands/services/service_run.cpp

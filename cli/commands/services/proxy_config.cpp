@@ -1,6 +1,8 @@
 #include "cli/commands/services/proxy_config.h"
 
 #include <algorithm>
+#include <iomanip>
+#include <istream>
 #include <map>
 #include <tuple>
 
@@ -54,6 +56,17 @@ std::string haproxy_backend(std::string_view service,
     if (instances.empty())
         text += "    server placeholder 127.0.0.1:1 disabled  # the service has no instances\n";
     return text;
+}
+
+std::set<std::string> enabled_servers(std::istream& config) {
+    constexpr int max_word_size = 256;
+    std::set<std::string> servers;
+    std::string previous;
+    for (std::string word; config >> std::setw(max_word_size) >> word; previous = word) {
+        if (word == "weight" || word.starts_with("weight="))
+            servers.insert(previous);
+    }
+    return servers;
 }
 
 }  // namespace muster::cli

@@ -8,6 +8,8 @@
 // rejects an empty block.
 #pragma once
 
+#include <iosfwd>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,5 +22,8 @@ namespace muster::cli {
 // REQUIRES: `service` is a valid service name, and each instance passes its validate().
 std::string nginx_upstream(std::string_view service, std::span<const api::InstanceInfo> instances);
 std::string haproxy_backend(std::string_view service, std::span<const api::InstanceInfo> instances);
+
+// Returns the enabled servers, as "ADDRESS:PORT", in the output of either function.
+std::set<std::string> enabled_servers(std::istream& config);
 
 }  // namespace muster::cli

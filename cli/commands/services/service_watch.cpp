@@ -4,11 +4,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <fstream>
 #include <utility>
 
+#include "agent/api/protocol/status.h"
 #include "cli/commands/services/errors.h"
+#include "cli/commands/services/isolation_guard.h"
 #include "cli/commands/services/output_file.h"
 #include "cli/commands/services/own_member.h"
+#include "cli/commands/services/proxy_config.h"
 #include "cli/commands/watch/event_command.h"
 
 namespace muster::cli {
@@ -25,10 +29,7 @@ public:
     Result<api::ServicesReply> next(Clock::duration max_wait) {
         Result<api::ServicesReply> reply = read(max_wait);
         if (!reply) {
-            next_index_ = 0;
-            had_healthy_ = is_trusted_ = false;
-            if (reply.error().code != ErrorCode::NotJoined)
-                client_.reset();
+            reset(reply.error());
             return reply;
         }
         next_index_ = reply->index + 1;
@@ -44,8 +45,33 @@ public:
     // that is leaving takes its own instances with it.
     bool is_trusted() const { return is_trusted_; }
 
+    // REQUIRES: the last call of next() succeeded.
+    Result<PeerContact> peer_contact() {
+        Result<api::MembersReply> view = client_->members();
+        const Result<api::StatsReply> stats = view ? client_->call(commands::stats) : view.error();
+        if (!stats) {
+            reset(stats.error());
+            return stats.error();
+        }
+        const auto count = [&](const char* key) {
+            return api::stat_number(*stats, "probing", key).value_or(0);
+        };
+        PeerContact contact{.members = std::move(view->members)};
+        if (count("probes") > 0)
+            contact.acked_probes =
+                count("probes_direct") + count("probes_relayed") + count("probes_tcp");
+        return contact;
+    }
+
 private:
     static constexpr auto reply_timeout = std::chrono::seconds(10);
+
+    void reset(const Error& error) {
+        next_index_ = 0;
+        had_healthy_ = is_trusted_ = false;
+        if (error.code != ErrorCode::NotJoined)
+            client_.reset();
+    }
 
     bool is_agent_leaving() {
         const Result<api::MemberInfo> self = fetch_own_member(*client_);
@@ -130,10 +156,11 @@ public:
     ServiceWatch(const Context& context, const ServiceWatchOptions& options)
         : context_(context),
           options_(options),
-          feed_(cancelled_by(context.target(), runner_), options.request),
+          feed_(cancelled_by(context.target(), runner_), feed_request(options)),
           reload_(context, runner_, options.command),
           agent_log_(context),
-          file_log_(context) {}
+          file_log_(context),
+          isolation_log_(context) {}
 
     ExitStatus run();
 
@@ -142,12 +169,23 @@ private:
     static constexpr auto min_read_interval = std::chrono::milliseconds(100);
     // An unchanged list is read this often, which repairs the file and detects a hung agent.
     static constexpr auto max_read_interval = std::chrono::seconds(10);
+    // An ack does not change the view, so the agent is polled while servers are being kept.
+    static constexpr auto isolated_read_interval = std::chrono::seconds(1);
+
+    // IsolationGuard needs the unhealthy instances too.
+    static api::ServicesRequest feed_request(const ServiceWatchOptions& options) {
+        api::ServicesRequest request = options.request;
+        request.healthy = request.healthy && !options.is_for_proxy;
+        return request;
+    }
 
     static Target cancelled_by(Target target, const EventCommand& runner) {
         target.cancel_fd = runner.signal_descriptor();
         return target;
     }
 
+    Result<api::ServicesReply> next_list(Clock::duration max_wait, bool is_first);
+    void adopt_file(const api::ServicesReply& reply);
     bool print(const api::ServicesReply& reply);
     void write(const api::ServicesReply& reply);
     bool has_changed(api::ServicesReply reply);
@@ -159,6 +197,8 @@ private:
     ReloadCommand reload_;
     RetryLog agent_log_;
     RetryLog file_log_;
+    RetryLog isolation_log_;
+    IsolationGuard guard_;
     std::optional<std::string> last_list_;  // see has_changed()
     std::string content_;                   // what the file should contain
     bool unloaded_ = false;  // the file may have changed since the command was requested
@@ -168,7 +208,8 @@ ExitStatus ServiceWatch::run() {
     for (bool has_read = false; !runner_.stop_requested();) {
         const Clock::time_point start = Clock::now();
         const Deadline due = reload_.due();
-        const Result<api::ServicesReply> reply = feed_.next(due ? *due - start : max_read_interval);
+        const Result<api::ServicesReply> reply =
+            next_list(due ? *due - start : max_read_interval, !has_read);
         runner_.wait(-1, Clock::now());  // a signal cancels the request, which is not an error
         if (runner_.stop_requested())
             break;
@@ -190,6 +231,42 @@ ExitStatus ServiceWatch::run() {
         runner_.wait(-1, start + min_read_interval);
     }
     return ExitStatus::Done;
+}
+
+// Like InstanceFeed::next(), but a proxy's list includes the servers that the guard keeps.
+Result<api::ServicesReply> ServiceWatch::next_list(Clock::duration max_wait, bool is_first) {
+    if (guard_.kept_members() > 0)
+        max_wait = std::min<Clock::duration>(max_wait, isolated_read_interval);
+    Result<api::ServicesReply> reply = feed_.next(max_wait);
+    if (!reply || !options_.is_for_proxy)
+        return reply;
+    if (is_first)
+        adopt_file(*reply);
+    std::vector<api::InstanceInfo>& instances = reply->instances;
+    const Result<PeerContact> contact =
+        guard_.needs_contact(instances) ? feed_.peer_contact() : PeerContact{};
+    if (!contact)
+        return contact.error();
+    instances =
+        guard_.apply(TimePoint(Clock::now().time_since_epoch()), std::move(instances), *contact);
+    if (options_.request.healthy)
+        std::erase_if(instances, [](const auto& each) { return !each.healthy; });
+    if (guard_.kept_members() > 0)
+        isolation_log_.failed(
+            "the agent has lost contact with all other members; keeping their servers enabled");
+    else
+        isolation_log_.succeeded("following the agent's list again");
+    return reply;
+}
+
+// A watch that starts during an isolation knows the earlier list only from the file.
+void ServiceWatch::adopt_file(const api::ServicesReply& reply) {
+    std::ifstream file(options_.file);
+    const std::set<std::string> enabled = enabled_servers(file);
+    for (const api::InstanceInfo& instance : reply.instances) {
+        if (enabled.contains(instance.endpoint().plain().to_string()))
+            guard_.assume_healthy(instance);
+    }
 }
 
 // Returns true if the output differs from that of the previous call in more than the view's index.

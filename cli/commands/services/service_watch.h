@@ -16,6 +16,7 @@ struct ServiceWatchOptions {
     std::function<std::string(const api::ServicesReply&)> render;
     std::string file;                  // if empty, each list is printed
     std::vector<std::string> command;  // runs after the file has changed; may be empty
+    bool is_for_proxy = false;         // `render` is a proxy format; see IsolationGuard
 };
 
 // Runs until a termination signal arrives, or until an error occurs that retrying cannot fix.

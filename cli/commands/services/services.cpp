@@ -102,13 +102,15 @@ struct ListServices final : Command {
             .needs("--watch");
     }
 
+    bool is_for_proxy() const { return output_format == "nginx" || output_format == "haproxy"; }
+
     std::string validate(bool json) override {
         if (output_format.empty())
             output_format = json ? "json" : "text";
         if (json && output_format != "json")
             return "--format can be given only once";
         // Otherwise any member could add a block, and so redefine a name that the proxy uses.
-        if (request.name.empty() && output_format != "text" && output_format != "json")
+        if (request.name.empty() && is_for_proxy())
             return "--format " + output_format + " requires NAME";
         return {};
     }
@@ -120,7 +122,7 @@ struct ListServices final : Command {
             // A blank line separates the lists on standard output.
             const char* const end = file.empty() && output_format != "json" ? "\n" : "";
             const auto render_list = [&](const auto& reply) { return render(reply) + end; };
-            return watch_services(context, {request, render_list, file, command});
+            return watch_services(context, {request, render_list, file, command, is_for_proxy()});
         }
         const Result<api::ServicesReply> reply = context.request(commands::services, request);
         if (!reply)
@@ -243,7 +245,8 @@ void add_service_commands(CommandTable& table) {
          "The nginx and haproxy formats print an upstream block or a backend section in which "
          "unhealthy instances are disabled.\n\n"
          "With --watch, the command waits for an agent that is down or has not joined, and FILE "
-         "stays as it is meanwhile. CMD runs at most once a second, and is retried until it "
+         "stays as it is meanwhile. The proxy formats also keep their servers while the agent is "
+         "cut off from all other members. CMD runs at most once a second, and is retried until it "
          "succeeds."});
     table.add<PickInstance>({"pick", topic, "Print the address of a healthy instance",
                              "pick web\npick cache --key user:42 -n 2\npick db --by nearest",

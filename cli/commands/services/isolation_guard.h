@@ -1,0 +1,64 @@
+// IsolationGuard keeps a proxy's servers enabled while the local agent is cut off from its peers.
+// Such an agent reports them as failed one after another, although the proxy may still reach them.
+//
+// The guard accepts a member's failure only if some peer has acked a probe since the suspicion
+// began. Until then, the member's instances stay as they last were. After an isolation, they stay
+// for a further `return_time`, because the peers also return one after another. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "agent/api/protocol/members.h"
+#include "agent/api/protocol/services.h"
+#include "swim/base/time.h"
+
+namespace muster::cli {
+
+// What the agent knows about its peers.
+struct PeerContact {
+    std::vector<api::MemberInfo> members = {};
+    std::optional<std::uint64_t> acked_probes = {};  // nullopt if the agent has sent no probe
+};
+
+class IsolationGuard {
+public:
+    using Instances = std::vector<api::InstanceInfo>;
+
+    // The agent also counts as isolated if it lists live peers but gets no ack for this long.
+    static constexpr Duration silence_time = std::chrono::seconds(10);
+    static constexpr Duration return_time = std::chrono::seconds(10);
+
+    // Records that the proxy already uses `instance`. Call before the first apply().
+    void assume_healthy(api::InstanceInfo instance);
+    // Returns false if apply() does not read its `contact` for this list.
+    bool needs_contact(const Instances& listed) const;
+    // Returns `listed`, followed by the kept instances as they were when healthy. `listed` is the
+    // agent's list, including the unhealthy instances.
+    Instances apply(TimePoint now, Instances listed, const PeerContact& contact);
+    // Returns the number of members whose instances the last apply() kept.
+    std::size_t kept_members() const { return kept_members_; }
+
+private:
+    struct Backend {
+        Instances instances;
+        std::optional<std::uint64_t> acks_at_suspicion;
+    };
+    using Backends = std::map<Bytes, Backend>;  // by member
+
+    void track_isolation(TimePoint now, const PeerContact& contact);
+    // Returns the backends whose members have failed or are unknown.
+    Backends lost_backends(const Instances& listed, const PeerContact& contact) const;
+    Backends healthy_backends(const Instances& listed) const;
+
+    Backends backends_;  // the members that had a healthy instance in the last result
+    std::size_t kept_members_ = 0;
+    std::optional<std::uint64_t> acks_;
+    TimePoint acks_changed_at_;
+    std::optional<TimePoint> keep_until_;  // `never` during an isolation
+};
+
+}  // namespace muster::cli

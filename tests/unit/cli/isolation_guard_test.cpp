@@ -1,0 +1,134 @@
+#include "cli/commands/services/isolation_guard.h"
+
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include <sstream>
+
+#include "cli/commands/services/proxy_config.h"
+
+using namespace muster;
+using namespace muster::cli;
+using namespace std::chrono_literals;
+
+namespace {
+
+api::InstanceInfo instance_on(std::size_t peer) {
+    const std::string name = std::to_string(peer);
+    return {.service = "web", .member = name, .addr = "10.0.0." + name, .port = 80, .weight = 1};
+}
+
+struct GuardedProxy {
+    // Shows the guard one view, a second after the last. Returns the numbers of the enabled peers.
+    // Each letter is a peer: alive, suspect, failed, held out, down, left or unknown.
+    std::string see(std::string_view peers) {
+        PeerContact contact{.members = {{.name = "proxy", .status = "alive", .self = true}},
+                            .acked_probes = acks};
+        IsolationGuard::Instances listed;
+        for (std::size_t i = 0; i < peers.size(); ++i) {
+            const char state = peers[i];
+            api::InstanceInfo instance = instance_on(i + 1);
+            instance.suspect = state == 's';
+            instance.reason = state == 'f'   ? "failed"
+                              : state == 'h' ? "held-out"
+                              : state == 'd' ? "down"
+                                             : "";
+            instance.healthy = instance.reason.empty();
+            const char* status = state == 'f' || state == 'h' ? "failed"
+                                 : state == 'l'               ? "left"
+                                                              : "alive";
+            if (state != 'u')
+                contact.members.push_back(
+                    {.name = instance.member, .status = status, .suspect = instance.suspect});
+            if (state != 'u' && state != 'l')
+                listed.push_back(instance);
+        }
+        if (!guard.needs_contact(listed))
+            contact = {};
+        now += 1s;
+        std::string enabled;
+        for (const api::InstanceInfo& instance : guard.apply(now, listed, contact))
+            enabled += instance.healthy ? instance.member : "";
+        std::sort(enabled.begin(), enabled.end());
+        return enabled;
+    }
+    std::string see_after_ack(std::string_view peers) {
+        acks = acks.value_or(0) + 1;
+        return see(peers);
+    }
+
+    IsolationGuard guard;
+    TimePoint now{1h};
+    std::optional<std::uint64_t> acks = 5;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(GuardedProxy,
+                 "IsolationGuard: keeps the list while peers fail and return in turn") {
+    for (const char* view : {"aaad", "saad", "faad", "fsad", "ffsd", "ffff", "uuuu", "ffff"}) {
+        CAPTURE(view);
+        CHECK(see(view) == "123");
+    }
+    now += 1h;
+    for (const char* view : {"faff", "haff", "aafd", "fasd", "aaad"}) {
+        CAPTURE(view);
+        CHECK(see_after_ack(view) == "123");
+    }
+    CHECK(guard.kept_members() == 0);
+}
+
+TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: drops a crashed member and never restores it") {
+    see("aaa");
+    SECTION("with an ack during the suspicion") {
+        see("saa");
+        CHECK(see_after_ack("saa") == "123");
+    }
+    SECTION("with an ack just after the failure") {
+        see("saa");
+        CHECK(see("faa") == "123");
+        acks = 6;
+    }
+    SECTION("without a suspicion") {
+        CHECK(see("aaa") == "123");
+    }
+    SECTION("if the agent does not probe") {
+        acks.reset();
+        CHECK(see("saa") == "123");
+    }
+    CHECK(see("faa") == "23");
+    CHECK(see("fff") == "23");
+}
+
+TEST_CASE_METHOD(GuardedProxy,
+                 "IsolationGuard: drops a member that does not return with the rest") {
+    see("saa");
+    now += IsolationGuard::silence_time;
+    CHECK(see(GENERATE("fff", "faa")) == "123");
+    CHECK(see_after_ack("faa") == "123");
+    now += IsolationGuard::return_time;
+    CHECK(see_after_ack("faa") == "23");
+}
+
+TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: follows leaves and failed checks at once") {
+    see("aaa");
+    CHECK(see("fff") == "123");
+    CHECK(see("lff") == "23");
+    CHECK(see_after_ack("ldf") == "3");
+    CHECK(see("lll").empty());
+}
+
+TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: keeps an earlier file's servers only if isolated") {
+    guard.assume_healthy(instance_on(1));
+    const bool isolated = GENERATE(false, true);
+    CHECK(see(isolated ? "ff" : "fa") == (isolated ? "1" : "2"));
+}
+
+TEST_CASE("enabled_servers: reads both proxy formats") {
+    std::vector<api::InstanceInfo> instances{instance_on(1), instance_on(2), instance_on(3)};
+    instances[0].healthy = instances[2].healthy = true;
+    instances[2].addr = "fd00::3";
+    for (const auto render : {nginx_upstream, haproxy_backend}) {
+        std::istringstream config(render("web", instances));
+        CHECK(enabled_servers(config) == std::set<std::string>{"10.0.0.1:80", "[fd00::3]:80"});
+    }
+}
