@@ -92,7 +92,7 @@ AgentStatus StatusController::summary() const {
     const election::LeaderStatus election = agent_.driver.leader();
     AgentStatus status;
     status.alive = reachability.alive;
-    status.known = reachability.known;
+    status.known = std::max(reachability.known, status.alive + agent_.driver.node().stats().failed);
     status.joined = reachability.alive > 1 || agent_.discovery.has_no_peers();
     status.shutting_down = agent_.shutdown.in_progress() || agent_.loop.stopped();
     status.overdue = agent_.loop.overdue();

@@ -1,5 +1,5 @@
-// Reachability counts how many of the known members are alive. `known` counts all members except
-// those that have left, and includes this agent. `alive` includes members that are leaving.
+// Reachability counts how many of the known members are alive. `known` counts those, including this
+// agent, and the missing ones (agent/node/missing_members.h). `alive` includes leaving members.
 #pragma once
 
 #include <cstddef>

@@ -11,6 +11,7 @@ add_library(muster_node STATIC
     leader_requests.cpp
     local_metadata.cpp
     lock_driver.cpp
+    missing_members.cpp
     node.cpp
     node_rename.cpp
     reconnects.cpp

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/cluster/service_tag.h"
+
 namespace muster {
 
 JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
@@ -15,6 +17,17 @@ JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Clus
       rejoin_(swim),
       reconnects_(swim, cluster),
       rename_(swim, cluster) {}
+
+void JoinCoordinator::tick(TimePoint now, Effects& effects) {
+    joins_.tick(now, effects);
+    rejoin_.tick(now, effects.wire);
+    has_waited_ = has_waited_ || now >= wait_ends_;
+}
+
+TimePoint JoinCoordinator::next_deadline() const {
+    return std::min({joins_.next_deadline(), rejoin_.next_deadline(),
+                     has_waited_ || has_joined() ? never : wait_ends_});
+}
 
 void JoinCoordinator::retire_previous_name(TimePoint now, const Snapshot& snapshot,
                                            swim::Output& wire) {
@@ -110,12 +123,23 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
     }
 }
 
-bool JoinCoordinator::has_joined() const {
+bool JoinCoordinator::remembers_peers() const {
     const auto is_peer = [](const cluster::SavedMember& member) {
         return was_present(member.status);
     };
-    return has_peer_clocks() ||
-           (!has_join_targets() && std::none_of(left_behind_.begin(), left_behind_.end(), is_peer));
+    return rejoin_.had_targets() || std::any_of(left_behind_.begin(), left_behind_.end(), is_peer);
+}
+
+bool JoinCoordinator::has_joined() const {
+    return has_peer_clocks() || (!has_seeds_ && !remembers_peers());
+}
+
+bool JoinCoordinator::serves_view() const {
+    if (has_joined() || (joins_.has_ended() && !state_follows_ && !remembers_peers())) {
+        return true;
+    }
+    return has_waited_ && (has_met_peer_ || remembers_peers() ||
+                           cluster::may_have_service_tags(swim_.self().meta));
 }
 
 void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,

@@ -29,8 +29,15 @@ namespace muster {
 
 class JoinCoordinator {
 public:
+    // How long a node that finds no peer withholds its view.
+    static constexpr Duration max_join_wait = std::chrono::seconds(10);
+
     JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
                     SnapshotTracker& snapshot_tracker);
+
+    void start(TimePoint now) { wait_ends_ = now + max_join_wait; }
+    void tick(TimePoint now, Effects& effects);
+    TimePoint next_deadline() const;
 
     // ---- restart ----
 
@@ -82,6 +89,10 @@ public:
     // Returns true once the node has a peer's member list, or if it knows of no cluster. A node
     // that left and has no seeds still knows of one, because its peers may have it as their seed.
     bool has_joined() const;
+    // Returns true if clients may use the node's view of services. That is so once it has joined,
+    // if it is its own only seed and remembers no peer, or after max_join_wait. A new node that
+    // still waits for its seeds and offers no service has nothing to serve.
+    bool serves_view() const;
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
     // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
@@ -95,6 +106,8 @@ public:
     std::uint64_t push_pulls_failed() const { return push_pulls_failed_; }
 
 private:
+    bool remembers_peers() const;
+
     const bool has_seeds_;
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
@@ -104,6 +117,8 @@ private:
     Reconnects reconnects_;
     NodeRename rename_;
     std::vector<cluster::SavedMember> left_behind_;
+    TimePoint wait_ends_ = never;
+    bool has_waited_ = false;
     bool rejoin_skipped_ = false;
     bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
     bool first_join_done_ = false;

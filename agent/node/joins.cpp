@@ -7,8 +7,11 @@ namespace muster {
 
 namespace {
 
-// The maximum number of concurrent push/pulls in one join.
-constexpr std::size_t max_concurrent_push_pulls = 8;
+// A join keeps one batch of push/pulls in flight, and adds another after each interval.
+constexpr std::size_t join_batch_size = 8;
+constexpr Duration join_batch_interval = std::chrono::milliseconds(100);
+// No batch is added beyond this many streams in all joins, because each needs a descriptor.
+constexpr std::size_t max_join_streams = 256;
 
 }  // namespace
 
@@ -33,7 +36,32 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
     if (!options.request) {
         seeds_.assign(join.waiting.begin(), join.waiting.end());
     }
-    advance(now, running_.emplace(++last_key_, std::move(join)).first, effects);
+    join.next_batch = now + join_batch_interval;
+    advance(now, running_.emplace(++last_key_, std::move(join)).first, join_batch_size, effects);
+}
+
+TimePoint Joins::batch_due(const Join& join) const {
+    const bool has_room = streams_.size() + join_batch_size <= max_join_streams;
+    return has_room && !join.waiting.empty() ? join.next_batch : never;
+}
+
+void Joins::tick(TimePoint now, Effects& effects) {
+    for (auto next = running_.begin(); next != running_.end();) {
+        const auto position = next++;
+        Join& join = position->second;
+        if (now >= batch_due(join)) {
+            join.next_batch = now + join_batch_interval;
+            advance(now, position, join.in_flight + join_batch_size, effects);
+        }
+    }
+}
+
+TimePoint Joins::next_deadline() const {
+    TimePoint next = never;
+    for (const auto& [key, join] : running_) {
+        next = std::min(next, batch_due(join));
+    }
+    return next;
 }
 
 void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
@@ -50,9 +78,10 @@ bool Joins::replays(swim::StreamId id) const {
     return stream != streams_.end() && running_.at(stream->second).options.replay;
 }
 
-void Joins::advance(TimePoint now, Running::iterator position, Effects& effects) {
+void Joins::advance(TimePoint now, Running::iterator position, std::size_t limit,
+                    Effects& effects) {
     Join& join = position->second;
-    while (!join.waiting.empty() && join.in_flight < max_concurrent_push_pulls) {
+    while (!join.waiting.empty() && join.in_flight < limit) {
         const auto id = swim_.push_pull(now, join.waiting.front(), /*join=*/true, effects.wire);
         streams_.emplace(id, position->first);
         join.waiting.pop_front();
@@ -80,7 +109,7 @@ bool Joins::on_push_pull_result(TimePoint now, const swim::PushPullResult& resul
         cluster_.joined(now, join.announce, cluster_out);
         has_joined_ = true;
     }
-    advance(now, position, effects);
+    advance(now, position, join_batch_size, effects);
     return true;
 }
 

@@ -1,5 +1,6 @@
 // Joins runs the joins that are in progress (docs/protocol/serf.md section 10.4). A join does a
-// push/pull with each of its addresses, a limited number at a time, and has one outcome.
+// push/pull with each of its addresses, a limited number at a time, and has one outcome. While
+// addresses stay silent, it starts further batches, so that they do not delay a live one.
 //
 // A join is either requested by a client or made to the configured seeds. Concurrent joins are
 // independent. Pure.
@@ -31,6 +32,9 @@ public:
     };
     // Starts a join. Skips this node's own address and duplicates.
     void start(TimePoint now, Options options, std::span<const Endpoint> peers, Effects& effects);
+    // Starts the batches that are due.
+    void tick(TimePoint now, Effects& effects);
+    TimePoint next_deadline() const;
     // Returns true if the push/pull belongs to a join with `replay`. REQUIRES: it has not ended.
     bool replays(swim::StreamId id) const;
     // Returns true once any join has ended that reached a member or had no address to contact.
@@ -53,11 +57,14 @@ private:
         bool announce = false;  // broadcast a join intent; true for the first join and for requests
         std::deque<Endpoint> waiting;
         std::size_t in_flight = 0;
+        TimePoint next_batch;
         RequestDone done;
     };
     using Running = std::map<std::uint64_t, Join>;
 
-    void advance(TimePoint now, Running::iterator position, Effects& effects);
+    TimePoint batch_due(const Join& join) const;
+    // Starts push/pulls until `limit` of this join's are in flight. Finishes it if none is left.
+    void advance(TimePoint now, Running::iterator position, std::size_t limit, Effects& effects);
     void finish(TimePoint now, Join join, Effects& effects);
 
     swim::Swim& swim_;

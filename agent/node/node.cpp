@@ -14,6 +14,7 @@
 #include "agent/node/join_coordinator.h"
 #include "agent/node/local_metadata.h"
 #include "agent/node/lock_driver.h"
+#include "agent/node/missing_members.h"
 #include "agent/node/repaired_events.h"
 #include "agent/node/ring_updater.h"
 #include "agent/node/snapshot_tracker.h"
@@ -139,6 +140,7 @@ struct Node::Impl final : swim::Delegate {
     SnapshotTracker snapshot_tracker;
     LocalMetadata metadata;
     JoinCoordinator joins;
+    MissingMembers missing{swim, cluster, config.swim.interval()};
     RingUpdater rings;
     InternalResponder responder;
     DeferredEvents deferred_events{cluster, config.cluster.user_event_size_limit};
@@ -507,6 +509,7 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
     if (snapshot.coordinate) {
         coordinates.restore(*snapshot.coordinate);
     }
+    missing.restore(now, snapshot.failures_settled_before);
     RestoredMembers restored = restore_members(now, snapshot, config.swim.name, config.cluster);
     for (const Bytes& name : restored.forgotten) {
         snapshot_tracker.mark_member_dirty(name);
@@ -543,6 +546,7 @@ SnapshotDelta Node::Impl::take_snapshot(bool full) {
     saved.live_tags = live_tags(metadata.configured_tags(), metadata.tags());
     saved.drained_until = metadata.drained_until();
     saved.service_counter = metadata.announcer().counter();
+    saved.failures_settled_before = missing.settled_before();
     saved.events = cluster.saved_events();
     const auto& table = cluster.members().table();
     const auto save = [&](const Bytes& name, const cluster::Member& member) {
@@ -605,7 +609,7 @@ std::optional<Error> Node::Impl::check_event_backlog() const {
                  std::to_string(pause) + " ms"};
 }
 
-// Returns NodeStats::absent, given the number of members that are reported as failed.
+// Returns an upper bound for NodeStats::absent, given the number of members reported as failed.
 //
 // stats() may be called every second and the reconnect list can be long, so the result is cached.
 // Adding an entry touches its member, which resets the cache. Removing one changes the size.
@@ -673,6 +677,7 @@ Effects Node::start(TimePoint now) {
     Effects effects = impl_->acquire_effects();
     const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
     impl_->swim.start(now, meta, effects.wire);
+    impl_->joins.start(now);
     impl_->restore_snapshot(now, effects);
     impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
     impl_->cluster.start(now, impl_->cluster_out);
@@ -697,6 +702,10 @@ Effects Node::tick(TimePoint now) {
         impl_->resume_after_pause(now, effects.wire);
     }
     impl_->cluster.tick(now, impl_->cluster_out);
+    impl_->joins.tick(now, effects);
+    if (impl_->missing.tick(now)) {
+        impl_->snapshot_tracker.mark_self_dirty();
+    }
     impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
     if (impl_->metadata.expire_drain(now, effects)) {
         impl_->election.set_draining(now, /*draining=*/false, effects);
@@ -715,6 +724,7 @@ TimePoint Node::next_deadline() const {
                   impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
                   impl_->rings.next_deadline(), impl_->election.next_deadline(),
                   impl_->deferred_events.next_deadline(), impl_->lock_driver.next_deadline()});
+    next = std::min(next, impl_->joins.next_deadline());
     if (impl_->leave_request) {
         next = std::min(next, impl_->election.leave_deadline());
     }
@@ -908,7 +918,7 @@ void Node::set_wall(TimePoint now, Duration wall) {
 
 Effects Node::lock_request(TimePoint now, RequestId request, const locks::Request& action) {
     Effects effects = impl_->acquire_effects();
-    impl_->lock_driver.submit(now, request, action, has_joined());
+    impl_->lock_driver.submit(now, request, action, impl_->joins.has_joined());
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
@@ -991,7 +1001,7 @@ const services::Announcer& Node::announcer() const {
 }
 
 bool Node::has_joined() const {
-    return impl_->joins.has_joined();
+    return impl_->joins.serves_view();
 }
 
 const ring::Rings& Node::rings() const {
@@ -1117,7 +1127,7 @@ NodeStats Node::stats() const {
     stats.coordinate_resets = impl_->coordinates.resets();
     stats.missed_events = impl_->cluster.missed_events();
     stats.beacon_due = impl_->cluster.beacon_due();
-    stats.absent = impl_->count_absent(stats.failed);
+    stats.absent = std::min(impl_->count_absent(stats.failed), impl_->missing.count());
     return stats;
 }
 

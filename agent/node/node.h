@@ -110,8 +110,8 @@ struct NodeStats {
     // When the next beacon is expected (agent/cluster/beacon.h). It is nullopt if no beacon has
     // been received yet or there is no other member.
     std::optional<TimePoint> beacon_due;
-    // The number of known members that are missing. It is the larger of `failed` and the most
-    // members on the reconnect list that failed within one day.
+    // The number of known members that are missing (see MissingMembers). It is at most the larger
+    // of `failed` and the most members on the reconnect list that failed within one day.
     std::size_t absent = 0;
 };
 
@@ -262,7 +262,7 @@ public:
     // Returns this node's tags, without the muster tag and those of its services.
     const cluster::Tags& tags() const;
     const services::Announcer& announcer() const;
-    // Returns false while this node has a cluster to join but has not received its members.
+    // Returns false while this node waits for its cluster (see JoinCoordinator::serves_view()).
     bool has_joined() const;
     // Returns the rings that this node uses. REQUIRES: started.
     const ring::Rings& rings() const;

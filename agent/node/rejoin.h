@@ -1,7 +1,7 @@
 // Rejoin finds the cluster again after a restart. It contacts the members that were present at
 // shutdown, a few at a time and in random order, until one push/pull succeeds
 // (docs/protocol/serf.md section 12). Its owner then broadcasts a join intent to announce the new
-// run.
+// run. While members stay silent, it pings further batches, so that they do not delay a live one.
 //
 // Each member is first pinged by name, because its address may now belong to another cluster and
 // only the right member acks (docs/internals/detection.md, schedule S4). Members that do not ack
@@ -23,6 +23,9 @@ public:
 
     // Starts contacting `targets`, from last to first.
     void start(TimePoint now, std::vector<cluster::ReconnectAttempt> targets, swim::Output& wire);
+    // Pings the next batch if it is due.
+    void tick(TimePoint now, swim::Output& wire);
+    TimePoint next_deadline() const;
     // Handles the result of a ping by name. Returns false if this class did not send it.
     bool on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
     // Handles the result of a push/pull. Returns false if this class did not start it.
@@ -34,12 +37,14 @@ public:
     bool had_targets() const { return had_targets_; }
 
 private:
-    void advance(TimePoint now, swim::Output& wire);
+    // Pings members until `limit` pings and push/pulls are in flight.
+    void advance(TimePoint now, std::size_t limit, swim::Output& wire);
 
     swim::Swim& swim_;
     std::vector<cluster::ReconnectAttempt> waiting_;
     std::set<Bytes, std::less<>> pings_;
     std::set<swim::StreamId> push_pulls_;
+    TimePoint next_batch_;
     bool had_targets_ = false;
     bool has_succeeded_ = false;
 };

@@ -35,6 +35,7 @@ struct Snapshot {
     Endpoint advertise;  // in the exact form that was announced
     std::uint32_t incarnation = 0;
     bool left = false;  // the run had started or finished a graceful leave
+    std::optional<TimePoint> failures_settled_before;  // see MissingMembers
     cluster::Clocks clocks;
     std::optional<cluster::SavedEvents> events;  // nullopt if an older version wrote the snapshot
     // The user events that were delivered after `clocks` was saved, in order. They come from the

@@ -6,6 +6,7 @@ add_library(muster_store STATIC
     event_rows.cpp
     keyring_file.cpp
     loss_log.cpp
+    majority_rows.cpp
     marker.cpp
     service_rows.cpp
     snapshotter.cpp

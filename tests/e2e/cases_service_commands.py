@@ -8,6 +8,7 @@ from harness.agents import BINARIES, ENVIRONMENT, ROOT, run_in
 from harness.background import Background
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
+from harness.world import World
 
 CLIENT = os.path.join(ROOT, "agent/client")
 
@@ -55,20 +56,26 @@ def v5_a_restarted_agent_never_empties_the_proxy_configuration(run):
     wait_until(lambda: loaded.read_text().endswith(healthy), 40, "the command being retried")
     loaded.write_text("")
     inode = file.stat().st_ino
+    text = pathlib.Path(run.directory, "web.txt")
+    text_watch = Background.muster(run, proxy, "services", "web", "--healthy", f"--write={text}", "--watch")
+    wait_until(text.exists, 40, text_watch.output)
 
     # The agent returns alone: first with a seed that does not answer, and then as a cluster of its own.
-    backend.kill()
     proxy.kill()
+    backend.kill()
     proxy.start(cluster.address())
     wait_for_output(watch, "not joined")
     proxy.kill()
     proxy.start()
-    wait_for_output(watch, "until the agent lists a healthy instance")
+    wait_for_output(watch, "keeping their servers enabled")
+    wait_for_output(text_watch, "until the agent lists a healthy instance")
+    check(backend.ip in text.read_text(), text.read_text)
     check_equal((file.read_text(), file.stat().st_ino, loaded.read_text()), (healthy, inode, ""), "the file")
 
     # Once the agent has listed a healthy instance, the watch follows it again, also down to none.
     backend.start(proxy)
-    wait_for_output(watch, "is up to date")
+    wait_for_output(watch, "following the agent's list again")
+    wait_for_output(text_watch, "is up to date")
     backend.cli("drain", "on")
     wait_until(lambda: loaded.read_text() == healthy.replace("weight=1", "down"), 40, loaded.read_text)
     watch.process.terminate()
@@ -85,6 +92,46 @@ def v5_an_agent_that_leaves_with_the_only_instance_keeps_the_proxy_configuration
     agent.terminate()
     wait_for_output(watch, "no agent answers")
     check("weight=1" in file.read_text(), file.read_text)
+
+
+@case(budget=180, needs="root")
+def an_isolated_proxy_keeps_all_of_its_servers(run):
+    world = run.closing(World(4))
+    proxy, *backends = run.cluster().form(*["muster"] * 4, hosts=world.hosts)
+    file = pathlib.Path(run.directory, "web.conf")
+    command = ("services", "web", "--healthy", "--format=nginx", f"--write={file}", "--watch")
+
+    def wait_for(*conditions):
+        wait_until(lambda: proxy.cli("wait", *conditions, "--timeout=5s").returncode == 0, 90, " ".join(conditions))
+
+    for backend in backends:
+        backend.cli("tags", "set", "svc.web=8080/up")
+    wait_for("--service=web", "--count=3")
+    watch = Background.muster(run, proxy, *command)
+    wait_until(file.exists, 40, watch.output)
+    before = file.read_text(), file.stat().st_mtime_ns
+    check_equal(before[0].count("weight"), 3, "the number of servers")
+
+    world.cut(world.hosts[:1], world.hosts[1:])
+    wait_for(*(f"--member={backend.name}=failed" for backend in backends))
+    wait_for_output(watch, "keeping their servers enabled")
+    watch.process.terminate()
+    watch.wait()
+    watch = Background.muster(run, proxy, *command)
+    wait_for_output(watch, "keeping their servers enabled")
+    world.heal()
+    wait_for_output(watch, "following the agent's list again")
+    check_equal((file.read_text(), file.stat().st_mtime_ns), before, "the file")
+
+    backends[0].kill()
+    wait_until(lambda: file.read_text().count("weight") == 2, 60, file.read_text)
+
+
+@case(needs="muster")
+def an_agent_that_is_its_own_seed_lists_services(run):
+    agent = run.cluster().add("muster")
+    agent.start(agent)
+    wait_until(lambda: agent.cli("services").returncode == 0, 40, "an empty list of services")
 
 
 @case(needs="muster")

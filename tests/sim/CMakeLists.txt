@@ -25,6 +25,7 @@ muster_test(sim_tests
     join_test.cpp
     leave_test.cpp
     machine_test.cpp
+    majority_test.cpp
     memory_test.cpp
     guarantees_test.cpp
     queries_test.cpp

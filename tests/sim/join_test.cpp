@@ -243,6 +243,88 @@ TEST_CASE("seeds are resolved again while fewer are alive than remembered, and t
     CHECK(sim.host(0).resolve_count == resolved);
 }
 
+TEST_CASE("Joins: silent seeds do not delay a live one") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    sim.start(1);
+    const HostId joiner = sim.add();
+    Hosts list;
+    while (list.size() < 40) {
+        list.push_back(sim.add());
+    }
+    sim.partition({0, joiner}, list);
+    list.push_back(0);
+    sim.set_seeds(joiner, list);
+    sim.boot(joiner);
+    CHECK(sim.run_until([&] { return sim.sees(joiner, 0, Status::Alive); }, 1s));
+}
+
+TEST_CASE("Joins: opens at most 256 streams to silent addresses, and tries them all") {
+    Sim sim{1};
+    sim.start(1);
+    Hosts silent;
+    while (silent.size() < 300) {
+        silent.push_back(sim.add());
+    }
+    sim.cut_off(0);
+    std::size_t opened = 0;
+    sim.watch(
+        [&](HostId /*host*/, const Effects& effects) { opened += effects.wire.opens.size(); });
+    const RequestId request = sim.join(0, silent);
+    sim.run_for(9s);
+    CHECK(opened == 256);
+    sim.run_for(15s);
+    REQUIRE(sim.outcome(request) != nullptr);
+    CHECK(sim.outcome(request)->failures.size() == 300);
+}
+
+TEST_CASE("Rejoin: silent members do not delay a live one") {
+    Options options = lan();
+    options.disks = true;
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    sim.start(20);
+    sim.run_for(2s);
+    for (HostId host = 2; host < 20; ++host) {
+        sim.crash(host);
+    }
+    sim.restart(0);
+    CHECK_FALSE(sim.node(0).has_joined());
+    CHECK(sim.run_until([&] { return sim.node(0).has_joined(); }, 900ms));
+}
+
+TEST_CASE("JoinCoordinator: a new node serves its view unless it waits for another seed") {
+    const bool is_own_seed = GENERATE(false, true);
+    Sim sim{1};
+    const HostId host = sim.add();
+    sim.set_seeds(host, {is_own_seed ? host : sim.add()});
+    sim.boot(host);
+    sim.run_for(1s);
+    CHECK(sim.node(host).has_joined() == is_own_seed);
+    sim.run_for(1min);
+    CHECK(sim.node(host).has_joined() == is_own_seed);
+    sim.set_tags(host, {{"svc.web", "80/up"}});
+    sim.run_for(1s);
+    CHECK(sim.node(host).has_joined());
+}
+
+TEST_CASE("JoinCoordinator: the last survivor serves its view after a bounded wait") {
+    Options options = lan();
+    options.disks = true;
+    Sim sim{1, options};
+    sim.start(2);
+    sim.run_for(2s);
+    sim.set_seeds(0, GENERATE(Hosts{}, Hosts{0}, Hosts{0, 1}));
+    if (GENERATE(false, true)) {
+        sim.leave(0);
+        sim.run_for(15s);
+    }
+    sim.crash(1);
+    sim.restart(0);
+    sim.run_for(9s);
+    CHECK_FALSE(sim.node(0).has_joined());
+    sim.run_for(2s);
+    CHECK(sim.node(0).has_joined());
+}
+
 TEST_CASE("a label keeps clusters apart") {
     Options options = lan();
     options.label = "blue";

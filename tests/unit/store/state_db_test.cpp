@@ -196,6 +196,15 @@ TEST_CASE("whether it is drained is kept, and until when") {
     CHECK(open(directory).snapshot.drained_until == until);
 }
 
+TEST_CASE("StateDb: stores the time before which failures are settled") {
+    const auto time = GENERATE(as<std::optional<TimePoint>>(), std::nullopt, TimePoint(1234567ns));
+    const Directory directory;
+    SnapshotDelta change = everything();
+    change.state.failures_settled_before = time;
+    save(*open(directory).db, change);
+    CHECK(open(directory).snapshot.failures_settled_before == time);
+}
+
 TEST_CASE("a file of the first schema is taken over: nobody was drained then") {
     const Directory directory;
     const std::string path = directory.file("state.db");

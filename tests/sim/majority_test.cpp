@@ -1,0 +1,73 @@
+// Which failures make a node consider itself in a minority (agent/node/missing_members.h).
+#include "tests/sim/sim.h"
+
+namespace muster::sim {
+
+namespace {
+
+bool has_majority(const Sim& sim, HostId host) {
+    const NodeStats stats = sim.node(host).stats();
+    return stats.alive >= stats.absent;
+}
+
+void kill_worker(Sim& sim, HostId worker) {
+    sim.kill(worker);
+    REQUIRE(sim.run_until([&] { return sim.all_see(worker, Status::Failed); }, repair));
+    CHECK(has_majority(sim, 0));
+    sim.run_for(10s);
+}
+
+}  // namespace
+
+TEST_CASE("MissingMembers: workers that are killed one at a time leave a majority") {
+    Options options = lan();
+    options.disks = true;
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    sim.start(9);
+    for (HostId worker = 3; worker < 9; ++worker) {
+        kill_worker(sim, worker);
+    }
+    CHECK(sim.node(0).stats().failed == 6);
+    CHECK(sim.node(0).stats().absent == 1);
+
+    sim.restart(0);
+    sim.run_for(10s);
+    CHECK(sim.node(0).stats().absent == 1);
+
+    sim.cut_off(0);
+    sim.run_for(2min);
+    CHECK_FALSE(has_majority(sim, 0));
+    CHECK(has_majority(sim, 1));
+}
+
+TEST_CASE("MissingMembers: the small side of a partition stays a minority, also after a restart") {
+    Options options = lan();
+    options.disks = true;
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    const HostId small = GENERATE(1U, 2U, 4U);
+    sim.start(9);
+    Hosts sides[2];
+    for (HostId host = 0; host < 9; ++host) {
+        sides[host < small ? 0 : 1].push_back(host);
+    }
+    sim.partition(sides[0], sides[1]);
+    sim.run_for(5min);
+    sim.restart(0);
+    sim.run_for(1min);
+    for (const HostId host : sides[0]) {
+        CHECK(sim.node(host).stats().absent == 9 - small);
+    }
+    CHECK(has_majority(sim, 8));
+}
+
+TEST_CASE("MissingMembers: after a failure, neither half of the other members has a majority") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    sim.start(5);
+    kill_worker(sim, 4);
+    sim.partition({0, 1}, {2, 3});
+    sim.run_for(3min);
+    CHECK_FALSE(has_majority(sim, 0));
+    CHECK_FALSE(has_majority(sim, 2));
+}
+
+}  // namespace muster::sim
