@@ -1,10 +1,9 @@
-"""The current build must open everything that the release stored.
+"""The current build must open everything that 8f1928d stored.
 
-Each case opens a copy of tests/compat/data and compares the result with what the release reported (expected.json).
+Each case opens a copy of data/8f1928d and compares the result with what the release reported (expected.json).
 New JSON fields and hook variables are allowed. If a case fails, fix the build; never record the fixture again.
 """
 import contextlib
-import hashlib
 import json
 import shutil
 import socket
@@ -18,7 +17,7 @@ from harness.agents import BINARIES, ENVIRONMENT, PORT, command_in
 from harness.cases import case
 from harness.machine import Clock
 from harness.waiting import check, check_equal, wait_until
-from stored_data import (DEAD_HOOK, FIXTURE, TIMEOUT, WAITING_HOOK, agent_on_copy, data_directory, hook_calls,
+from stored_data import (DEAD_HOOK, FIXTURE, TIMEOUT, WAITING_HOOK, agent_on_copy, checksum, data_directory, hook_calls,
                          hook_status, members, muster)
 
 FIXTURE_SHA256 = "7c6ea957ff83354047da7ab2cd9613e7ef7d180e1d3904e4941793227bd5fd1c"
@@ -100,10 +99,7 @@ def stored_data_fixture_is_the_one_that_the_release_wrote(run):
         check_equal(slot[:16], b"muster-election\x01", f"version of election.state. {advice}")
 
     # A newer build can change what it writes without changing a version, so pin the bytes too.
-    digest = hashlib.sha256()
-    for file in sorted(path for path in FIXTURE.rglob("*") if path.is_file()):
-        digest.update(str(file.relative_to(FIXTURE)).encode() + hashlib.sha256(file.read_bytes()).digest())
-    check_equal(digest.hexdigest(), FIXTURE_SHA256, f"checksum of the fixture. {advice}")
+    check_equal(checksum(FIXTURE), FIXTURE_SHA256, f"checksum of the fixture. {advice}")
 
 
 @case()

@@ -2,12 +2,15 @@
 from harness.cases import case
 from harness.waiting import check
 from surface.areas import collect
-from surface.items import incompatibilities, read_released
+from surface.items import RELEASES, incompatibilities, read_released
 
 
 def check_area(run, area):
-    found = incompatibilities(read_released(area), collect(area, run))
-    check(not found, f"{len(found)} items of released/{area}.txt are incompatible:\n    " + "\n    ".join(found))
+    released = {release: read_released(release, area) for release in RELEASES}
+    check(any(released.values()), f"no release has a record of {area}")
+    current = collect(area, run)
+    found = [f"{release}: {line}" for release, items in released.items() for line in incompatibilities(items, current)]
+    check(not found, f"{len(found)} items of released/*/{area}.txt are incompatible:\n    " + "\n    ".join(found))
 
 
 # The runner starts the cases with the largest budget first, so the slow cases overlap.
@@ -30,6 +33,16 @@ def public_surface_http_routes_and_metrics(run):
 @case(budget=120)
 def public_surface_hook_variables_and_input(run):
     check_area(run, "hooks")
+
+
+@case(budget=120)
+def public_surface_locks_and_jobs(run):
+    check_area(run, "locks")
+
+
+@case(budget=120)
+def public_surface_services_and_dns(run):
+    check_area(run, "services")
 
 
 @case()

@@ -9,7 +9,7 @@ OUTPUT must not exist. It receives:
     watch.cursor    a `muster watch` cursor in the middle of the voter's history
     expected.json   what the release reported about this data
 
-tests/compat/data was recorded from commit 8f1928d and must never be replaced. Record a later release into a new
+tests/compat/data/8f1928d was recorded from that commit and must never be replaced. Record a later release into a new
 directory. The script needs a C compiler for the clock shim. Do not run it while the compatibility tests are running,
 because their agents contact the addresses that it listens on.
 """
@@ -33,7 +33,8 @@ from stored_data import (ADDRESSES, CENTURY, DEAD_HOOK, PORT, TIMEOUT, WAITING_H
 
 # The agents' clocks are set back to 2020-01-01. A stored retry time is then in the past on every machine that runs the
 # tests, and the fixture is years old from the start.
-CLOCK_OFFSET = 1577836800 - int(time.time())
+RECORDED_AT = 1577836800
+CLOCK_OFFSET = RECORDED_AT - int(time.time())
 
 KEYS = [base64.b64encode(key).decode()
         for key in (b"test-key-16bytes", b"test-key-of-32-bytes-not-secret!", b"test-key-24-bytes-public")]

@@ -1,9 +1,10 @@
-"""Records the public surface of the released programs in released/*.txt.
+"""Records the public surface of the newest release in released/COMMIT/*.txt.
 
     MUSTERD=BUILD/daemon/musterd MUSTER=BUILD/cli/muster PYTHONPATH=tests/interop \\
         python3 tests/compat/record_surface.py [AREA...]
 
-BUILD is a release build of the released commit. The client libraries' sources are read from the current tree, so
+First add the commit to RELEASES in surface/items.py, and probes for its new features to the areas.
+BUILD is a release build of that commit. The client libraries' sources are read from the current tree, so
 record the area `clients` only while they equal the release. Each area is collected several times, and nothing is
 written for an area whose results differ.
 """

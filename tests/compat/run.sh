@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the current build against fixtures recorded from the released version. Needs no old build and no root.
+# Checks the current build against fixtures recorded from the released versions. Needs no old build and no root.
 #
 #     tests/compat/run.sh [PATTERN...] [--times N] [--sanitized] [--list] [--jobs N] [--keep]
 #

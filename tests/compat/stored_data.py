@@ -1,8 +1,9 @@
-"""Starts an agent on a copy of the data that the release stored. Shared by record_data.py and cases_data.py.
+"""Starts an agent on a copy of the data that 8f1928d stored. Shared by record_data.py and cases_data.py.
 
 The fixture must not expire, so its --once keys and the retention settings here last a century. The exception
 is the voter's timed drain, which the release limits to a year. The case that checks it sets the agent's clock back.
 """
+import hashlib
 import json
 import shutil
 from pathlib import Path
@@ -12,7 +13,7 @@ from harness.agents import MusterAgent
 from harness.recorder import Call, Recorder, hook
 from harness.waiting import check_equal
 
-FIXTURE = Path(__file__).resolve().parent / "data"
+FIXTURE = Path(__file__).resolve().parent / "data/8f1928d"
 CENTURY = "36500d"
 TIMEOUT = 30
 
@@ -66,12 +67,23 @@ def agent_on_copy(name: str, ip: str, directory: str, fixture: Path = FIXTURE) -
     config = voter_config(command, command) if name == "voter" else _RETENTION
     agent = MusterAgent(name, ip, directory, config=config, data=True, rpc=False,
                         extra=[f"--advertise={ADDRESSES[name]}:{PORT}"])
+    copy_data(fixture / name, agent)
+    return agent
+
+
+def copy_data(source: Path, agent: MusterAgent) -> None:
     copy = data_directory(agent)
     copy.mkdir(mode=0o700)
-    for file in (fixture / name).iterdir():
+    for file in source.iterdir():
         shutil.copyfile(file, copy / file.name)
         (copy / file.name).chmod(0o600)  # Git does not keep the mode, and the agent requires it of the keyring.
-    return agent
+
+
+def checksum(fixture: Path) -> str:
+    digest = hashlib.sha256()
+    for file in sorted(path for path in fixture.rglob("*") if path.is_file()):
+        digest.update(str(file.relative_to(fixture)).encode() + hashlib.sha256(file.read_bytes()).digest())
+    return digest.hexdigest()
 
 
 def muster(agent: MusterAgent, *arguments: str, **options: Any) -> list[dict[str, Any]]:

@@ -1,12 +1,13 @@
-"""A journal with lock events under the previous release."""
-from cases_upgrade import PREVIOUS, TODAY, history, use
+"""A journal with lock events under the first release."""
+from cases_upgrade import TODAY, history, use
 from harness.cases import case
 from harness.lock_api import LockApi
 from harness.waiting import check, check_equal
+from releases import FIRST
 
 
 @case(budget=120)
-def the_previous_release_skips_lock_events_and_leaves_them_in_the_journal(run):
+def the_first_release_skips_lock_events_and_leaves_them_in_the_journal(run):
     agent = run.cluster().add("muster", data=True, config='[election]\ntiming = "steady"\n',
                               extra=["--voter", "--expect=1"]).start()
     with LockApi(agent) as api:
@@ -17,7 +18,7 @@ def the_previous_release_skips_lock_events_and_leaves_them_in_the_journal(run):
         return [change["event"] for change in history(agent)]
 
     agent.terminate()
-    use(agent, PREVIOUS).start()
+    use(agent, FIRST).start()
     check_equal(events().count("start"), 2, "the starts before and after the lock events")
     check("lock-acquired" not in events(), "the release does not show them")
     agent.terminate()

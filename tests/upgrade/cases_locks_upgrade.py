@@ -1,11 +1,12 @@
-"""Locks in a cluster whose voter runs the previous release."""
+"""Locks in a cluster whose voter runs the first release."""
 import os
 import sys
 
-from cases_upgrade import PREVIOUS, TODAY, leader_of, use
+from cases_upgrade import TODAY, leader_of, use
 from harness.agents import ROOT
 from harness.cases import case
 from harness.waiting import check
+from releases import FIRST
 
 sys.path.insert(0, os.path.join(ROOT, "agent/client"))
 import muster  # noqa: E402
@@ -14,7 +15,7 @@ import muster  # noqa: E402
 @case(budget=120)
 def lock_commands_ask_for_an_upgrade_until_the_voters_have_it(run):
     cluster = run.cluster()
-    voter = use(cluster.add("muster", data=True, extra=["--voter", "--expect=1"]), PREVIOUS).start()
+    voter = use(cluster.add("muster", data=True, extra=["--voter", "--expect=1"]), FIRST).start()
     worker = use(cluster.add("muster"), TODAY).start(voter)
     cluster.converge()
     leader_of([voter])
@@ -33,7 +34,7 @@ def lock_commands_ask_for_an_upgrade_until_the_voters_have_it(run):
 
 @case(budget=60)
 def the_python_client_asks_for_an_upgrade_of_an_agent_that_lacks_a_request(run):
-    agent = use(run.cluster().add("muster"), PREVIOUS).start()
+    agent = use(run.cluster().add("muster"), FIRST).start()
     for request in (muster.locks, muster.services):
         try:
             outcome = request(path=agent.socket)

@@ -11,9 +11,9 @@ from harness.agents import BINARIES, ENVIRONMENT, PORT, command_in, run_in
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
+from releases import case_for_each_release
 
-PREVIOUS = {name: os.path.join(os.environ["PREVIOUS"], name) for name in ("musterd", "muster")}
-TODAY = {name: BINARIES[name] for name in PREVIOUS}
+TODAY = {name: BINARIES[name] for name in ("musterd", "muster")}
 KEY = base64.b64encode(b"u" * 32).decode()
 
 
@@ -45,11 +45,11 @@ def history(agent) -> list:
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
-@case(budget=150)
-def both_are_one_cluster_and_understand_each_others_events_queries_rings_and_keys(run):
+@case_for_each_release(budget=150)
+def both_are_one_cluster_and_understand_each_others_events_queries_rings_and_keys(run, previous):
     cluster = run.cluster()
     agents = [use(cluster.add("muster", tags={"of": of}), programs)
-              for of, programs in (("then", PREVIOUS), ("now", TODAY), ("then", PREVIOUS), ("now", TODAY))]
+              for of, programs in (("then", previous), ("now", TODAY), ("then", previous), ("now", TODAY))]
     for agent in agents:
         ring = os.path.join(cluster.directory, f"{agent.name}.keyring")
         with open(os.open(ring, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
@@ -84,7 +84,7 @@ def both_are_one_cluster_and_understand_each_others_events_queries_rings_and_key
         with open(agent.keyring) as file:
             keys.append(json.load(file)[0])
     check(len(set(keys)) == 1 and keys[0] != KEY, f"the same new key everywhere: {len(set(keys))} keys")
-    for agent, by in ((agents[0], TODAY), (agents[1], PREVIOUS)):
+    for agent, by in ((agents[0], TODAY), (agents[1], previous)):
         for command in (("members",), ("info",), ("keys", "status"), ("ring", "owners", "a key")):
             wait_until(lambda: agent.cli(*command, by=by).returncode == 0, 30,
                        lambda: f"{command} of {'today' if by is TODAY else 'then'} at {agent}: {agent.cli(*command, by=by)}")
@@ -94,18 +94,18 @@ def both_are_one_cluster_and_understand_each_others_events_queries_rings_and_key
                     f"what {agent} has refused")
 
 
-@case(budget=240, needs="root")
-def voters_are_upgraded_one_by_one_and_back_with_what_they_remember(run):
+@case_for_each_release(budget=240, needs="root")
+def voters_are_upgraded_one_by_one_and_back_with_what_they_remember(run, previous):
     world = run.closing(World(3))
     cluster = run.cluster()
-    agents = [use(cluster.add("muster", host=host, data=True, profile="lan", extra=["--voter", "--expect=3"]), PREVIOUS)
+    agents = [use(cluster.add("muster", host=host, data=True, profile="lan", extra=["--voter", "--expect=3"]), previous)
               for host in world.hosts]
     for agent in agents:
         agent.start(*(() if agent is agents[0] else (agents[0],)))
     cluster.converge()
     term = asked(leader_of(agents), "leader")[1]["term"]
     voters = sorted(v["name"] for v in asked(agents[0], "voters", "list")[1]["voters"])
-    for programs in (TODAY, PREVIOUS):
+    for programs in (TODAY, previous):
         for agent in agents:
             past = history(agent)
             agent.kill()
@@ -154,14 +154,14 @@ def newer_election(path):
         file.write(slots)
 
 
-@case(budget=120)
-def the_data_of_a_newer_release_is_refused_by_an_older_one_in_a_sentence(run):
+@case_for_each_release(budget=120)
+def the_data_of_a_newer_release_is_refused_by_an_older_one_in_a_sentence(run, previous):
     agent = run.cluster().add("muster", data=True, profile="lan", extra=["--voter", "--expect=1"]).start()
     leader_of([agent])
     check_equal(agent.terminate(), 0, "the end of the one that wrote it")
     data = os.path.join(agent.directory, f"{agent.name}.data")
-    for name, make, programs in (("state.db", newer_database, (TODAY, PREVIOUS)),
-                                 ("journal.db", newer_database, (TODAY, PREVIOUS)),
+    for name, make, programs in (("state.db", newer_database, (TODAY, previous)),
+                                 ("journal.db", newer_database, (TODAY, previous)),
                                  ("election.state", newer_election, (TODAY,))):
         path = os.path.join(data, name)
         with open(path, "rb") as file:

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the released version and the current one in one cluster, and on each other's data directories.
+# Tests the released versions and the current one in one cluster, and on each other's data directories.
 #
 #     tests/upgrade/run.sh [PATTERN...] [--list] [--jobs N] [--keep]
 #

@@ -10,7 +10,7 @@ from .items import Surface
 from .programs import DEADLINE, FOREIGN_CURSOR, KEY, OTHER_KEY, Background, json_lines, write_file
 from .scenario import NOT_UTF8, Scenario
 
-GROUPS = ("drain", "hooks", "keys", "leader", "ring", "tags", "voters")
+GROUPS = ("drain", "hooks", "keys", "leader", "ring", "service", "tags", "voters")
 # Commands that run in every stage after the first.
 READS = ("leader", "voters list", "info", "doctor", "ring show", "ring show --ring=slow", "hooks list",
          "hooks status")
@@ -66,7 +66,8 @@ def alone(cli: Cli) -> None:
     for line in ("version", "keygen", "config", "drain status", "drain on --for=1h", "drain on",
                  "ring export", "explain unknown", "force-leave unknown", "hooks test answer", "hooks test failing",
                  "hooks replay failing 9999", "hooks drop failing 9999", "wait --members=9 --timeout=10ms",
-                 "leader --wait --timeout=10ms", "run --as-leader --no-wait -- true", "leader resign"):
+                 "leader --wait --timeout=10ms", "run --as-leader --no-wait -- true", "leader resign",
+                 "release unknown"):
         cli.run(line, "alone")
     cli.run("ring owners key", "drained", until=4)
     cli.add_null("drain status", "until", "drained without a limit")

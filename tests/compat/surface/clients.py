@@ -9,6 +9,7 @@ from typing import Any
 
 from harness.agents import BINARIES, ENVIRONMENT, ROOT, MusterAgent, run_in
 from harness.cases import Run
+from harness.services import provide
 from harness.waiting import check
 
 from .items import Surface
@@ -19,13 +20,19 @@ CPP_TYPES = {
     "Options": "socket patience", "Member": "name address port status tags self",
     "Leader": "name self fenced term reason", "Gap": "from to",
     "Change": "seq time event subject from to tags cause by number payload",
+    "Instance": "service id member address port weight healthy reason tags", "PickOptions": "by key count tags",
+    "LockInfo": "name limit holders waiters", "LockInfo::Holder": "member slot token ttl kept",
+    "LockOptions": "limit ttl", "Lock": "", "Attachment": "",
     "Error": "", "News": "", "Duration": "", "Agent": "", "Ring": "", "LiveRing": "", "Watch": "", "Leadership": ""}
 # Symbol names do not cover return types, default arguments or inline functions, so these expressions do.
 CPP_EXPRESSIONS = """forever; Duration(); News(); as<Error>().what(); as<Member>().is_up(); Agent(); Agent().members();
     Agent().leader(); as<Ring>().owner(""); as<Ring>().owners(""); as<Ring>().is_mine(""); as<Ring>().self();
     as<Ring>().fingerprint(); LiveRing(); LiveRing().now(); LiveRing().changed(as<Ring>()); LiveRing().trouble();
     Watch(); Watch().next(); Watch().cursor(); Watch().stop(); Watch().trouble(); Leadership::wait("");
-    as<Leadership>().term(); as<Leadership>().cluster(); as<Leadership>().left(); as<Leadership>().wait_lost()"""
+    as<Leadership>().term(); as<Leadership>().cluster(); as<Leadership>().left(); as<Leadership>().wait_lost();
+    as<Instance>().endpoint(); Agent().services(); Agent().pick(""); Agent().report("", true); Agent().locks();
+    Attachment(""); Attachment("").trouble(); Lock::wait(""); as<Lock>().token(); as<Lock>().slot();
+    as<Lock>().cluster(); as<Lock>().left(); as<Lock>().wait_lost(); as<Lock>().trouble()"""
 CPP_PROLOGUE = r"""
 #include <muster/client.h>
 #include <cstdio>
@@ -37,7 +44,10 @@ template <class T> T& as();
 #define EXPRESSION(e) std::printf("%s\t%s\n", #e, typeid(decltype(e)).name());
 """
 SHELL_CALLS = ("muster_members", "muster_self", "muster_leader", "muster_owners key", "muster_mine key",
-               "muster_wait 10s --members 1", "muster_as_leader echo ran")
+               "muster_wait 10s --members 1", "muster_lock name --keep -- echo ran", "muster_locks",
+               "muster_holders name", "muster_services web", "muster_pick web", "muster_report batch true",
+               "muster_report batch false", "muster_as_leader echo ran")
+SERVICES = provide("web", 80, check="none", address="10.0.0.1") + provide("batch", 81, check="ttl", ttl="1h")
 
 
 def output_of(*command: str, text: str | None = None) -> str:
@@ -119,11 +129,14 @@ def collect_python(surface: Surface, agent: MusterAgent) -> None:
             add_class(surface, f"python {name}", value)
         elif value is not None:
             add_signature(surface, f"python {name}", value)
-    for cls in (module.Watch, module.LiveRing):
+    for cls in (module.Watch, module.LiveRing, module.Attachment):
         add_signature(surface, f"python {cls.__name__}.__init__", cls)
     watch = module.Watch(after="0", path=agent.socket)
-    with module.LiveRing(path=agent.socket) as ring, module.lead("job", DEADLINE, agent.socket) as leadership:
-        for instance in (watch, ring, ring.now(), leadership):
+    with (module.LiveRing(path=agent.socket) as ring, module.lead("job", DEADLINE, agent.socket) as leadership,
+          module.lock("name", path=agent.socket) as lock, module.Attachment("api", 82, path=agent.socket) as attached):
+        for function, argument in (("locks", "name"), ("services", "web"), ("pick", "web")):
+            surface.add_value(f"python {function}(): ", getattr(module, function)(argument, path=agent.socket))
+        for instance in (watch, ring, ring.now(), leadership, lock, attached):
             for name, value in inspect.getmembers(instance, lambda value: not callable(value)):
                 if not name.startswith("_"):
                     surface.add(f"python {type(instance).__name__}.{name}", type(value).__name__)
@@ -140,7 +153,7 @@ def collect_shell(run: Run, surface: Surface, agent: MusterAgent) -> None:
 
 def collect(run: Run, surface: Surface) -> None:
     # Each library resigns after it has led, so each gets its own agent. The long lease survives a busy machine.
-    agents = [run.cluster().add("muster", "a", data=True, config='[election]\ntiming = "steady"\n',
+    agents = [run.cluster().add("muster", "a", data=True, config='[election]\ntiming = "steady"\n' + SERVICES,
                                 extra=["--voter", "--expect=1"]).start() for _ in range(2)]
     collect_symbols(surface)
     collect_header(run, surface)

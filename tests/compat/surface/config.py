@@ -15,11 +15,12 @@ Settings = dict[str, Any]
 
 EVENTS = """member-join member-leave member-failed member-update member-reap member-suspect member-cleared conflict user
     user:name query query:name leader-acquired leader-lost new-leader quorum-lost quorum-regained members-missing
-    members-back ring-changed start gap * all"""
+    members-back ring-changed start gap * all service-up service-down lock-acquired lock-released lock-lost lock-kept"""
 # Keys that accept the same sample value.
 GROUPS: list[tuple[str, Any, str]] = [
     ("", 3, "event_rate event_burst"),
-    ("", "text", "node label rpc_auth http_files data_dir"),
+    ("", "text", "node label rpc_auth http_files data_dir dns_domain"),
+    ("", True, "serf_stats allow_unencrypted"),
     ("election.", "1h", "replace_after"),
     ("election.", 3, "priority"),
     ("service.", "1s", "ready_timeout"),
@@ -33,35 +34,41 @@ GROUPS: list[tuple[str, Any, str]] = [
     ("swim.", 1024, "packet_budget max_members"),
     ("swim.", True, """stream_pings compression buddy_system confirm_suspicions broadcast_at_once exchange_floods
         accuse_first second_opinion notice_own_stall correct_stale probe_slots measured_timeout verify_incoming
-        verify_outgoing"""),
+        verify_outgoing repair"""),
     ("cluster.", "10s", """broadcast_timeout leave_propagate_delay reap_interval reconnect_timeout tombstone_timeout
         leaving_timeout forget_after retry_first retry_max seed_retry_max recent_intent_timeout user_coalesce_period
         user_quiescent_period beacon_interval hold_time"""),
     ("cluster.", 1024, """max_intents_size event_buffer query_buffer queue_max user_event_size_limit query_size_limit
         query_response_size_limit query_timeout_mult max_queries max_members max_remembered"""),
     ("cluster.", True, "rejoin_after_leave name_conflict_resolution hold_out"),
-    ("ring.", "text", "name zone_tag weight_tag"),
+    ("ring.", "text", "name zone_tag weight_tag service"),
     ("ring.", 3, "vnodes replicas"),
     ("ring.", "1s", "settle"),
     ("hook.", "text", "name shell member"),
     ("hook.", 3, "retries concurrency queue"),
     ("hook.", "1s", "timeout batch debounce"),
+    ("provide.", "text", "name id"),
+    ("provide.", 3, "port weight rise fall"),
+    ("provide.", "1s", "interval timeout ttl"),
 ]
 ENUMERATIONS = {
     "profile": "lan wan local fast", "log_level": "info trace debug warn error", "log_format": "text json",
     "election.mode": "quorum view off", "election.timing": "standard steady fast",
     "ring.algorithm": "vnodes rendezvous", "hook.whose": "anybody self others",
     "hook.only": "always leader quorum majority", "hook.json": "stdin fd3", "hook.on": EVENTS,
-    "journal.keep": "1h 1000000000ns 1000000us 1000ms 1s 1m 1d",
+    "journal.keep": "1h 1000000000ns 1000000us 1000ms 1s 1m 1d", "provide.check": "tcp http attached none",
 }
 VOTER = {"voter": True, "data_dir": "text"}
 # Other keys that a key needs. None removes a key.
 REQUIRES: dict[str, Settings] = {"voter": VOTER, "expect": VOTER, "election.voters": VOTER,
-                                 "hook.run": {"hook.shell": None}}
+                                 "hook.run": {"hook.shell": None}, "provide.path": {"provide.check": "http"},
+                                 "provide.run": {"provide.check": "command"}, "provide.ttl": {"provide.check": "ttl"},
+                                 "provide.user": {"provide.check": "attached"}}
 MINIMAL_TABLES: dict[str, Settings] = {"hook": {"hook.name": "text", "hook.on": "member-join", "hook.shell": "true"},
-                                       "ring": {"ring.name": "text"}}
+                                       "ring": {"ring.name": "text"},
+                                       "provide": {"provide.name": "text", "provide.port": 80}}
 # Keys that contradict other samples. Each is tested in an agent of its own.
-EXCLUSIVE = ("ephemeral", "encrypt_key", "election.voters")
+EXCLUSIVE = ("ephemeral", "encrypt_key", "election.voters", "interface")
 ALIASES = {"tags": "tag", "keyring_file": "keyring", "event_handlers": "event_handler"}
 
 
@@ -74,7 +81,9 @@ def samples(ip: str) -> Settings:
         "http_addr": f"{ip}:7374", "http_names": ["name"], "ephemeral": True, "keyring": "keyring", "encrypt_key": KEY,
         "voter": True, "expect": 3, "event_handler": ["true"], "tag": {"a": "b"}, "election.voters": ["text"],
         "election.cluster": "0123456789abcdef", "ring.filter": {"a": "b"}, "hook.run": ["true"],
-        "hook.tags": {"a": "b"}, "hook.environment": {"A": "b"}, "hook.directory": "/"}
+        "hook.tags": {"a": "b"}, "hook.environment": {"A": "b"}, "hook.directory": "/", "interface": "lo",
+        "dns_addr": f"{ip}:8600", "provide.address": "10.0.0.1", "provide.path": "/", "provide.run": ["true"],
+        "provide.user": "root"}
     return values | {alias: values[key] for alias, key in ALIASES.items()}
 
 
@@ -86,7 +95,7 @@ def as_toml(settings: Settings) -> str:
     tables: dict[str, str] = {"": ""}
     for name, value in settings.items():
         table, _, key = name.rpartition(".")
-        header = f"[[{table}]]\n" if table in ("hook", "ring") else f"[{table}]\n"
+        header = f"[[{table}]]\n" if table in MINIMAL_TABLES else f"[{table}]\n"
         if value is not None:
             text = json.dumps(value, separators=(", ", " = "))
             tables[table] = f"{tables.get(table, header)}{key} = {text}\n"
@@ -151,12 +160,12 @@ def collect_keys(surface: Surface, prober: Prober, values: Settings) -> None:
             if prober.accepts(key, choice):
                 surface.add(f"key {key} = {choice}", "accepted value")
     # Without these, an agent that ignores unknown keys would pass every probe.
-    for key in ("unknown", "swim.unknown", "hook.unknown", "ring.unknown"):
+    for key in ("unknown", "swim.unknown", "hook.unknown", "ring.unknown", "provide.unknown"):
         surface.add(f"key {key}", "accepted" if prober.accepts(key, 1) else "rejected")
 
 
 def collect_variables(surface: Surface, prober: Prober, values: Settings) -> None:
-    values = {key: value for key, value in values.items() if not key.startswith(("hook.", "ring."))}
+    values = {key: value for key, value in values.items() if key.partition(".")[0] not in MINIMAL_TABLES}
     groups = [{key: value for key, value in values.items() if key not in (*EXCLUSIVE, *ALIASES, "api", "bind")},
               {key: values[key] for key in ALIASES},
               *(REQUIRES.get(key, {}) | {key: values[key]} for key in EXCLUSIVE)]

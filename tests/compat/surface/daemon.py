@@ -1,5 +1,6 @@
 """Exit codes of musterd, its JSON log, and the JSON report of `musterd rehearse`."""
 import json
+import re
 import signal
 
 from harness.agents import BINARIES, ENVIRONMENT, run_in
@@ -27,6 +28,9 @@ def collect_commands(run: Run, surface: Surface) -> None:
     }
     for name, arguments in commands.items():
         surface.add(f"musterd {name}", f"exit {run_in(None, *musterd, *arguments).returncode}")
+    for program in ("musterd", "muster"):
+        output = run_in(None, BINARIES[program], "--version").stdout
+        surface.add(f"output of {program} --version", repr(re.sub(r"\d+", "N", output)))
     for scenario in SCENARIOS:
         done = run_in(None, *musterd, "rehearse", f"--scenario={scenario}", "--nodes=5", "--voter", "--expect=3",
                       "--format=json")
@@ -40,6 +44,7 @@ def collect_agents(run: Run, surface: Surface) -> None:
     a = cluster.add("muster", "a", config='rpc_auth = "token"\n', extra=["--log-format=json"]).start()
     b = cluster.add("muster", "b").start(a)
     a.json("wait", "--members=2", "--timeout=15s")
+    surface.add("sections of stats for a plain Serf client", " ".join(sorted(b.rpc.stats())))
     for name, flags, variables in TOKENS:
         done = run_in(None, BINARIES["muster"], f"--rpc-addr={a.ip}:7373", "members", *flags,
                       env=ENVIRONMENT | variables)

@@ -27,13 +27,14 @@ MUSTER = {
     "event": ["name payload", "--coalesce"],
     "explain": ["name"],
     "force-leave": ["name", "--prune"],
-    "history": ["", "--member=name", "--since=1m", "--from=1", "--follow"],
+    "help": ["members"],
+    "history": ["", "--member=name", "--since=1m", "--until=1m", "--from=1", "--follow"],
     "hooks drop": ["name 1 2", "! name --all"],
     "hooks list": ["name", "--dead"],
     "hooks replay": ["name 1 2", "! name --all"],
     "hooks status": ["name"],
     "hooks test": ["name"],
-    "info": [""],
+    "info": ["", "--all"],
     "join": ["{ip} {ip}:7946", "--replay"],
     "keygen": ["", "--keyring=new.keyring"],
     "keys install": [KEY],
@@ -48,12 +49,18 @@ MUSTER = {
     "leader resign": ["", "--hold-off=1s"],
     "leader transfer": ["name"],
     "leave": ["", "--for-good"],
+    "lock": ["name -- true", "--limit=2", "--ttl=10s", "--wait=1s", "--no-wait", "--grace=1s", "--lost-status=9",
+             "--keep"],
+    "locks": ["name"],
     "members": ["", "--status=alive|suspect|leaving|left|failed", "--name=a", "--tag=a=b --tag=c=d", "--detailed",
-                "--watch", "--at=1|10m|2026-01-31T03:12:07Z"],
+                "--exclude-drained", "--watch", "--at=1|10m|2026-01-31T03:12:07Z"],
     "monitor": ["", "--log-level=trace|debug|info|warn|err|error"],
+    "once": ["name --every=1h -- true", "--wait=1s"],
+    "pick": ["name", "--by=round-robin|random|nearest", "--key=a", "-n=2", "--tag=a=b --tag=c=d"],
     "query": ["name payload", "--filter-node=a --filter-node=b", "--filter-tag=a=b --filter-tag=c=d", "--timeout=1s",
               "--no-ack", "--relay-factor=1"],
     "reachability": [""],
+    "release": ["name"],
     "reload": [""],
     "ring diff": ["--without=a", "! --without=a", "! --with=a:1", "! --at=1", "--ring=a"],
     "ring export": ["", "--ring=a"],
@@ -63,10 +70,16 @@ MUSTER = {
     "rtt": ["a b"],
     "run": ["--as-leader -- true", "! true --as-leader", "--no-wait", "--wait=1s", "--once=key",
             "--once=key --lasts=1h", "--grace=10ms", "--hold-off=1s", "--lost-status=9", "--name=a", "--unfenced"],
+    "service fail": ["name.id", "--note=a"],
+    "service pass": ["name.id", "--note=a"],
+    "service run": ["name.id -- true", "--port=80", "--port=80 --weight=2", "--linger=1s"],
+    "services": ["name", "--healthy", "--tag=a=b --tag=c=d", "--local", "--format=text|json|nginx|haproxy",
+                 "--write=list", "--watch"],
     "tags delete": ["a b"],
     "tags set": ["a=b c=d"],
     "top": ["", "--once"],
     "trace": ["", "--timeout=1s"],
+    "unlock": ["name", "--member=a", "--wait=1s"],
     "version": [""],
     "voters add": ["name"],
     "voters list": [""],
@@ -86,10 +99,14 @@ MUSTERD = {
          "--ephemeral", "--profile=lan|wan|local|fast", "--label=a", "--keyring=keyring", "--data-dir=data --voter",
          "--data-dir=data --voter --expect=3", "--event-handler=true --event-handler=user=true",
          "--log-level=trace|debug|info|warn|error", "--log-format=text|json", "--validate", "--version", "--help",
-         "-h"],
+         "-h", "--interface=lo", "--dns-addr={ip}:8600"],
     "import-serf": ["serf.json serf.json"],
     "rehearse": ["--scenario=lossy", "! --scenario=lossy", "--nodes=3", "--seed=2", "--format=text|json"],
 }
+# The flags of `serf agent` that `musterd import-serf --` translates.
+SERF_FLAGS = """-advertise=10.0.0.1 -bind=10.0.0.1 -broadcast-timeout=1s -config-file=serf.json -disable-compression
+    -event-handler=true -iface=lo -join=10.0.0.1 -keyring-file=keyring -log-level=info -node=a -profile=lan -protocol=5
+    -rejoin -retry-interval=5s -retry-join=10.0.0.1 -role=a -rpc-addr=127.0.0.1:7373 -snapshot=snapshot -tag=a=b"""
 
 
 class Prober:
@@ -150,6 +167,8 @@ def collect(run: Run, surface: Surface) -> None:
         surface.add(f"{program} with an unknown flag", f"exit {prober.outcome(program, *prefix, '--unknown')}")
         surface.add(f"{program} with an unknown command",
                     f"exit {prober.outcome(program, *prober.prefixes[program], 'unknown')}")
+    for flag in SERF_FLAGS.split():
+        surface.add(f"musterd import-serf -- {flag}", f"exit {prober.outcome('musterd', 'import-serf', '--', flag)}")
     surface.add("muster --api", prober.outcome("muster", "members", "--api", prober.path))
     surface.add("muster --rpc-addr", prober.outcome("muster", "members", "--rpc-addr", f"{prober.ip}:7373"))
     surface.add("muster $MUSTER_API", prober.outcome("muster", "members", variables={"MUSTER_API": prober.path}))

@@ -79,11 +79,17 @@ def add_call(surface: Surface, done: pathlib.Path) -> None:
             surface.add(f"{name} stdin column {column}", form(value))
 
 
-def collect(run: Run, surface: Surface) -> None:
+def make_recorder(run: Run) -> tuple[str, pathlib.Path]:
+    """Returns the path of the recorder, and the folder in which it saves its calls."""
     calls = pathlib.Path(run.directory, "calls")
     calls.mkdir()
     recorder = write_file(run, "recorder", RECORDER)
     os.chmod(recorder, 0o700)
+    return recorder, calls
+
+
+def collect(run: Run, surface: Surface) -> None:
+    recorder, calls = make_recorder(run)
     scenario = Scenario(run, f'event_handler = ["{recorder} serf-handler"]\n', HOOKS.format(recorder=recorder))
 
     def was_called(caller: str, variable: str) -> bool:

@@ -4,6 +4,8 @@ import pathlib
 from typing import Any
 
 RELEASED = pathlib.Path(__file__).resolve().parent.parent / "released"
+# Oldest first. The folder of each has the items that it added, or whose type it showed for the first time.
+RELEASES = ("8f1928d", "fb553bee")
 
 # The type of a field that was present but always null. Any type is compatible with it.
 ANY = "any"
@@ -54,15 +56,19 @@ class Surface:
         return result
 
 
-def read_released(area: str) -> dict[str, str]:
-    lines = (RELEASED / f"{area}.txt").read_text(encoding="utf-8").splitlines()
+def read_released(release: str, area: str) -> dict[str, str]:
+    path = RELEASED / release / f"{area}.txt"
+    lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
     return dict(line.split("\t") for line in lines if not line.startswith("#"))
 
 
 def write_released(area: str, items: dict[str, str]) -> None:
+    """Records those items of the newest release that no earlier one has."""
+    earlier = {item for release in RELEASES[:-1] for item in read_released(release, area).items()}
     lines = ["# Recorded from the release by record_surface.py. Each line is NAME, a tab, and TYPE."]
-    lines += [f"{name}\t{kind}" for name, kind in sorted(items.items())]
-    (RELEASED / f"{area}.txt").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    lines += [f"{name}\t{kind}" for name, kind in sorted(items.items() - earlier)]
+    (RELEASED / RELEASES[-1]).mkdir(exist_ok=True)
+    (RELEASED / RELEASES[-1] / f"{area}.txt").write_text("\n".join(lines) + "\n", encoding="utf-8")
 
 
 def incompatibilities(released: dict[str, str], current: dict[str, str]) -> list[str]:

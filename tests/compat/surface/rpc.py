@@ -82,6 +82,7 @@ def alone(api: Connection) -> None:
     call("drain-status")
     call("drain", {"On": False})
     call("config")
+    call("release-hold", {"Node": "unknown"}, succeeds=False)
     call("hooks-test", {"Hook": "failing"})
     call("leader-resign", {"HoldOff": MS}, succeeds=False)
 

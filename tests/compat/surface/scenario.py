@@ -74,8 +74,8 @@ class Scenario:
 
     def add(self, name: str, config: str, *flags: str, ip: str | None = None) -> MusterAgent:
         keyring = write_file(self.run, f"{name}.keyring", json.dumps([KEY]))
-        # The release sent every section of `stats` to plain Serf clients, although its manual promised Serf's five.
-        # That result is corrected, and this setting must still restore it. The release ignores the variable.
+        # 8f1928d sent every section of `stats` to plain Serf clients, although its manual promised Serf's five.
+        # That result is corrected, and this setting must still restore it. That release ignores the variable.
         agent: MusterAgent = self.cluster.add("muster", name, ip=ip, config=config, data=True, tags={"role": "web"},
                                               log_level="info", extra=[f"--keyring={keyring}", *flags],
                                               under=["env", "MUSTER_SERF_STATS=false"])
@@ -135,8 +135,7 @@ class Scenario:
         yield "suspect"
         self._fail_peer()
         yield "failed"
-        self.peer.send(self.a, self.peer.alive(self.peer.incarnation + 1))
-        self.wait(lambda: self.ask("members", "--name=peer")[0]["members"][0]["held_out"], "a held-out member")
+        self.wait(self._peer_returns_held_out, "a held-out member")
         yield "held out"
         self._lose_majority()
         yield "no quorum"
@@ -171,6 +170,21 @@ class Scenario:
         self.wait_for_event("conflict")
         self.report(wire.DEAD, "peer")
         self.wait_for_event("member-failed", "peer")
+
+    def _peer_returns_held_out(self) -> bool:
+        """Brings the failed peer back, and fails it again unless it is held out. Versions differ in when it is."""
+        def member() -> Any:
+            return self.ask("members", "--name=peer")[0]["members"][0]
+
+        self.peer.send(self.a, self.peer.alive(self.peer.incarnation + 1))
+        self.wait(lambda: member()["held_out"] or member()["status"] == "alive", "the peer's return")
+        if member()["held_out"]:
+            return True
+        self.wait_for_event("member-join", "peer")
+        self.report(wire.DEAD, "peer")
+        self.wait(lambda: member()["status"] == "failed", "the peer's next failure")
+        self.wait_for_event("member-failed", "peer")
+        return False
 
     def _lose_majority(self) -> None:
         self.retry("leader", "--am-i")

@@ -62,9 +62,10 @@ class Site:
                 elif field == "id":
                     self.surface.add("/v1/watch id", "JOURNAL:SEQ" if re.fullmatch(r"\w+:\d+", value) else "string")
 
-    def add_metrics(self) -> None:
+    def add_metrics(self, pattern: str = "") -> None:
+        """Adds the metrics whose lines match `pattern`."""
         with self.open("/metrics") as response:
-            text = response.read().decode()
+            text = "\n".join(line for line in response.read().decode().splitlines() if re.search(pattern, line))
         for name, kind in re.findall(r"^# TYPE (\S+) (\S+)", text, re.MULTILINE):
             self.surface.add(f"metric {name}", kind)
         for name, labels in re.findall(r"^(\w+)(?:\{(.*)\})? ", text, re.MULTILINE):
