@@ -230,12 +230,13 @@ def a_wall_clock_that_is_stepped_makes_nobody_fail(run):
     streams = [agent.events("member-failed,member-leave") for agent in cluster.agents]
     day = 86400
     for seconds in (40 * day, -40 * day, 1, -3600):
+        began = time.time()
         clock.step(seconds)
         stepped.cli("tags", "set", f"step={seconds}")       # something for its disk, with a time
         stepped.tags = {"step": str(seconds)}
         cluster.converge()
         holds_for(lambda: not any(stream.records for stream in streams), 3, f"nobody fails by a step of {seconds} s")
-        check(f"{time.time() + seconds:.0f}"[:5] == f"{shown_time(stepped):.0f}"[:5], "the clock was stepped")
+        check(began - 2 <= shown_time(stepped) - seconds <= time.time(), "the clock was stepped")
     # What its disk says was written in another time; it is believed all the same.
     others[0].kill()
     cluster.converge()

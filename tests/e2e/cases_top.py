@@ -1,6 +1,7 @@
 """`muster top` in a terminal: tmux, which keeps the picture that a person would see."""
 import os
 import re
+import shlex
 import subprocess
 
 from harness.agents import BINARIES, ENVIRONMENT, command_in
@@ -78,7 +79,7 @@ def started(run, agent, **options):
     shell.run("clear; echo what stood here")
     # The typed command contains these words too, and keys typed before the prompt is back would garble the line.
     wait_until(lambda: shell.lines()[:2] == ["what stood here", "$"], 20, lambda: f"the prompt:\n{shell.text()}")
-    shell.run(f"{MUSTER} --api {agent.socket} top")
+    shell.run(shlex.join([MUSTER, "--api", agent.socket, "top"]))
     shell.shows(f"{agent.name} sees ", "q quit")
     return shell, before
 
@@ -172,7 +173,7 @@ def top_goes_on_when_its_agent_hangs_or_is_started_again(run):
     shell.press("q")
     check_restored(shell, before)
     first.send_signal(signal.SIGCONT)
-    shell.run(f"clear; {MUSTER} --api /nowhere/muster.sock top; echo status $?")
+    shell.run(f"clear; {shlex.quote(MUSTER)} --api /nowhere/muster.sock top; echo status $?")
     shell.shows("muster: no agent answers at /nowhere/muster.sock", "status 1")
 
 
@@ -185,7 +186,7 @@ def top_gives_the_terminal_back_however_it_ends_or_stops(run):
     def again():
         shell.run("clear; echo what stood here")
         wait_until(lambda: shell.lines()[0] == "what stood here", 20, "a screen with something on it")
-        shell.run(f"{MUSTER} --api {first.socket} top")
+        shell.run(shlex.join([MUSTER, "--api", first.socket, "top"]))
         shell.shows("n1 sees 1 member", "q quit")
 
     # Stopped by a key and by a signal, and gone on with.
@@ -227,7 +228,7 @@ def top_once_prints_one_picture_and_colours_are_only_for_terminals_that_want_the
         directory = os.path.join(first.directory, f"colours{coloured}")
         os.mkdir(directory)
         shell = run.closing(Shell(directory, **environment))
-        shell.run(f"{MUSTER} --api {first.socket} top")
+        shell.run(shlex.join([MUSTER, "--api", first.socket, "top"]))
         shell.shows("1 alive")
         check_equal("\x1b[32m1 alive" in shell.text("-e"), coloured, f"green, with {environment}")
         shell.press("q")
