@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 
 # The only definition of the version. The code gets it as MUSTER_VERSION.
-project(muster VERSION 0.1.0 DESCRIPTION "Gossip-based cluster membership daemon" LANGUAGES CXX)
+project(muster VERSION 0.2.0 DESCRIPTION "Gossip-based cluster membership daemon" LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -25,12 +25,10 @@ endif()
 
 include(GNUInstallDirs)
 
-# Use ccache if it is installed. Paths in this tree are hashed as relative ones, so that clones share
-# the cache.
-find_program(MUSTER_CCACHE ccache)
-if(MUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    set(CMAKE_CXX_COMPILER_LAUNCHER
-        env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${MUSTER_CCACHE})
+# The launcher looks for ccache each time it runs. If the commands named ccache, installing it would
+# change them, and Ninja would compile everything again.
+if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
+    set(CMAKE_CXX_COMPILER_LAUNCHER sh ${PROJECT_SOURCE_DIR}/tests/support/cached.sh ${PROJECT_SOURCE_DIR})
 endif()
 # Users and tests share the release build. A warning must not stop a user's build, so the tests look
 # for warnings afterwards.
@@ -83,7 +81,9 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_compile_options(muster_options INTERFACE
         -ffunction-sections -fdata-sections -fvisibility=hidden -fvisibility-inlines-hidden
-        -fstack-protector-strong)
+        -fstack-protector-strong
+        # g++ saves time if it collects no garbage below 512 MiB. The generated code is the same.
+        $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
     target_compile_definitions(muster_options INTERFACE _GLIBCXX_ASSERTIONS)
     target_link_options(muster_options INTERFACE
         -Wl,--gc-sections -Wl,--as-needed -Wl,-z,relro -Wl,-z,now)
@@ -92,8 +92,14 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     endif()
 endif()
 
-# A separate target, so that a new version recompiles only the sources that use it.
-add_library(muster_version INTERFACE)
+# A separate target, so that a new version recompiles only the sources that use it. Every build looks
+# up the commit, and a new one recompiles only the generated source.
+set(commit_source ${PROJECT_BINARY_DIR}/build_commit.cpp)
+add_custom_target(muster_commit BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM
+    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
+        -P ${PROJECT_SOURCE_DIR}/swim/base/build_commit.cmake)
+add_library(muster_version STATIC ${commit_source})
+target_link_libraries(muster_version PRIVATE muster_options)
 target_compile_definitions(muster_version INTERFACE MUSTER_VERSION="${PROJECT_VERSION}")
 
 # Some distributions put the static C++ runtime in an optional package.
@@ -202,6 +208,11 @@ add_subdirectory(agent)
 add_subdirectory(daemon)
 add_subdirectory(cli)
 set(CMAKE_UNITY_BUILD OFF)
+# The release preset compiles each library as one unit, so that its templates are optimised once. The
+# CLI is the largest and the last to start, and would leave the other cores idle.
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    set_target_properties(muster_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 27)
+endif()
 if(TARGET muster_client_shared)
     add_dependencies(muster muster_client_shared)  # so that building the programs is enough to install
 endif()

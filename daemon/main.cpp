@@ -10,7 +10,6 @@
 #include <exception>
 
 #include "agent/agent.h"
-#include "agent/http/embedded_page.h"
 #include "agent/os/inherited.h"
 #include "agent/store/keyring_file.h"
 #include "daemon/config/addresses.h"
@@ -23,6 +22,7 @@
 #include "daemon/lifecycle/systemd.h"
 #include "daemon/rehearse.h"
 #include "daemon/resident_memory.h"
+#include "swim/base/build_commit.h"
 #include "swim/base/errno_text.h"
 
 namespace {
@@ -174,6 +174,13 @@ int print_import(const SerfSources& sources) {
     return 0;
 }
 
+// Scripts take all of standard output as "musterd VERSION", so the commit goes to standard error.
+void print_version() {
+    std::puts("musterd " MUSTER_VERSION);
+    if (std::fflush(stdout) == 0 && *build_commit() != '\0')
+        std::fprintf(stderr, "commit %s\n", build_commit());
+}
+
 int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
     for (const std::string& error : loaded.errors)
         std::fprintf(stderr, "musterd: %s\n", error.c_str());
@@ -192,7 +199,7 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
             std::fputs(loaded.help.c_str(), stdout);
             return 0;
         case LoadedConfig::Action::Version:
-            std::puts("musterd " MUSTER_VERSION);
+            print_version();
             return 0;
         case LoadedConfig::Action::Validate:
             std::puts("configuration is valid");
@@ -212,7 +219,6 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
 int main(int argc, char** argv) {
     os::repair_inherited_state();
     limit_memory_use();
-    load_only_on_demand(http::embedded_page());
     disable_memory_dumps();
     try {
         const std::vector<std::string> arguments(argv + (argc > 0 ? 1 : 0), argv + argc);

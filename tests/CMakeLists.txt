@@ -21,6 +21,23 @@ if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
     target_include_directories(muster_test_main SYSTEM PUBLIC support/catch2_v3)
 endif()
 
+# The release build parses Catch2 and the common standard headers once for all test programs. The
+# other builds do not, so they still notice a missing include.
+if(MUSTER_UNITY AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # A program, because the header must be compiled with the same flags as its users.
+    file(CONFIGURE OUTPUT empty.cpp CONTENT "")
+    add_executable(muster_test_headers ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
+    target_link_libraries(muster_test_headers PRIVATE muster_test_main muster_test_options)
+    target_precompile_headers(muster_test_headers PRIVATE
+        <algorithm> <array> <catch2/catch.hpp> <chrono> <deque> <filesystem> <fstream> <functional> <map>
+        <memory> <optional> <set> <span> <sstream> <string> <thread> <variant> <vector>)
+endif()
+function(muster_use_test_headers name)
+    if(TARGET muster_test_headers)
+        target_precompile_headers(${name} REUSE_FROM muster_test_headers)
+    endif()
+endfunction()
+
 # A sanitizer finding fails the test and prints a stack trace.
 set(MUSTER_TEST_ENVIRONMENT
     ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1
@@ -70,6 +87,7 @@ function(muster_test name)
     endif()
     add_executable(${name} ${sources})
     target_link_libraries(${name} PRIVATE muster_test_main muster_test_options ${ARG_LIBS})
+    muster_use_test_headers(${name})
     set(tests ${name})
     set(rest)
     foreach(source ${ARG_APART})
@@ -115,6 +133,7 @@ function(muster_fuzz name source)
         add_test(NAME fuzz_${name} COMMAND fuzz_${name} -runs=0 ${corpus})
     else()
         target_link_libraries(fuzz_${name} PRIVATE muster_corpus_replay muster_test_options)
+        muster_use_test_headers(fuzz_${name})
         add_test(NAME corpus_${name} COMMAND fuzz_${name} ${corpus})
         set_tests_properties(corpus_${name} PROPERTIES ENVIRONMENT "${MUSTER_TEST_ENVIRONMENT}")
     endif()
@@ -124,6 +143,8 @@ file(GLOB areas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/*/CMakeLists.
 foreach(area ${areas})
     cmake_path(GET area PARENT_PATH folder)
     add_subdirectory(${folder})
+    cmake_path(GET folder FILENAME name)
+    set_property(DIRECTORY ${folder} PROPERTY LABELS unit-${name})  # for support/asan_changed.sh
 endforeach()
 add_subdirectory(fuzz)
 if(NOT MUSTER_FUZZ)

@@ -41,7 +41,7 @@ install(TARGETS muster_client_shared EXPORT muster LIBRARY COMPONENT client NAME
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
 install(EXPORT muster NAMESPACE muster:: FILE muster-config.cmake DESTINATION ${package} COMPONENT client)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(muster-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(muster-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/muster-config-version.cmake DESTINATION ${package} COMPONENT client)
 file(RELATIVE_PATH prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(muster-client.pc.in muster-client.pc @ONLY)

@@ -5,6 +5,7 @@
 
 #include "agent/format/duration.h"
 #include "agent/ring/rings.h"
+#include "swim/base/build_commit.h"
 
 namespace muster {
 
@@ -200,6 +201,8 @@ api::Stats describe(const StatsSource& source) {
                       {"uptime", format::duration_to_string(
                                      std::chrono::floor<std::chrono::seconds>(source.uptime))},
                       {"log_lines_dropped", std::to_string(source.log_dropped)}};
+    if (*build_commit() != '\0')
+        stats["agent"]["commit"] = build_commit();
     // Serf's clients expect Go's runtime keys. muster has one event loop thread and no goroutines.
     stats["runtime"] = {{"os", "linux"},
                         {"arch",

@@ -7,6 +7,7 @@
 #include "agent/format/input.h"
 #include "agent/format/timestamp.h"
 #include "cli/table.h"
+#include "swim/base/build_commit.h"
 
 namespace muster::cli {
 
@@ -191,8 +192,15 @@ struct ShowConfig final : Command {
 
 struct ShowVersion final : Command {
     ExitStatus run(const Context& context) override {
-        return context.print(context.json() ? "{\"version\":\"" MUSTER_VERSION "\"}\n"
-                                            : "muster " MUSTER_VERSION "\n");
+        const std::string commit = build_commit();
+        if (context.json())
+            return context.print("{\"version\":\"" MUSTER_VERSION "\",\"commit\":" +
+                                 (commit.empty() ? "null" : '"' + commit + '"') + "}\n");
+        // Scripts take all of standard output as "muster VERSION".
+        const ExitStatus status = context.print("muster " MUSTER_VERSION "\n");
+        if (status == ExitStatus::Done && !commit.empty())
+            context.terminal().err("commit " + commit + "\n");
+        return status;
     }
 };
 
@@ -257,6 +265,7 @@ std::string info_summary(const api::StatsReply& stats, const std::string& leader
     const std::string health = value("serf", "health_score");
     add("node", value("agent", "name") + (value("life", "drained") == "true" ? " (drained)" : ""));
     add("version", is_serf ? "Serf agent (" + version + ")" : version);
+    add("commit", value("agent", "commit"));
     add("address", value("address", "advertise"));
     add("uptime", value("agent", "uptime"));
     add("members", info_members(stats));

@@ -98,12 +98,12 @@ install_from_clone() {
         rm -rf "$target/origin" "$target/clone" "$target/prefix/share/muster/page"
 }
 # The clone gets its objects from the compiler cache. Without one, this would be a second full build.
-if grep -q '^MUSTER_CCACHE:FILEPATH=/' "$build/CMakeCache.txt"; then
+if command -v ccache >/dev/null; then
     expect "a clone of a git URL builds and installs" install_from_clone
     expect "without the clone, its agents form a cluster and serve the page" \
         env PATH="$target/prefix/bin:$PATH" bash -c "test -x '$target/prefix/bin/musterd' && bash tests/install/cluster.sh"
 else
-    echo "skipped the installation from a clone: it needs a build that uses ccache"
+    echo "skipped the installation from a clone: it needs ccache"
     skipped=2
 fi
 

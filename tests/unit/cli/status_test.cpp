@@ -1,6 +1,7 @@
 // info, doctor, monitor, version, reload and config.
 #include "cli/commands/status.h"
 #include "agent/api/wire/value.h"
+#include "swim/base/build_commit.h"
 #include "tests/unit/api/vectors.h"
 #include "tests/unit/cli/agent.h"
 
@@ -29,7 +30,7 @@ TEST_CASE("info: the summary has one row for each subject") {
     api::StatsReply stats{
         .index = 7,
         .sections = {{"address", {{"advertise", "10.0.0.1:7946"}}},
-                     {"agent", {{"name", "n1"}, {"uptime", "1h5s"}}},
+                     {"agent", {{"commit", "0123456789ab"}, {"name", "n1"}, {"uptime", "1h5s"}}},
                      {"journal", {{"state", "ok"}}},
                      {"life", {{"drained", "true"}}},
                      {"members", {{"alive", "5"}, {"failed", "1"}, {"left", "0"}}},
@@ -41,6 +42,7 @@ TEST_CASE("info: the summary has one row for each subject") {
     CHECK(info_summary(stats, "n2 (unfenced)", "none") ==
           "node              n1 (drained)\n"
           "version           muster 0.1.0\n"
+          "commit            0123456789ab\n"
           "address           10.0.0.1:7946\n"
           "uptime            1h5s\n"
           "members           5 alive, 1 failed\n"
@@ -198,8 +200,15 @@ TEST_CASE("monitor: prints the records of the chosen level and above") {
 TEST_CASE("version: prints the version without an agent") {
     RecordingTerminal terminal;
     CHECK(run({"version"}, {}, terminal) == ExitStatus::Done);
-    CHECK(run({"version", "--format=json"}, {}, terminal) == ExitStatus::Done);
-    CHECK(terminal.output == "muster " MUSTER_VERSION "\n{\"version\":\"" MUSTER_VERSION "\"}\n");
+    CHECK(terminal.output == "muster " MUSTER_VERSION "\n");
+    const std::string commit = build_commit();
+    CHECK(terminal.errors == (commit.empty() ? "" : "commit " + commit + "\n"));
+
+    RecordingTerminal json;
+    CHECK(run({"version", "--format=json"}, {}, json) == ExitStatus::Done);
+    CHECK(json.output == "{\"version\":\"" MUSTER_VERSION "\",\"commit\":" +
+                             (commit.empty() ? "null" : '"' + commit + '"') + "}\n");
+    CHECK(json.errors.empty());
 }
 
 TEST_CASE("reload: lists what was applied and what needs a restart") {
