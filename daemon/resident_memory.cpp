@@ -1,6 +1,5 @@
 #include "daemon/resident_memory.h"
 
-#include <link.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <sys/mman.h>
@@ -14,31 +13,6 @@
 #include <system_error>
 
 namespace muster {
-
-namespace {
-
-// Calls madvise() on the pages that lie entirely within the range.
-void advise_whole_pages(std::uintptr_t start, std::size_t size, int advice) {
-    const auto page = static_cast<std::uintptr_t>(sysconf(_SC_PAGESIZE));
-    const std::uintptr_t first = (start + page - 1) & ~(page - 1);
-    const std::uintptr_t end = (start + size) & ~(page - 1);
-    if (first < end)
-        madvise(reinterpret_cast<void*>(first), end - first, advice);
-}
-
-// Read-only segments are clean copies of the file, so dropping them loses nothing. Relocated
-// constants are in a writable segment and stay resident.
-int drop_clean_segments(dl_phdr_info* object, std::size_t /*size*/, void* /*unused*/) {
-    for (unsigned i = 0; i < object->dlpi_phnum; ++i) {
-        const ElfW(Phdr)& segment = object->dlpi_phdr[i];
-        if (segment.p_type == PT_LOAD && (segment.p_flags & PF_W) == 0)
-            advise_whole_pages(object->dlpi_addr + segment.p_vaddr, segment.p_filesz,
-                               MADV_DONTNEED);
-    }
-    return 0;
-}
-
-}  // namespace
 
 void limit_memory_use() {
     mallopt(M_ARENA_MAX, 1);  // NOLINT(concurrency-mt-unsafe): no other thread exists yet
@@ -54,14 +28,6 @@ void limit_memory_use() {
     pthread_attr_setstacksize(&attributes, stack);
     pthread_setattr_default_np(&attributes);
     pthread_attr_destroy(&attributes);
-}
-
-void load_only_on_demand(std::string_view constants) {
-    const auto start = reinterpret_cast<std::uintptr_t>(constants.data());
-    // Advice that differs from the neighbours' makes the range a separate mapping, and fault-around
-    // stops at the end of a mapping.
-    advise_whole_pages(start, constants.size(), MADV_RANDOM);
-    advise_whole_pages(start, constants.size(), MADV_DONTNEED);
 }
 
 void use_huge_pages(std::size_t bytes) {
@@ -82,7 +48,6 @@ void disable_memory_dumps() {
 
 void trim_memory() {
     malloc_trim(0);
-    dl_iterate_phdr(drop_clean_segments, nullptr);
 }
 
 MemoryTrimTimer::MemoryTrimTimer()

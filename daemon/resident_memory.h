@@ -3,19 +3,12 @@
 #pragma once
 
 #include <cstddef>
-#include <string_view>
 
 namespace muster {
 
 // Uses one malloc arena for all threads, makes thread stacks small, and returns large blocks to the
 // kernel when they are freed. Call once, before any thread starts.
 void limit_memory_use();
-
-// Keeps rarely used constants out of resident memory until they are read. On a page fault, the
-// kernel also maps the cached pages around it, so constants are otherwise resident as soon as their
-// neighbours are used.
-// REQUIRES: `constants` is in a read-only segment of the program.
-void load_only_on_demand(std::string_view constants);
 
 // Backs the next `bytes` of the heap with huge pages, if available, and never releases them. This
 // is for rehearsals only, which jump between the tables of different members at every step.
@@ -26,9 +19,8 @@ void use_huge_pages(std::size_t bytes);
 // before any key is read.
 void disable_memory_dumps();
 
-// Returns freed heap memory to the kernel and drops resident code pages. This releases what was
-// needed only for finished work, such as startup, a join or a burst of requests. Pages that are
-// needed again are reloaded from the page cache.
+// Returns freed heap memory to the kernel. This releases what was needed only for finished work,
+// such as startup, a join or a burst of requests.
 void trim_memory();
 
 // A timer whose descriptor becomes readable when trim_memory() should run: soon after startup, when

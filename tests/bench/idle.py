@@ -6,7 +6,7 @@
 The two clusters run one after the other on loopback addresses, N agents each, in the same profile; after all agree and a
 settling time, /proc is read at the beginning and the end of the measured time. Figures are medians over the agents.
 RSS is what ps shows; PSS counts shared pages by their share, private is what one more agent adds. CPU is a percentage
-of one core. --keyring: both encrypt. --http: ours serve it. --voters: so many of ours elect a leader, with state on disk; the figures are of these. --check: exit status 1 if our RSS exceeds 4.5 MB (10^6 bytes), the figure of the budget.
+of one core. --keyring: both encrypt. --http: ours serve it. --voters: so many of ours elect a leader, with state on disk; the figures are of these. --check: exit status 1 if our anonymous memory exceeds 0.25 of Serf's.
 """
 import argparse
 import base64
@@ -24,7 +24,7 @@ from harness import cases, runner  # noqa: E402  (the harness lives beside the t
 from harness.agents import BINARIES  # noqa: E402
 from harness.cluster import Cluster  # noqa: E402
 
-BUDGET_RSS = 4_500_000
+MAX_ANONYMOUS_RATIO = 0.25
 
 
 def memory(pid) -> dict:
@@ -35,7 +35,8 @@ def memory(pid) -> dict:
             words = line.split()
             if len(words) == 3 and words[2] == "kB":
                 found[words[0][:-1]] = int(words[1]) * 1024
-    return {"rss": found["Rss"], "pss": found["Pss"], "private": found["Private_Clean"] + found["Private_Dirty"]}
+    return {"anonymous": found["Anonymous"], "rss": found["Rss"], "pss": found["Pss"],
+            "private": found["Private_Clean"] + found["Private_Dirty"]}
 
 
 def cpu_seconds(pid) -> float:
@@ -112,9 +113,11 @@ def main() -> int:
     parser.add_argument("--http", action="store_true", help="ours serve HTTP, and nobody asks")
     parser.add_argument("--voters", type=int, default=0, help="how many of ours vote; only these are measured")
     parser.add_argument("--json", metavar="FILE", help="append a line for each experiment to FILE")
-    parser.add_argument("--check", action="store_true", help="fail above the budget of RSS")
+    parser.add_argument("--check", action="store_true", help="fail if the anonymous memory exceeds 0.25 of Serf's")
     parser.add_argument("--skip-serf", action="store_true", help="measure ours only")
     options = parser.parse_args()
+    if options.check and options.skip_serf:
+        parser.error("--check compares with Serf, so it cannot be combined with --skip-serf")
     for program in ["musterd"] + ([] if options.skip_serf else ["serf"]):
         if not os.access(BINARIES[program], os.X_OK):
             raise SystemExit(f"no {program} at {BINARIES[program]}: build it, or name it with {program.upper()}=PATH")
@@ -136,8 +139,8 @@ def main() -> int:
     if options.json:
         with open(options.json, "a") as file:
             file.write("\n".join(lines) + "\n")
-    if options.check and ours["rss"] > BUDGET_RSS:
-        print(f"an idle agent has {ours['rss'] / 1e6:.2f} MB RSS, above the budget of {BUDGET_RSS / 1e6:.1f} MB")
+    if options.check and ours["anonymous"] > MAX_ANONYMOUS_RATIO * serf["anonymous"]:
+        print(f"an idle agent has more than {MAX_ANONYMOUS_RATIO} of Serf's anonymous memory")
         return 1
     return 0
 

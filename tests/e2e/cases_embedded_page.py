@@ -1,7 +1,6 @@
-"""The web page that is embedded in musterd: what it serves, and what it costs an idle agent."""
+"""The web page that is embedded in musterd."""
 import http.client
 import os
-import re
 import subprocess
 from pathlib import Path
 
@@ -30,16 +29,6 @@ def get(agent, path):
         connection.close()
 
 
-def resident_page_kb(agent):
-    """Returns the resident size of the page's mapping, which is the program's only one marked for random reads."""
-    process = Path(f"/proc/{agent.process.pid}")
-    program = os.readlink(process / "exe")
-    mappings = re.split(r"\n(?=[0-9a-f]+-)", (process / "smaps").read_text())
-    found = [each for each in mappings if program in each and re.search(r"^VmFlags:.* rr\b", each, re.M)]
-    check_equal(len(found), 1, "the number of separate mappings for the page")
-    return int(re.search(r"^Rss: +(\d+)", found[0], re.M)[1])
-
-
 @case(budget=60)
 def a_copied_musterd_serves_every_file_of_the_page_unless_http_files_overrides_it(run):
     cluster = run.cluster()
@@ -61,11 +50,3 @@ def a_copied_musterd_serves_every_file_of_the_page_unless_http_files_overrides_i
     overridden = add_agent(cluster, config=f'http_files = "{own}"\n').start()
     check_equal(get(overridden, "/"), (200, b"another page"), "the directory's page")
     check_equal(get(overridden, "/main.js")[0], 404, "a file that the directory lacks")
-
-
-@case(budget=60, needs=("root", "lean"))  # only root can read the memory map of a process that disables dumps
-def the_embedded_page_is_not_resident_until_it_is_requested(run):
-    agent = add_agent(run.cluster()).start()
-    check_equal(get(agent, "/metrics")[0], 200, "the status of /metrics")
-    check_equal(resident_page_kb(agent), 0, "the page's resident size in kB")
-    check_equal(get(agent, "/")[0], 200, "the status of the page")

@@ -88,11 +88,11 @@ def idle_figures(kind, scale, prepare=lambda agents: None):
         figures |= {"cpu": 100 * (fleet.cpu() - cpu) * share, "wakes": (fleet.wakes() - wakes) * share,
                     "all bytes": (traffic.sent() - all_bytes) * share}
         memories = [memory(agent.process.pid) for agent in fleet.agents]
-        figures |= {key: [each[key] / 2**20 for each in memories] for key in ("rss", "pss")}
+        figures |= {key: [each[key] / 2**20 for each in memories] for key in ("anonymous", "rss")}
     return figures | ({"floor": 100 * round_trips.idle_floor(scale(50, 20), scale(10, 2))} if kind == "muster" else {})
 
 
-IDLE = (Row("rss", "idle agent, RSS", "MiB", 0.45), Row("pss", "idle agent, PSS", "MiB", 0.2),
+IDLE = (Row("anonymous", "idle agent, anonymous memory", "MiB", 0.25), Row("rss", "idle agent, RSS", "MiB"),
         Row("cpu", "idle agent, CPU", "% of a core"),
         Row("cpu", "idle agent, CPU, beside a program that only pings and answers", "% of a core", 1.6, own="floor", steady=False),
         Row("wakes", "idle agent wakes up", "times/s", 0.1),

@@ -76,8 +76,8 @@ def uncontended(kind, three, seconds) -> tuple:
     return 1000 * statistics.mean(medians), 1000 * statistics.mean(cpu)
 
 
-def contended(kind, three, seconds) -> tuple:
-    """Returns the handovers per second, and the clients' CPU seconds per second."""
+def contended(kind, three, seconds) -> float:
+    """Returns the handovers per second."""
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(Client(kind, "contended", three, three.voters[number % 3]))
                    for number in range(CONTENDERS)]
@@ -86,7 +86,7 @@ def contended(kind, three, seconds) -> tuple:
     grants = sorted((granted, number) for number, result in enumerate(results) for granted in result["grants"])
     handovers = sum(before != after for (_, before), (_, after) in zip(grants, grants[1:]))
     elapsed = grants[-1][0] - grants[0][0]
-    return handovers / elapsed, sum(result["cpu"] for result in results) / elapsed
+    return handovers / elapsed
 
 
 def roles(three) -> list:
@@ -141,22 +141,27 @@ NET = "etcd without its clients' CPU time"
 @experiment(Row("cycle", "a free lock is acquired and released", "ms"),
             Row("cycle", f"the same, {NET}", "ms", 0.5, against="net cycle"),
             Row("library", "the same with muster.py, which connects for each acquisition", "ms", against="cycle"),
-            Row("handovers", f"handovers of a lock among {CONTENDERS} contenders", "1/s", more=True),
-            Row("handovers", f"the same, {NET}", "1/s", 2, more=True, against="net handovers"),
             Row("transfer", "a planned change of leader, until the first new grant", "s", most=0.5),
             kinds=KINDS)
 def lock_speed(kind, scale):
     with voters.KINDS[kind]() as three:
         time.sleep(2)
         duration, cpu = uncontended(kind, three, scale(0.6, 0.3))
-        rate, cpu_share = contended(kind, three, scale(3, 1))
-        figures = {"cycle": duration, "handovers": rate}
+        figures = {"cycle": duration}
         if kind == "etcd":
-            check(cpu < duration and cpu_share < 0.8, "etcd's clients use too much CPU for a comparison")
-            figures |= {"net cycle": duration - cpu, "net handovers": rate / (1 - cpu_share)}
+            check(cpu < duration, "etcd's clients use too much CPU for a comparison")
+            figures["net cycle"] = duration - cpu
         else:
             figures["library"] = uncontended("muster.py", three, 0.3)[0]
         return figures | {"transfer": [grant_after_transfer(kind, three) for _ in range(scale(3, 2))]}
+
+
+@experiment(Row("handovers", f"handovers of a lock among {CONTENDERS} contenders", "1/s", more=True), kinds=("muster",))
+def lock_handovers(kind, scale):
+    """etcd is left out. Its rate here is far below what its uncontended time allows, and the cause is unknown."""
+    with voters.KINDS[kind]() as three:
+        time.sleep(2)
+        return {"handovers": contended(kind, three, scale(3, 1))}
 
 
 @experiment(Row("interrupted", "holders on 3 voters that are interrupted in 20 leader kills", "", most=0),

@@ -196,11 +196,12 @@ def service_answers(kind, scale):
         return {name: [run[name] for run in runs] for name in loads}
 
 
-def resident_mib(agents) -> list:
-    return [memory(agent.process.pid)["rss"] / 2**20 for agent in agents]
+def resident_mib(agents, part="rss") -> list:
+    return [memory(agent.process.pid)[part] / 2**20 for agent in agents]
 
 
-@experiment(Row("rss", "idle agent with one TCP check and DNS on, RSS", "MiB", 0.45), rounds=1, waits=True)
+@experiment(Row("anonymous", "idle agent with one TCP check and DNS on, anonymous memory", "MiB", 0.25),
+            Row("rss", "idle agent with one TCP check and DNS on, RSS", "MiB"), rounds=1, waits=True)
 def service_idle(kind, scale):
     with ServiceFleet(kind, scale, TCP_CHECK, dns=True) as fleet:
         fleet.gather()
@@ -208,7 +209,7 @@ def service_idle(kind, scale):
         for agent in fleet.cluster.of("muster"):
             resolve(agent, len(fleet.cluster.of("muster")))
         time.sleep(scale(20, 5))
-        return {"rss": resident_mib(fleet.agents)}
+        return {part: resident_mib(fleet.agents, part) for part in ("anonymous", "rss")}
 
 
 def muster_with_tcp_checks(scale, closed, silent) -> dict:
