@@ -1,14 +1,16 @@
 #!/bin/bash
 # Runs the README's two commands on a copy of this checkout, in a bare Debian made with debootstrap.
+# Prints the wall and CPU time of each, including the installation of its packages.
 # It needs root and a Debian mirror. It builds everything, so no suite of tests/run.sh includes it.
 set -euo pipefail
 
 usage() {
     cat >&2 <<'END'
-usage: tests/install/bare_debian.sh 12|13 [--keep FOLDER] [--ccache FOLDER] [-- COMMAND...]
+usage: tests/install/bare_debian.sh 12|13 [--keep FOLDER] [--user | --ccache FOLDER] [-- COMMAND...]
 
   --keep FOLDER     Keep the system in FOLDER, and reuse its packages and build in the next run.
                     FOLDER must be new, empty or from an earlier run with the same release.
+  --user            Run as an ordinary user, who installs packages through sudo.
   --ccache FOLDER   Install ccache first, and let it use this existing cache of the host.
   -- COMMAND...     Run this command in the copy instead of the README's commands.
 
@@ -30,7 +32,13 @@ esac
 shift
 folder=
 cache=
+user=
 while [ "$#" != 0 ]; do
+    if [ "$1" = --user ]; then
+        user=tester
+        shift
+        continue
+    fi
     [ -n "${2:-}" ] || usage
     case $1 in
         --keep) folder=$(realpath -m -- "$2") ;;
@@ -40,6 +48,7 @@ while [ "$#" != 0 ]; do
     esac
     shift 2
 done
+[ -z "$cache" ] || [ -z "$user" ] || fail "--user cannot write to the cache of --ccache; choose one"
 [ -z "$cache" ] || [ -d "$cache" ] || fail "--ccache: $cache is not a folder"
 [ "$(id -u)" = 0 ] || fail "run this script as root"
 
@@ -78,13 +87,24 @@ else
     fi
     mv "$root.new" "$root"
 fi
-bash tests/support/snapshot.sh "$root/root/muster"
+home=/root
+[ -z "$user" ] || home=/home/$user
+bash tests/support/snapshot.sh "$root$home/muster"
 
+as_user=()
 inside() {
-    in_debian ${cache:+--share "$cache"} "$root" env --chdir=/root/muster ${cache:+CCACHE_DIR=/mnt} \
-        ${MUSTER_PATIENCE:+"MUSTER_PATIENCE=$MUSTER_PATIENCE"} "$@" 9>&-
+    in_debian ${cache:+--share "$cache"} "$root" "${as_user[@]}" env --chdir="$home/muster" \
+        ${cache:+CCACHE_DIR=/mnt} ${MUSTER_PATIENCE:+"MUSTER_PATIENCE=$MUSTER_PATIENCE"} "$@" 9>&-
 }
 
+if [ -n "$user" ]; then
+    inside bash -c 'source tests/support/packages.sh && install_packages sudo'
+    grep -q "^$user:" "$root/etc/passwd" || inside useradd --user-group --shell /bin/bash "$user"
+    echo "$user ALL=(root) NOPASSWD: ALL" >"$root/etc/sudoers.d/$user"
+    inside chown -R "$user:" "$home"
+    # This also gives the user's own PATH, which lacks /usr/sbin.
+    as_user=(setpriv --reuid="$user" --regid="$user" --init-groups --reset-env env LANG=C.UTF-8)
+fi
 [ -z "$cache" ] || inside bash -c 'source tests/support/packages.sh && install_packages ccache'
 if [ "$#" != 0 ]; then
     inside "$@"
@@ -93,14 +113,18 @@ fi
 
 passed=0
 failed=0
+summary=
+TIMEFORMAT='%0R %0U %0S'
 for script in daemon/demo.sh tests/run.sh; do
     echo "# bash $script"
-    if inside bash "$script" </dev/null; then
-        passed=$((passed + 1))
+    if { time inside bash "$script" </dev/null 2>&1; } 2>"$folder/time"; then
+        passed=$((passed + 1)) result=ok
     else
-        failed=$((failed + 1))
+        failed=$((failed + 1)) result=FAILED
     fi
+    read -r wall user_cpu system_cpu <"$folder/time"
+    summary+=$'\n'"bash $script: $result, $wall s wall, $((user_cpu + system_cpu)) s CPU"
 done
-echo "# The README's commands on Debian $release:"
+echo "# The README's commands on Debian $release, as ${user:-root}, with $(nproc) cores:$summary"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -143,7 +143,7 @@ class Environment(RunnerTest):
 
 class Selection(unittest.TestCase):
     def test_every_suite_runs_in_some_mode(self):
-        modes = {*suites.QUICK, *suites.LINTERS, *suites.DEEP}
+        modes = {*suites.QUICK, *suites.LINTERS, *suites.DEEP, *(each.name for each in suites.STEPS if each.paths)}
         self.assertEqual({each.name for each in suites.STEPS if not each.is_setup}, modes)
 
     def test_a_suite_brings_the_builds_that_it_needs(self):

@@ -8,6 +8,7 @@ import shlex
 from .step import Load, Step
 
 PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
+UNIT_TESTED = tuple(folder + suffix for folder in (*PROGRAMS, "tests/unit/*") for suffix in (".cpp", ".h"))
 HARNESS = ("tests/interop/harness/*",)
 PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
 THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log/*", "agent/net/*", "agent/os/*",
@@ -46,16 +47,19 @@ def catch2(name: str, summary: str, command: str, needs: str, *, paths: tuple[st
 STEPS = (
     download("serf", "serf"),
     build("release", "build musterd and muster", "release", "musterd muster", ()),
-    Step("previous", "build the released version", bash("tests/upgrade/build.sh"), Load.BATCH, 30,
+    Step("previous", "build the released versions", bash("tests/upgrade/build.sh"), Load.BATCH, 30,
          packages=("build", "git"), is_setup=True),
     build("release-tests", "build the tests", "release", "all", ("unit",), needs=("release",)),
     build("release-storms", "build the simulator", "release", "storms", ("unit",), needs=("release",)),
     build("dev", "build everything with ASan and UBSan", "dev", "all", ("unit", "clang")),
+    Step("dev-changed", "build the changed libraries' tests with ASan and UBSan",
+         bash("tests/support/asan_changed.sh build"), Load.BATCH, 30, packages=("build", "unit", "clang", "git"),
+         is_setup=True),
     build("tsan-threaded", "build the threaded tests with TSan", "tsan", "threaded_tests", ("unit", "clang")),
     build("tsan-tests", "build everything with TSan", "tsan", "all", ("unit", "clang")),
 
     # Real processes.
-    Step("compat", "the released version's data and public surface", bash("tests/compat/run.sh"), Load.WAITING, 10,
+    Step("compat", "the released versions' data and public surface", bash("tests/compat/run.sh"), Load.WAITING, 10,
          needs=("release",), packages=("harness",), counts_cases=True, pattern="part of a case's name"),
     Step("e2e-main", "the main end-to-end cases", bash("tests/support/main_cases.sh e2e"), Load.WAITING, 10,
          needs=("release", "serf"), packages=("harness", "faults"), counts_cases=True),
@@ -73,7 +77,7 @@ STEPS = (
          20, needs=("release",), packages=("harness", "bootstrap", "deb", "package"), counts_cases=True,
          needs_root=True, online=True, builds_release=True,
          paths=(*INSTALLED, "tests/package/*", "tests/install/*", "tests/support/debian.sh")),
-    agents("upgrade", "clusters that include the released version", "tests/upgrade/run.sh", 15, needs=("previous",),
+    agents("upgrade", "clusters that include the released versions", "tests/upgrade/run.sh", 15, needs=("previous",),
            packages=("faults",), paths=("tests/upgrade/*",)),
     agents("page", "the web page in Chromium", "tests/page/run.sh", 15, packages=("faults", "page"),
            paths=("agent/http/*", *HARNESS, "tests/page/*")),
@@ -99,12 +103,18 @@ STEPS = (
 
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "release -LE lint", "release-tests"),
+    Step("unprivileged", "the unit suite as the user nobody", bash("tests/support/unprivileged.sh"), Load.BUSY, 30,
+         needs=("release-tests",), packages=("harness",), counts_cases=True, needs_root=True,
+         pattern="a program, or part of a case's name", paths=(*UNIT_TESTED, "tests/support/*")),
     Step("lint", "the project's own rules: layers, purity, docs, scripts",
          bash("tests/support/ctest.sh release -L lint"), Load.BUSY, 10, needs=("release",),
          packages=("unit", "lint"), counts_cases=True, pattern="a lint's name"),
     Step("storms", "random fault schedules in the simulator", bash("tests/sim/run.sh"), Load.BATCH, 15,
          needs=("release-storms",), counts_cases=True, pattern="a seed, or FIRST..LAST"),
     catch2("asan", "the unit suite with ASan and UBSan", "dev -LE lint", "dev"),
+    Step("asan-changed", "the unit tests of the changed libraries, with ASan and UBSan",
+         bash("tests/support/asan_changed.sh test"), Load.BUSY, 15, needs=("dev-changed",), counts_cases=True,
+         paths=UNIT_TESTED),
     catch2("tsan", "the unit tests that start threads, with TSan", "tsan -L threaded", "tsan-threaded", paths=THREADED),
     Step("determinism", "a seed gives the same transcript in the release and sanitizer builds",
          bash("tests/sim/run.sh --compare-builds"), Load.BATCH, 10, needs=("release-storms", "dev"),
@@ -134,8 +144,8 @@ STEPS = (
     Step("storms-deep", "12,000 storms, and 2,000 of each election storm", bash("tests/sim/run.sh --deep"), Load.BATCH,
          90, needs=("release-tests",), counts_cases=True),
     catch2("tsan-all", "the whole unit suite with TSan", "tsan -LE lint", "tsan-tests"),
-    Step("mutants", "every planted fault must fail a test", bash("tests/mutants/run.sh --jobs 2"), Load.BATCH, 240,
-         packages=("build", "unit", "git")),
+    Step("mutants", "every planted fault must fail a test", bash("tests/mutants/run.sh --jobs 2"), Load.BATCH, 40,
+         needs=("release-tests",), packages=("build", "unit", "git"), builds_release=True),
     Step("fuzz", "libFuzzer on every target, for 20 minutes in all", bash("tests/fuzz/run.sh 1200"), Load.BUSY, 60,
          packages=("build", "unit", "clang"), counts_cases=True),
     Step("tidy-all", "clang-tidy on every source", bash(".ci/tidy --all"), Load.BATCH, 240,
@@ -155,4 +165,5 @@ LINTERS = ("format", "python", "javascript", "tidy")
 FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
         "install", "pip", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript",
         "bench")
-DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants", "fuzz", "tidy-all")
+DEEP = (*FULL, "unprivileged", "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
+        "fuzz", "tidy-all")

@@ -1,6 +1,7 @@
 """Tests of the shell scripts in tests/support that install packages, build and copy the checkout."""
 import json
 import os
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -70,6 +71,43 @@ class Warnings(ScriptTest):
         self.assertRegex(output, r"(?s)no work to do.*planted")
         self.write("a.cpp", "")
         self.assertEqual(self.bash("bash tests/support/build.sh release a")[0], 0)
+
+
+class CompilerCache(ScriptTest):
+    def test_the_same_command_uses_ccache_once_it_is_installed(self) -> None:
+        command = "PATH=$PWD/bin /bin/sh tests/support/cached.sh /checkout /bin/echo compiled"
+        self.assertEqual(self.bash(command), (0, "compiled\n"))
+        self.write("bin/ccache", '#!/bin/sh\necho "$CCACHE_BASEDIR $*"\n')
+        (self.folder / "bin/ccache").chmod(0o755)
+        self.assertEqual(self.bash(command), (0, "/checkout /bin/echo compiled\n"))
+
+
+class BuildCommit(ScriptTest):
+    def generate(self, source: str) -> tuple[str, int]:
+        script = shlex.quote(str(ROOT / "swim/base/build_commit.cmake"))
+        self.assertEqual(self.bash(f"cmake -DSOURCE={source} -DOUTPUT=commit.cpp -P {script}"), (0, ""))
+        return (self.folder / "commit.cpp").read_text(), (self.folder / "commit.cpp").stat().st_mtime_ns
+
+    def test_only_a_checkout_has_a_commit_and_only_a_new_one_is_written(self) -> None:
+        commit = self.bash("git init -q -b main && git -c user.name=a -c user.email=a@localhost commit -q "
+                           "--allow-empty -m a && git rev-parse HEAD")[1]
+        first = self.generate(".")
+        self.assertIn(f'return "{commit[:12]}";', first[0])
+        self.assertEqual(self.generate("."), first)
+        self.assertIn('return "";', self.generate("tests")[0])
+
+
+class ChangedLibraries(ScriptTest):
+    def areas(self, files: str) -> tuple[int, str]:
+        self.write("tests/support/changes.sh", f"printf '%s\\n' {files}")
+        return self.bash("mkdir -p tests/unit/{hooks,ring} && bash tests/support/asan_changed.sh list")
+
+    def test_a_source_selects_the_tests_of_its_library(self) -> None:
+        self.assertEqual(self.areas("swim/wire/a.h agent/hooks/runner/a.cpp agent/runtime/a.cpp tests/unit/ring/a.cpp"),
+                         (0, "agent hooks ring swim\n"))
+
+    def test_other_files_select_nothing(self) -> None:
+        self.assertEqual(self.areas("agent/client/muster.py tests/sim/a.cpp tests/unit/deleted/a.cpp")[0], 77)
 
 
 class Snapshot(ScriptTest):

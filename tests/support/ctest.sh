@@ -5,13 +5,14 @@
 # Catch2 cases whose name contains it.
 #
 # The last line is `N passed, N failed, N skipped`. It counts each Catch2 case, and one for each
-# other ctest entry. A program that crashes counts as one failure.
+# other ctest entry. A program that crashes counts as one failure. A case that calls skip() of
+# skip.h counts as skipped.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 preset=$1
 selection=(--preset "$1" "$2" "$3")
 pattern=${4:-}
-junit="$PWD/build/$preset/junit.xml"
+junit="$PWD/build/$preset/Testing/junit.xml"
 
 # Reads JUnit XML in which each <testcase> holds a program's output, and prints the totals.
 count() {
@@ -21,6 +22,7 @@ count() {
         split($0, attributes, "\""); name = attributes[2]
     }
     inside && /<skipped message="SKIP_RETURN_CODE/ { was_skipped = 1 }
+    inside && /^skipped .*: / { skips++; cases--; print }
     inside && match($0, /All tests passed \([0-9]+ assertions? in [0-9]+ test cases?\)/) {
         text = substr($0, RSTART, RLENGTH); sub(/.* in /, "", text)
         cases += text + 0; is_catch2 = 1
@@ -36,10 +38,10 @@ count() {
         inside = 0
         if (was_skipped) { skips++; print "skipped " name ": its tool is not installed" }
         else if (ok) { passes += is_catch2 ? cases : 1 }
-        else { passes += cases; failures += failed > 0 ? failed : 1 }
+        else { passes += cases > 0 ? cases : 0; failures += failed > 0 ? failed : 1 }
     }
     END {
-        if (failures == 0 && (status != 0 || passes == 0)) failures = 1
+        if (failures == 0 && (status != 0 || passes + skips == 0)) failures = 1
         printf "%d passed, %d failed%s\n", passes, failures, skips ? ", " skips " skipped" : ""
         exit failures > 0
     }'

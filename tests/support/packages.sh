@@ -13,6 +13,7 @@ declare -gA package_sets=(
              libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev"
     [runner]="python3"
     [ccache]="ccache"
+    [sudo]="sudo"
     [speed]="ccache mold iproute2"
     [unit]="binutils catch2"
     [git]="git"

@@ -20,4 +20,6 @@ tree=$(
     export GIT_INDEX_FILE=$folder/.git/snapshot-index
     git read-tree --empty && git --work-tree="$PWD" add --all && git write-tree
 )
+# A change of owner alone must not make git write a file again.
+git --work-tree="$folder" update-index -q --refresh >/dev/null
 git --work-tree="$folder" reset --quiet --hard "$(git commit-tree -m snapshot "$tree")"

@@ -6,6 +6,7 @@
 #include <array>
 #include <thread>
 
+#include "tests/support/skip.h"
 #include "tests/unit/api/talk.h"
 #include "tests/unit/api/world.h"
 
@@ -286,10 +287,8 @@ TEST_CASE("a client that goes in the middle of things leaves nothing behind") {
 // ---- who may what ----
 
 TEST_CASE("another user may read, and is told who may change things") {
-    if (::geteuid() != 0) {
-        WARN("skipped: only root can become another user");
-        return;
-    }
+    if (::geteuid() != 0)
+        return muster::test::skip("only root can become another user");
     World world;
     world.config.mode = 0666;
     world.start();

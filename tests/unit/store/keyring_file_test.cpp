@@ -11,6 +11,7 @@
 #include <iterator>
 
 #include "tests/support/keys.h"
+#include "tests/support/skip.h"
 
 using namespace muster;
 using muster::test::order;
@@ -103,7 +104,7 @@ TEST_CASE("a keyring that others can reach is refused, with what to do") {
 
 TEST_CASE("a keyring of another user is refused, with whose it is and who was refused") {
     if (geteuid() != 0)
-        return;  // only root can be somebody else
+        return muster::test::skip("only root can become another user");
     Directory dir;
     REQUIRE(chmod(dir.name.c_str(), 0755) == 0);
     const std::string path = dir.put("ring", two_keys);

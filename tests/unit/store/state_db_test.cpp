@@ -8,6 +8,7 @@
 #include <fstream>
 #include <set>
 
+#include "tests/support/skip.h"
 #include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
@@ -389,11 +390,8 @@ TEST_CASE("a file that cannot be made is no reason not to start") {
 }
 
 TEST_CASE("what a disk that may not be written any more holds is still read") {
-    if (geteuid() == 0) {
-        WARN("root writes everywhere: tests/e2e has this on a file system that is read-only");
-        SUCCEED();
-        return;
-    }
+    if (geteuid() == 0)
+        return muster::test::skip("root ignores file permissions");
     const Directory directory;
     save(*open(directory).db, everything());
     std::filesystem::permissions(directory.file("state.db"), std::filesystem::perms::owner_read);
