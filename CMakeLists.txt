@@ -220,10 +220,40 @@ endif()
 # Cold code is optimised for size, which makes it a third smaller than -O2. musterd's own source is
 # not, because the linker keeps the first copy of each template, including std::string's.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    foreach(target muster_daemon muster muster_cli muster_process)
+    set(cold_targets muster_daemon muster muster_cli muster_process)
+    foreach(target ${cold_targets})
         target_compile_options(${target} PRIVATE -Os)
     endforeach()
 endif()
+
+# muster_use_standard_headers(FOLDER): gives the precompiled header to the libraries in and below
+# FOLDER. Cold code has other flags, and so cannot use it.
+function(muster_use_standard_headers folder)
+    get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+    foreach(target ${targets})
+        get_target_property(type ${target} TYPE)
+        if(type STREQUAL "STATIC_LIBRARY" AND NOT target IN_LIST cold_targets)
+            target_precompile_headers(${target} REUSE_FROM muster_standard_headers)
+        endif()
+    endforeach()
+    get_directory_property(children DIRECTORY ${folder} SUBDIRECTORIES)
+    foreach(child ${children})
+        muster_use_standard_headers(${child})
+    endforeach()
+endfunction()
+# The release build parses the common standard headers once. The other builds do not, so they still
+# notice a missing include.
+if(MUSTER_UNITY AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    file(CONFIGURE OUTPUT empty.cpp CONTENT "")
+    add_library(muster_standard_headers STATIC ${PROJECT_BINARY_DIR}/empty.cpp)
+    target_link_libraries(muster_standard_headers PRIVATE muster_options)
+    target_precompile_headers(muster_standard_headers PRIVATE
+        <algorithm> <array> <charconv> <chrono> <deque> <functional> <map> <memory> <optional> <set> <span>
+        <string> <variant> <vector>)
+    muster_use_standard_headers(swim)
+    muster_use_standard_headers(agent)
+endif()
+
 # Simulations under the sanitizers take three times as long unless these libraries are optimised.
 # The ThreadSanitizer build is exempt because its tests run no simulations.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT MUSTER_SANITIZE STREQUAL "thread")

@@ -21,12 +21,10 @@ if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
     target_include_directories(muster_test_main SYSTEM PUBLIC support/catch2_v3)
 endif()
 
-# The release build parses Catch2 and the common standard headers once for all test programs. The
-# other builds do not, so they still notice a missing include.
-if(MUSTER_UNITY AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+# Tests have other flags than the libraries, so they get their own precompiled header, with Catch2.
+if(TARGET muster_standard_headers)
     # A program, because the header must be compiled with the same flags as its users.
-    file(CONFIGURE OUTPUT empty.cpp CONTENT "")
-    add_executable(muster_test_headers ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
+    add_executable(muster_test_headers ${PROJECT_BINARY_DIR}/empty.cpp)
     target_link_libraries(muster_test_headers PRIVATE muster_test_main muster_test_options)
     target_precompile_headers(muster_test_headers PRIVATE
         <algorithm> <array> <catch2/catch.hpp> <chrono> <deque> <filesystem> <fstream> <functional> <map>
