@@ -71,11 +71,13 @@ struct Config {
     bool broadcast_at_once = true;
     bool exchange_floods = true;  // use push/pull and direct sends when gossip is overloaded
     bool accuse_first = true;
-    // Delays declaring a member dead on a single report, as long as packets still arrive.
+    // Does not rely on one member's view: delays a verdict on a single report, verifies the
+    // verdicts of others, and does not broadcast a verdict that was reached in isolation.
     bool second_opinion = true;
     bool notice_own_stall = true;
     // Sends direct corrections to a member that suspects an incarnation we have already refuted,
-    // and to a restarted member that does not know that we record it as dead or left.
+    // to a restarted member that does not know that we record it as dead or left, and to a member
+    // that missed a verdict.
     bool correct_stale = true;
     // Uses the probe schedule shared by all muster agents instead of a random order
     // (swim/probe_schedule.h).

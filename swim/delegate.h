@@ -2,9 +2,18 @@
 // called when a message is encoded and must have no side effects.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include "swim/base/bytes.h"
+#include "swim/base/endpoint.h"
 
 namespace muster::swim {
+
+struct Departure {
+    Endpoint endpoint;
+    std::uint32_t incarnation = 0;
+};
 
 class Delegate {
 public:
@@ -14,6 +23,11 @@ public:
     virtual void append_user_state(bool join, Bytes& out) const = 0;
     // Appends the payload of an ack to a direct ping (Serf's coordinates), if there is one.
     virtual void append_ack_payload(Bytes& out) const = 0;
+    // Returns the address and incarnation at which a member failed or left, or nullopt if it is not
+    // known to have done so. The layer above remembers that for longer than the member table does.
+    virtual std::optional<Departure> find_departure(BytesView /*name*/) const {
+        return std::nullopt;
+    }
 };
 
 }  // namespace muster::swim

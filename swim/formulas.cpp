@@ -44,7 +44,7 @@ Duration push_pull_scale(Duration interval, std::size_t n) {
 }
 
 Duration hearsay_delay(const Config& config, Duration shortest) {
-    return std::max(config.interval(), shortest - max_suspect_notifications * config.probe_timeout);
+    return std::max(config.interval(), shortest - min_suspect_notifications * config.probe_timeout);
 }
 
 }  // namespace muster::swim

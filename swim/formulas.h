@@ -35,13 +35,13 @@ Duration suspicion_lifetime(unsigned c, unsigned k, Duration min, Duration max);
 //     n <= 32: interval;   else (ceil(log2(n) - log2(32)) + 1) * interval
 Duration push_pull_scale(Duration interval, std::size_t n);
 
-// How many times a suspect is notified directly (swim/suspect_notifier.h). At 30% packet loss, one
-// suspect in 15,000 misses that many packets.
-inline constexpr unsigned max_suspect_notifications = 9;
+// The direct notifications that a suspect should get (swim/suspect_notifier.h). At 30% packet loss,
+// one suspect in 15,000 misses that many packets.
+inline constexpr unsigned min_suspect_notifications = 9;
 
 // Returns how long a member that learned of a suspicion from others waits before it notifies the
 // suspect. The delay is as long as possible, so that a slow host is not contacted by all members at
-// once. It leaves time for all notifications within `shortest`, the suspicion's minimum timeout,
+// once. It leaves time for those notifications within `shortest`, the suspicion's minimum timeout,
 // but is at least one probe interval.
 Duration hearsay_delay(const Config& config, Duration shortest);
 

@@ -1,6 +1,7 @@
 #include "swim/indirect_probes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "swim/wire/codec.h"
 
@@ -34,21 +35,36 @@ IndirectProbes::IndirectProbes(const Config& config, Membership& membership, Sen
     : config_(config), membership_(membership), sender_(sender), sequences_(sequences) {}
 
 void IndirectProbes::request(TimePoint now, const Endpoint& from, const IndirectPing& request,
-                             Output& out) {
+                             Bytes verdict, Output& out) {
     const std::uint16_t port = request.target_port != 0 ? request.target_port : config_.bind_port;
     const auto target = Endpoint::from_bytes(request.target_ip, port);
-    if (!target || request.node.size() > max_name || relays_.size() >= max_relays) {
+    if (target && request.node.size() <= max_name) {
+        start({sequences_.next_sequence(), request.sequence, reply_address(request.source, from),
+               request.nack, now + nack_delay(config_), now + config_.probe_timeout,
+               std::move(verdict)},
+              request.node, *target, out);
+    }
+}
+
+void IndirectProbes::answer_suspicion(TimePoint now, const Endpoint& requester, BytesView name,
+                                      const Endpoint& target, Bytes verdict, Output& out) {
+    start({sequences_.next_sequence(), std::nullopt, requester, /*nack=*/false, never,
+           now + config_.probe_timeout, std::move(verdict)},
+          name, target, out);
+}
+
+void IndirectProbes::start(Relay relay, BytesView name, const Endpoint& target, Output& out) {
+    if (relays_.size() >= max_relays) {
         return;
     }
-    relays_.push_back({sequences_.next_sequence(), request.sequence,
-                       reply_address(request.source, from), request.nack, now + nack_delay(config_),
-                       now + config_.probe_timeout});
     const Endpoint& self = membership_.local_endpoint();
     message_.clear();
-    encode(Ping{relays_.back().sequence, request.node, {self.ip(), self.port(), config_.name}},
-           message_);
+    encode(Ping{relay.sequence, name, {self.ip(), self.port(), config_.name}}, message_);
     const BytesView parts[] = {message_};
-    sender_.send(*target, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
+    // A dead member's address may belong to another cluster by now, so it gets no gossip.
+    const auto fill = relay.verdict.empty() ? Sender::Fill::Piggyback : Sender::Fill::Bare;
+    sender_.send(target, parts, fill, /*crc=*/false, out);
+    relays_.push_back(std::move(relay));
 }
 
 bool IndirectProbes::ack(TimePoint now, const Ack& ack, Output& out) {
@@ -58,9 +74,9 @@ bool IndirectProbes::ack(TimePoint now, const Ack& ack, Output& out) {
     if (relay == relays_.end()) {
         return false;
     }
-    if (now <= relay->expires) {
+    if (relay->requester_sequence && now <= relay->expires) {
         message_.clear();
-        encode(Ack{relay->requester_sequence, {}}, message_);
+        encode(Ack{*relay->requester_sequence, {}}, message_);
         const BytesView parts[] = {message_};
         sender_.send(relay->requester, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
     }
@@ -73,9 +89,13 @@ void IndirectProbes::tick(TimePoint now, Output& out) {
         if (relay.nack && now >= relay.nack_at) {
             relay.nack = false;
             message_.clear();
-            encode(Nack{relay.requester_sequence}, message_);
+            encode(Nack{*relay.requester_sequence}, message_);
             const BytesView parts[] = {message_};
             sender_.send(relay.requester, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
+        }
+        if (!relay.verdict.empty() && now >= relay.expires) {
+            const BytesView parts[] = {relay.verdict};
+            sender_.send(relay.requester, parts, Sender::Fill::Bare, /*crc=*/false, out);
         }
     }
     std::erase_if(relays_, [&](const Relay& relay) { return now >= relay.expires; });

@@ -1,8 +1,13 @@
 // Relays indirect probes for other members. It pings the target and forwards the ack to the
 // requester, or sends a nack if no ack arrives (docs/protocol/memberlist.md sections 8.1 and 8.6).
+//
+// A member that probes or suspects a target that is known to be dead has missed the verdict. It
+// gets the verdict once our own ping has gone unanswered too, so a stale verdict is never passed
+// on.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "swim/config.h"
@@ -18,7 +23,12 @@ public:
     IndirectProbes(const Config& config, Membership& membership, Sender& sender,
                    SequenceNumbers& sequences);
 
-    void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Output& out);
+    // Relays a probe. `verdict` is the dead message about its target, or empty if there is none.
+    void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Bytes verdict,
+                 Output& out);
+    // Pings the member `name` at `target`, and sends `verdict` to `requester` unless it acks.
+    void answer_suspicion(TimePoint now, const Endpoint& requester, BytesView name,
+                          const Endpoint& target, Bytes verdict, Output& out);
     // Forwards the ack and returns true if it belongs to a relayed ping.
     bool ack(TimePoint now, const Ack& ack, Output& out);
 
@@ -27,13 +37,16 @@ public:
 
 private:
     struct Relay {
-        std::uint32_t sequence = 0;            // of our ping
-        std::uint32_t requester_sequence = 0;  // of the requester's probe
+        std::uint32_t sequence = 0;                       // of our ping
+        std::optional<std::uint32_t> requester_sequence;  // of the requester's probe, if any
         Endpoint requester;
         bool nack = false;
         TimePoint nack_at{};
         TimePoint expires{};
+        Bytes verdict;  // sent when the relay expires
     };
+
+    void start(Relay relay, BytesView name, const Endpoint& target, Output& out);
 
     const Config& config_;
     Membership& membership_;

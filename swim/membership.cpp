@@ -44,7 +44,8 @@ Cause cause_of_dead(Origin origin, const Dead& dead, const Member& member) {
     if (dead.from == dead.node) {
         return {CauseKind::Left, {}, {}};
     }
-    if (origin.kind == Origin::Kind::Timeout && member.suspicion) {
+    if (origin.kind == Origin::Kind::Timeout && member.suspicion &&
+        !member.suspicion->verdict_from()) {
         const auto& reporters = member.suspicion->reporters();
         return {CauseKind::TimedOut, reporters.front(), {reporters.begin() + 1, reporters.end()}};
     }
@@ -285,29 +286,51 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
         return;
     }
     rebroadcast();
-    member->incarnation = suspect.incarnation;
-    table_.set_state(*member, State::Suspect, now);
+    start_suspicion(now, *member, suspect, origin, out);
+}
+
+void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& suspect,
+                                 Origin origin, Output& out) {
+    member.incarnation = suspect.incarnation;
+    table_.set_state(member, State::Suspect, now);
     // Expect no confirmations if there are too few members to provide them (section 8.5).
     const std::size_t n = table_.size();
     const unsigned expected = config_.suspicion_mult > 2 ? config_.suspicion_mult - 2 : 0;
     const bool enough = n >= 2 && n - 2 >= expected;
     const Duration min = suspicion_timeout(config_.suspicion_mult, n, config_.interval());
-    member->suspicion = std::make_unique<Suspicion>(
+    member.suspicion = std::make_unique<Suspicion>(
         now,
         Suspicion::Limits{enough && config_.confirm_suspicions ? expected : 0, min,
                           min * static_cast<Duration::rep>(config_.suspicion_max_timeout_mult)},
         suspect.from);
     if (config_.accuse_first) {
-        member->suspicion->notify_at = now + hearsay_delay(config_, min);
+        member.suspicion->notify_at = now + hearsay_delay(config_, min);
     }
-    table_.update_deadlines(*member);
+    table_.update_deadlines(member);
     out.events.push_back({WireEvent::Kind::Suspect,
-                          member->name,
+                          member.name,
                           State::Alive,
                           State::Suspect,
-                          member->incarnation,
+                          member.incarnation,
                           cause_of_suspect(origin, suspect.from),
                           {}});
+}
+
+// A verdict may come from a member that was cut off, so the accused gets one probe interval of
+// suspicion in which to refute it (docs/internals/detection.md, S21). Returns true if the verdict
+// must wait for that. After a crash it rarely does, because the suspicion arrived seconds earlier.
+bool Membership::verify_verdict(TimePoint now, Member& member, const Dead& dead, Output& out) {
+    if (member.state == State::Alive) {
+        start_suspicion(now, member, {dead.incarnation, dead.node, dead.from}, {}, out);
+    }
+    Suspicion& suspicion = *member.suspicion;
+    const TimePoint deadline = suspicion.start() + config_.interval();
+    if (now < deadline && suspicion.add_verdict(dead.from, deadline)) {
+        suspicion.is_local = true;
+        suspicion.notify_at = now;
+        table_.update_deadlines(member);
+    }
+    return now < deadline;
 }
 
 void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& out) {
@@ -333,10 +356,20 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
         Verdict::Ignore) {
         return;
     }
+    const bool timed_out = origin.kind == Origin::Kind::Timeout;
+    if (config_.second_opinion && !timed_out && dead.from != dead.node &&
+        verify_verdict(now, *member, dead, out)) {
+        return;
+    }
     // Compute the cause and broadcast before changing the member. The cause reads its suspicion,
     // and the views in `dead` may point into it.
     Cause cause = cause_of_dead(origin, dead, *member);
-    broadcast_dead(dead, 0, out);
+    // A verdict that was reached in isolation stays here. It would otherwise wait in the ARP queue,
+    // and remove a healthy member at the Serf agents when the link returns.
+    if (!config_.second_opinion || cause.kind != CauseKind::TimedOut ||
+        !is_isolated(member->suspicion->start())) {
+        broadcast_dead(dead, 0, out);
+    }
     declare_dead(now, *member, dead, std::move(cause), out);
     // A peer's table may contain the leave of a previous run that all other members have reaped.
     // Left members receive no gossip, so notify the member directly to let it refute.
@@ -429,18 +462,18 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
         MUSTER_ASSERT(expired != suspects.end());
         const Member& member = **expired;
         Suspicion& suspicion = *member.suspicion;
-        // A node that has received nothing for the whole suspicion is isolated and decides alone.
+        // A node that has received no ack for the whole suspicion is isolated and decides alone.
         // The extension is bounded, because members that already know of the death do not confirm
         // it.
-        const bool in_touch = now - last_packet_ < suspicion.max_timeout();
+        const bool in_touch = !is_isolated(now - suspicion.max_timeout());
         if (config_.second_opinion && in_touch && suspicion.unconfirmed() &&
             now < suspicion.start() + 2 * suspicion.max_timeout()) {
             suspicion.extend(now + config_.interval());
             table_.update_deadlines(member);
             continue;
         }
-        dead(now, {member.incarnation, member.name, config_.name}, {Origin::Kind::Timeout, {}},
-             out);
+        const Bytes from = suspicion.verdict_from().value_or(config_.name);
+        dead(now, {member.incarnation, member.name, from}, {Origin::Kind::Timeout, {}}, out);
     }
 }
 
@@ -665,7 +698,10 @@ void Membership::read_own_entry(const PushPullMessage& remote, BytesView peer) {
         return;
     }
     if (entry == remote.nodes.end()) {
-        peer_report_ = PeerReport{StateAtPeer::Unknown, 0, Bytes(peer)};
+        // A peer that does not know our name accepts any address, as it does after a leave. But
+        // unless we are silent, this push/pull gives it the old one.
+        peer_report_ =
+            PeerReport{silent_ ? StateAtPeer::Left : StateAtPeer::Unknown, 0, Bytes(peer)};
         return;
     }
     if (endpoint == local_endpoint_ || entry->state == static_cast<std::int64_t>(State::Left)) {

@@ -88,15 +88,17 @@ public:
     // Merges all or part of a compatible table.
     void merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
 
-    // Marks all other members as unverified. Call after a pause longer than
+    // Marks all other members as unverified. Call after a pause or silence longer than
     // gossip_to_the_dead_time. A member may have left during the pause and been reaped by all
     // peers, and we must not reintroduce it. It is verified again when a peer reports it alive or
     // it acks a probe.
     void mark_all_unverified();
-    // Records that a packet arrived from another member.
-    void note_packet_received(TimePoint now) { last_packet_ = now; }
+    // Records that another member has acked one of our pings.
+    void note_ack(TimePoint now) { last_ack_ = now; }
+    // Returns true if no member has acked since `since`.
+    bool is_isolated(TimePoint since) const { return last_ack_ < since; }
     // Declares members dead whose suspicion has expired. An unconfirmed suspicion lasts up to twice
-    // as long while packets still arrive, because a node that loses most of its packets suspects
+    // as long while acks still arrive, because a node that loses most of its packets suspects
     // all healthy members.
     void expire_suspicions(TimePoint now, Output& out);
     TimePoint next_suspicion_deadline() const;
@@ -140,6 +142,9 @@ private:
     void broadcast_alive(const Member& member, std::uint64_t ticket, Output& out);
     void broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& out);
     void send_to_each(std::size_t max_live, Output& out);
+    void start_suspicion(TimePoint now, Member& member, const Suspect& suspect, Origin origin,
+                         Output& out);
+    bool verify_verdict(TimePoint now, Member& member, const Dead& dead, Output& out);
     void declare_dead(TimePoint now, Member& member, const Dead& dead, Cause cause, Output& out);
     bool may_move(const Member& member, TimePoint now) const;
     void update_population();
@@ -160,7 +165,7 @@ private:
     std::optional<PeerReport> peer_report_;
     std::uint64_t refutations_ = 0;
     std::uint64_t rejected_ = 0;
-    TimePoint last_packet_{};
+    TimePoint last_ack_{};
     Bytes message_;  // encoding buffer
 };
 

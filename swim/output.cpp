@@ -46,6 +46,7 @@ void Output::clear() {
     rejected_states.clear();
     name_in_use_at.reset();
     address_changed = false;
+    first_announced = false;
     finished.clear();
 }
 

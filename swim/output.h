@@ -159,6 +159,9 @@ struct Output {
     // Set when an address change has finished spreading. Some peers may have taken the leave that
     // preceded it for a real one.
     bool address_changed = false;
+    // Set when a node that restarted at a new address first announces itself. Its earlier joins did
+    // not reveal it to the peers.
+    bool first_announced = false;
     // Tickets of broadcasts that reached their retransmit limit, or were replaced or dropped.
     std::vector<std::uint64_t> finished;
 

@@ -9,7 +9,7 @@ namespace muster::swim {
 
 namespace {
 
-// The limit on pings by name in flight. The layer above normally has only one.
+// The limit on pings by name in flight. The layer above normally has at most ten.
 constexpr std::size_t max_named_pings = 64;
 
 }  // namespace

@@ -148,6 +148,9 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
             (own_name && (node.ip != own_endpoint.ip() || node.port != own_endpoint.port()));
     }
     if (session.join && result.others == 0) {
+        if (remote.nodes.empty()) {
+            membership_.read_own_entry(remote, {});
+        }
         result.error = name_taken ? "the agent at that address has this agent's name, " +
                                         config_.name + ": rename one of them (--node)"
                        : remote.nodes.empty()
@@ -162,6 +165,11 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
     out.push_pulls.push_back(std::move(result));
     if (session.periodic) {
         schedule(now);
+    }
+    // No gossip reaches this node while the peer has its name at another address. Keep trying, so
+    // that the replacement of a dead host is accepted as soon as the name is free.
+    if (name_taken && next_tick_ != never) {
+        next_tick_ = std::min(next_tick_, now + config_.push_pull_interval / 10);
     }
     return true;
 }

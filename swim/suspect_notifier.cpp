@@ -16,12 +16,13 @@ constexpr std::size_t max_notifications_per_window = 32;
 }  // namespace
 
 SuspectNotifier::SuspectNotifier(const Config& config, MemberTable& table,
-                                 const Membership& membership, Sender& sender,
+                                 const Membership& membership, Sender& sender, Random& random,
                                  SequenceNumbers& sequences)
     : config_(config),
       table_(table),
       membership_(membership),
       sender_(sender),
+      random_(random),
       sequences_(sequences) {}
 
 void SuspectNotifier::start(TimePoint now, const Member& member, Output& out) {
@@ -39,9 +40,32 @@ void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
     const BytesView parts[] = {ping_, suspect_};
     sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
     Suspicion& suspicion = *member.suspicion;
-    const TimePoint again = suspicion.is_local ? now + config_.probe_timeout : window_end_;
-    suspicion.notify_at = ++suspicion.notifications < max_suspect_notifications ? again : never;
+    suspicion.notify_at = suspicion.is_local ? now + config_.probe_timeout : window_end_;
     table_.update_deadlines(member);
+    if (!config_.correct_stale || !suspicion.is_overdue(now)) {
+        return;
+    }
+    const auto is_peer = [this](const Member& other) {
+        return other.state == State::Alive && other.name != config_.name;
+    };
+    table_.choose(1, random_, is_peer, chosen_);
+    if (!chosen_.empty()) {
+        request_verdict(member, chosen_.front()->endpoint, out);
+    }
+}
+
+void SuspectNotifier::request_verdict(const Member& member, const Endpoint& peer, Output& out) {
+    const Endpoint& self = membership_.local_endpoint();
+    ping_.clear();
+    encode(IndirectPing{sequences_.next_sequence(),
+                        member.endpoint.ip(),
+                        member.endpoint.port(),
+                        member.name,
+                        /*nack=*/false,
+                        {self.ip(), self.port(), config_.name}},
+           ping_);
+    const BytesView parts[] = {ping_};
+    sender_.send(peer, parts, Sender::Fill::Bare, /*crc=*/false, out);
 }
 
 void SuspectNotifier::tick(TimePoint now, Output& out) {

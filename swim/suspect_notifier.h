@@ -9,6 +9,9 @@
 // When many members fail at once, most suspicions are reported by others. Only a limited number of
 // those suspects are notified per probe_timeout, longest waiting first. Their repeat notifications
 // are batched into one wake-up. Each Suspicion stores the time of its next notification.
+//
+// If a suspicion is overdue, this node may have missed the verdict. Each notification then also
+// asks another member for it.
 #pragma once
 
 #include <cstddef>
@@ -26,11 +29,15 @@ namespace muster::swim {
 class SuspectNotifier {
 public:
     SuspectNotifier(const Config& config, MemberTable& table, const Membership& membership,
-                    Sender& sender, SequenceNumbers& sequences);
+                    Sender& sender, Random& random, SequenceNumbers& sequences);
 
     // Sends the first notification after our own probe failed, and schedules the rest.
     // REQUIRES: member.state == State::Suspect
     void start(TimePoint now, const Member& member, Output& out);
+
+    // Asks the member at `peer` to probe `member`. If the peer knows that it is dead, it responds
+    // with the verdict (swim/indirect_probes.h).
+    void request_verdict(const Member& member, const Endpoint& peer, Output& out);
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
@@ -42,11 +49,13 @@ private:
     MemberTable& table_;
     const Membership& membership_;
     Sender& sender_;
+    Random& random_;
     SequenceNumbers& sequences_;
     // The notifications left in the current window for suspicions reported by others.
     std::size_t window_budget_ = 0;
     TimePoint window_end_{};
     std::vector<const Member*> waiting_;
+    std::vector<Member*> chosen_;
     Bytes ping_, suspect_;  // encoding buffers
 };
 

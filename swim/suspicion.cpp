@@ -19,7 +19,7 @@ bool Suspicion::confirm(BytesView from) {
         return false;
     }
     reporters_.emplace_back(from);
-    expires_ = expiry();
+    expires_ = std::min(expires_, expiry());
     return true;
 }
 
@@ -32,12 +32,13 @@ TimePoint Suspicion::expiry() const {
     return start_ + lifetime;
 }
 
-void Suspicion::extend(TimePoint next) {
-    not_before_ = next;
-    if (notify_at == never && notifications > 0) {
-        notify_at = next;
-        notifications = 0;
+bool Suspicion::add_verdict(BytesView from, TimePoint deadline) {
+    if (verdict_from_) {
+        return false;
     }
+    verdict_from_ = from;
+    expires_ = std::min(expires_, deadline);
+    return true;
 }
 
 void Suspicion::postpone(TimePoint earliest) {

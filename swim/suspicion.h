@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "swim/base/bytes.h"
@@ -31,9 +32,19 @@ public:
     // Returns true if confirm(from) would return true.
     bool would_confirm(BytesView from) const;
 
+    // Records that `from` has declared the member dead. The suspicion then expires by `deadline`.
+    // Returns false, and changes nothing, if there already is a verdict.
+    bool add_verdict(BytesView from, TimePoint deadline);
+    // Returns the member that was passed to add_verdict(), if any.
+    const std::optional<Bytes>& verdict_from() const { return verdict_from_; }
+
     TimePoint deadline() const { return std::max(expires_, not_before_); }
     // Returns true if confirmations are expected but none has arrived.
-    bool unconfirmed() const { return limits_.confirmations > 0 && reporters_.size() == 1; }
+    bool unconfirmed() const {
+        return limits_.confirmations > 0 && reporters_.size() == 1 && !verdict_from_;
+    }
+    // Returns true if a member that received all confirmations would have reached a verdict by now.
+    bool is_overdue(TimePoint now) const { return now >= start_ + limits_.min; }
     TimePoint start() const { return start_; }
     // Returns the timeout that applies while the suspicion is unconfirmed.
     Duration max_timeout() const { return limits_.max; }
@@ -43,14 +54,12 @@ public:
     // Postpones the deadline to at least `earliest` after a local stall, so that a refutation
     // waiting in our socket is read first. Only the first call has an effect.
     void postpone(TimePoint earliest);
-    // Extends an expired suspicion until `next` to wait for a confirmation. Restarts the
-    // notifications to the suspect if they have run out.
-    void extend(TimePoint next);
+    // Extends an expired suspicion until `next` to wait for a confirmation.
+    void extend(TimePoint next) { not_before_ = next; }
 
-    // The state of SuspectNotifier: when to notify the suspect next, how many notifications were
-    // sent, and whether our own probe raised the suspicion.
+    // The state of SuspectNotifier: when to notify the suspect next, and whether this node must do
+    // so itself, because its own probe failed or it is verifying a verdict.
     TimePoint notify_at = never;
-    unsigned notifications = 0;
     bool is_local = false;
 
 private:
@@ -59,6 +68,7 @@ private:
     TimePoint start_;
     Limits limits_;
     std::vector<Bytes> reporters_;
+    std::optional<Bytes> verdict_from_;
     TimePoint expires_;  // cached, because it takes two logarithms
     TimePoint not_before_{};
     bool postponed_ = false;

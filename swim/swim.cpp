@@ -1,6 +1,7 @@
 #include "swim/swim.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "swim/base/assert.h"
 #include "swim/wire/codec.h"
@@ -24,13 +25,14 @@ Swim::Swim(const Config& config, const Delegate& delegate, Random random)
       awareness_(config_.awareness_max),
       sender_(config_),
       membership_(config_, table_, sender_, awareness_, random_),
-      notifier_(config_, table_, membership_, sender_, sequences_),
+      notifier_(config_, table_, membership_, sender_, random_, sequences_),
       prober_(config_, table_, membership_, sender_, awareness_, notifier_, random_, sequences_),
       indirect_probes_(config_, membership_, sender_, sequences_),
       gossip_(config_, table_, sender_, random_),
       push_pull_(config_, table_, membership_, delegate_, random_, sequences_),
       repair_(config_, table_, membership_, sender_, push_pull_, sequences_),
       join_forwarder_(config_, table_, sender_),
+      silence_(config_),
       address_change_({config_.probe_timeout / 2, move_timeout}),
       address_change_retries_(config_.probe_timeout) {
     MUSTER_ASSERT(!config_.name.empty());
@@ -64,7 +66,7 @@ void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output
     }
     ++packets_in_;
     bytes_in_ += packet.size();
-    membership_.note_packet_received(now);
+    catch_up_after_silence(now, from, out);
     reader_.decode(packet);
     for (const PacketError& error : reader_.errors()) {
         count_rejected(error.reason);
@@ -85,6 +87,7 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
         handle_ping(now, from, *ping, out);
         check_ping_sender(now, ping->source.node);
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
+        membership_.note_ack(now);
         repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Packet,
                              out);
         repair_.handle_ack(ack->sequence);
@@ -94,16 +97,84 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
     } else if (const auto* nack = std::get_if<Nack>(&message)) {
         prober_.nack(*nack);
     } else if (const auto* request = std::get_if<IndirectPing>(&message)) {
-        indirect_probes_.request(now, from, *request, out);
+        const auto target = Endpoint::from_bytes(request->target_ip, request->target_port);
+        indirect_probes_.request(now, from, *request, verdict_on(request->node, target), out);
     } else if (const auto* alive = std::get_if<Alive>(&message)) {
         membership_.alive(now, *alive, origin, out);
     } else if (const auto* suspect = std::get_if<Suspect>(&message)) {
-        membership_.suspect(now, *suspect, origin, out);
+        handle_suspect(now, from, *suspect, out);
     } else if (const auto* dead = std::get_if<Dead>(&message)) {
         membership_.dead(now, *dead, origin, out);
     } else if (const auto* user = std::get_if<User>(&message)) {
         handle_user(now, from, *user, out);
     }
+}
+
+void Swim::handle_suspect(TimePoint now, const Endpoint& from, const Suspect& suspect,
+                          Output& out) {
+    membership_.suspect(now, suspect, {Origin::Kind::Gossip, {}}, out);
+    const std::optional<Departure> departure = delegate_.find_departure(suspect.node);
+    if (!departure || departure->incarnation < suspect.incarnation) {
+        return;
+    }
+    Bytes verdict = verdict_on(suspect.node, departure->endpoint);
+    if (!verdict.empty()) {
+        indirect_probes_.answer_suspicion(now, from, suspect.node, departure->endpoint,
+                                          std::move(verdict), out);
+    }
+}
+
+// Returns the dead message about the member `name` at `endpoint`. Returns an empty string if that
+// member has not departed, or if this node's own health makes its view doubtful.
+Bytes Swim::verdict_on(BytesView name, const std::optional<Endpoint>& endpoint) const {
+    const std::optional<Departure> departure = delegate_.find_departure(name);
+    Bytes message;
+    if (config_.correct_stale && awareness_.score() == 0 && departure &&
+        departure->endpoint == endpoint) {
+        const Member* member = table_.find(name);
+        const bool left = member != nullptr && member->state == State::Left;
+        encode(Dead{departure->incarnation, name, left ? name : BytesView(config_.name)}, message);
+    }
+    return message;
+}
+
+void Swim::detect_long_silence(TimePoint now) {
+    if (silence_.take_long_silence(now)) {
+        membership_.mark_all_unverified();
+    }
+}
+
+// Starts a push/pull with the first live member that sends a packet after a silence. It brings the
+// updates that this node has missed, including those that it must refute.
+void Swim::catch_up_after_silence(TimePoint now, const Endpoint& from, Output& out) {
+    detect_long_silence(now);
+    silence_.note_packet(now);
+    if (!silence_.is_behind() || config_.push_pull_interval <= Duration::zero() ||
+        membership_.leaving()) {
+        return;
+    }
+    const Member* peer = table_.find_by_address(from, config_.name);
+    if (peer != nullptr && peer != &self() && peer->is_live()) {
+        silence_.caught_up();
+        push_pull_.open(now, peer->endpoint, /*join=*/false, out);
+    }
+}
+
+// A member that is still unverified after a push/pull may have failed and been reaped at the peer.
+void Swim::request_missed_verdicts(const Endpoint& peer, Output& out) {
+    constexpr std::size_t max_requests = 16;  // probes find the other members
+    std::size_t requests = 0;
+    for (const auto& member : table_.entries()) {
+        if (member->unverified && member->is_live() && requests++ < max_requests) {
+            notifier_.request_verdict(*member, peer, out);
+        }
+    }
+}
+
+bool Swim::is_impaired(TimePoint now) const {
+    constexpr int intervals_without_ack = 3;
+    return membership_.is_isolated(now - intervals_without_ack * config_.interval()) ||
+           2 * awareness_.score() >= config_.awareness_max;
 }
 
 void Swim::handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out) {
@@ -157,10 +228,13 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
             out.replies.push_back({id, {}});
         }
     } else if (const auto* state = std::get_if<PushPullMessage>(&message)) {
-        if (!push_pull_.handle_reply(now, id, *state, out)) {
+        if (push_pull_.handle_reply(now, id, *state, out)) {
+            request_missed_verdicts(out.push_pulls.back().peer, out);
+        } else {
             prober_.stream_failed(id);
         }
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
+        membership_.note_ack(now);
         repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Stream,
                              out);
         if (!prober_.stream_ack(now, id, ack->sequence, out)) {
@@ -245,7 +319,6 @@ void Swim::detect_stall(TimePoint now) {
         now - expected_tick_ <= config_.probe_timeout / 2) {
         return;
     }
-    last_stall_ = now - expected_tick_;
     ++stalls_;
     if (now - expected_tick_ > config_.gossip_to_the_dead_time) {
         membership_.mark_all_unverified();
@@ -269,6 +342,7 @@ void Swim::postpone_suspicions(TimePoint until) {
 
 void Swim::tick(TimePoint now, Output& out) {
     detect_stall(now);
+    detect_long_silence(now);
     prober_.tick(now, out);
     notifier_.tick(now, out);
     indirect_probes_.tick(now, out);
@@ -394,6 +468,7 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
             if (address_change_.is_clone()) {
                 membership_.set_old_endpoint(std::nullopt);
             }
+            out.first_announced = membership_.silent();
             membership_.announce(now, Endpoint(local_endpoint()), Bytes(self().meta), move_ticket,
                                  out);
             break;
@@ -408,7 +483,7 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
 
 void Swim::observe_address_change(TimePoint now, Output& out) {
     std::erase_if(out.pings, [&](const PingResult& ping) {
-        if (ping.name != config_.name) {
+        if (ping.name != config_.name || ping.peer != membership_.old_endpoint()) {
             return false;
         }
         if (ping.answered && !pinged_self_) {

@@ -39,6 +39,7 @@
 #include "swim/repair.h"
 #include "swim/sender.h"
 #include "swim/sequence_numbers.h"
+#include "swim/silence_detector.h"
 #include "swim/suspect_notifier.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
@@ -107,8 +108,9 @@ public:
     RepairStatus repair_status(TimePoint now) const { return repair_.status(now); }
     std::uint64_t refutations() const { return membership_.refutations(); }
     std::uint64_t stalls() const { return stalls_; }
-    // Returns by how much the latest stall delayed a tick.
-    Duration last_stall() const { return last_stall_; }
+    // Returns true if this node cannot tell another member's bad link from its own: it has no
+    // recent ack, or many of its probes have failed.
+    bool is_impaired(TimePoint now) const;
     std::uint64_t rejected(RejectReason reason) const {
         return rejected_[static_cast<std::size_t>(reason)];
     }
@@ -125,6 +127,11 @@ private:
     void handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,
                           const PushPullMessage& remote, Output& out);
     void handle_stream_ping(TimePoint now, StreamId id, const Ping& ping, Output& out);
+    void handle_suspect(TimePoint now, const Endpoint& from, const Suspect& suspect, Output& out);
+    Bytes verdict_on(BytesView name, const std::optional<Endpoint>& endpoint) const;
+    void detect_long_silence(TimePoint now);
+    void catch_up_after_silence(TimePoint now, const Endpoint& from, Output& out);
+    void request_missed_verdicts(const Endpoint& peer, Output& out);
     void detect_stall(TimePoint now);
     void postpone_suspicions(TimePoint until);
     void after_input(TimePoint now, Output& out);
@@ -146,6 +153,7 @@ private:
     PushPull push_pull_;
     Repair repair_;
     JoinForwarder join_forwarder_;
+    SilenceDetector silence_;
     PacketReader reader_;
 
     AddressChange address_change_;
@@ -157,7 +165,6 @@ private:
 
     std::uint64_t rejected_[reject_reason_count] = {};
     std::uint64_t stalls_ = 0;
-    Duration last_stall_{};
     std::uint64_t packets_in_ = 0;
     std::uint64_t bytes_in_ = 0;
     Bytes message_;

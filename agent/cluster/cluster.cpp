@@ -37,6 +37,7 @@ Cluster::Cluster(const Config& config, Bytes name, bool has_seeds, Random random
       queries_(config, name_, random.split()),
       beacon_(name_, config.sends_beacons ? config.beacon_interval : Duration::zero()),
       intents_(config.max_intents_size),
+      prunes_(config.max_intents_size),
       reconnect_list_(config, random.split()),
       seeds_(config, random.split()),
       leave_(config) {
@@ -59,10 +60,11 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
             forget_erased(before, out);
             reconnect_list_.forget(event.name);
             pruned_.erase(event.name);
+            prunes_.erase(event.name);
             break;
         }
         case Kind::Leave:
-            member_left_wire(now, event, out);
+            member_left_wire(now, event, record, out);
             pruned_.erase(event.name);
             break;
         case Kind::Update:
@@ -92,7 +94,8 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
     count_members(now);
 }
 
-void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event, Output& out) {
+void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event,
+                               const WireRecord& record, Output& out) {
     const Member* member = members_.find(event.name);
     const bool was_present =
         member != nullptr && (member->status == Status::Alive || member->status == Status::Leaving);
@@ -102,7 +105,7 @@ void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event, Outp
     }
     if (member->status == Status::Failed) {
         reconnect_list_.add(now, event.name, member->endpoint);
-        flap_damper_.failed(event.name, latest_intent(*member));
+        flap_damper_.failed(now, event.name, latest_intent(*member), circumstances(record));
     } else {
         flap_damper_.forget(event.name);
     }
@@ -178,6 +181,9 @@ bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output&
     }
     const bool leaves = intent.kind == Intent::Kind::Leave;
     const bool is_self = name == name_;
+    if (intent.prune) {
+        prunes_.add(now, name, intent);
+    }
     const Member* member = members_.find(name);
     if (member == nullptr) {
         const bool is_new = intents_.add(now, name, intent);
@@ -263,7 +269,20 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, 
         buffers_.ignore_events_before(state->event_ltime);
     }
     merge_events(now, *state, out);
+    repeat_missed_prunes(*state, out);
     count_members(now);
+}
+
+// A push/pull cannot express a prune. If the peer still lists a pruned member, it was down or cut
+// off at the time, so broadcast the prune again.
+void Cluster::repeat_missed_prunes(const PushPull& state, Output& out) {
+    for (const PushPull::StatusTime& listed : state.status_ltimes) {
+        const Intent* prune = prunes_.find(listed.name);
+        if (prune != nullptr && listed.ltime < prune->ltime &&
+            members_.find(listed.name) == nullptr) {
+            broadcast_leave({prune->ltime, listed.name, /*prune=*/true}, out);
+        }
+    }
 }
 
 void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
@@ -292,12 +311,11 @@ void Cluster::transmitted(TimePoint now, BroadcastId id, Output& out) {
     forced_.transmitted(id, out.done);
 }
 
-bool Cluster::reconnect_acked(TimePoint /*now*/, BytesView name) {
-    return reconnect_list_.acked(name) && running();
-}
-
-void Cluster::reconnect_timed_out(TimePoint /*now*/, BytesView name) {
-    reconnect_list_.timed_out(name);
+bool Cluster::ping_acked(BytesView name) {
+    if (name == name_) {
+        queries_.conflict_ping_acked();
+    }
+    return reconnect_list_.contains(name) && running();
 }
 
 void Cluster::wire_left(TimePoint now, Output& out) {
@@ -387,6 +405,7 @@ void Cluster::reap(TimePoint now, Output& out) {
         count_members(now);
     }
     intents_.expire(now, config_.recent_intent_timeout);
+    prunes_.expire(now, config_.forget_after);
     // By now SWIM has declared a pruned member dead if it is unresponsive. One that is still alive
     // never received the prune, so it is reported again. Serf would hide it until it restarts.
     std::erase_if(pruned_, [&](const auto& entry) {
@@ -400,7 +419,7 @@ void Cluster::reap(TimePoint now, Output& out) {
 
 void Cluster::count_members(TimePoint now) {
     const std::size_t alive = members_.count(Status::Alive);
-    reconnect_list_.set_alive_count(alive);
+    reconnect_list_.set_alive_count(now, alive);
     seeds_.set_counts(now, alive, reconnect_list_.size());
     hold_notifier_.set_held_count(now, members_.count_held());
 }
@@ -609,6 +628,10 @@ void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& confli
 
 // ---- flap damping (docs/internals/detection.md, "Held out") ----
 
+Circumstances Cluster::circumstances(const WireRecord& record) const {
+    return {members_.expected(), record.suspects, record.observer_impaired};
+}
+
 bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
                              const WireRecord& record) {
     if (event.name == name_ || !config_.hold_out) {
@@ -617,7 +640,6 @@ bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
     const Member* before = members_.find(event.name);
     const Intent* buffered = intents_.find(event.name);
     FlapDamper::Return info;
-    info.members = members_.expected();
     if (before != nullptr) {
         info.status_ltime = before->status_ltime;
         info.moved = before->endpoint.plain() != record.endpoint.plain();
@@ -626,11 +648,7 @@ bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
     } else if (buffered != nullptr) {
         info.status_ltime = buffered->ltime;
     }
-    const bool held = flap_damper_.returned(now, event.name, info);
-    if (flap_damper_.take_heal()) {
-        reconnect_list_.expedite(now);
-    }
-    return held;
+    return flap_damper_.returned(now, event.name, info);
 }
 
 // Reports suspicions and incarnation changes of a live member to the flap damper. Cleared always
@@ -673,7 +691,8 @@ void Cluster::hold_if_degraded(TimePoint now, const swim::WireEvent& event,
     }
     const Member* const member = members_.find(event.name);
     if (member != nullptr && is_present(member->status) &&
-        flap_damper_.hold_degraded(now, event.name, latest_intent(*member), members_.expected())) {
+        flap_damper_.hold_degraded(now, event.name, latest_intent(*member),
+                                   circumstances(record))) {
         members_.hold(now, event.name, {swim::CauseKind::Relapsing, {}, {}}, out.events);
     }
 }
@@ -738,8 +757,8 @@ void Cluster::forget_erased(std::size_t events_before, const Output& out) {
 void Cluster::release_held(TimePoint now, Output& out) {
     std::vector<Bytes> released;
     flap_damper_.tick(now, released);
-    failures_refuted_ += released.size();
     for (const Bytes& name : released) {
+        out.rate_resets.push_back(name);
         members_.release(now, name, out.events);
     }
 }
@@ -776,8 +795,7 @@ void Cluster::apply_release(TimePoint now, BytesView name, Output& out) {
         return update_own_hold(now, out);
     }
     out.rate_resets.emplace_back(name);
-    if (flap_damper_.release(now, name)) {
-        ++failures_refuted_;
+    if (flap_damper_.release(name)) {
         members_.release(now, name, out.events);
         count_members(now);
     }
@@ -785,13 +803,6 @@ void Cluster::apply_release(TimePoint now, BytesView name, Output& out) {
 
 void Cluster::receive_hold_notice(TimePoint now, const HoldNotice& notice, Output& out) {
     if (notice.member != name_) {
-        return;
-    }
-    if (notice.remaining > Duration::zero() && notice.reason == HoldReason::Returned && running() &&
-        pause_allowance_.take(now) && !release_hold(now, name_, out)) {
-        out.notices.push_back({Notice::Level::Info,
-                               "this agent was marked as failed while it was paused; it has asked "
-                               "the other members to end its hold"});
         return;
     }
     own_hold_.receive(now, notice, members_);
@@ -811,13 +822,6 @@ void Cluster::update_own_hold(TimePoint now, Output& out) {
     out.notices.push_back({Notice::Level::Warning,
                            std::string("this agent is held out by the other members because ") +
                                describe(hold->reason) + " (see `muster doctor`)"});
-    // The majority shows that the fault was here, not at the watchers. If this agent kept holding
-    // them out, the rings of a small cluster would be empty here.
-    for (const Bytes& watcher : hold->watchers) {
-        if (flap_damper_.reason(watcher) == HoldReason::Returned) {
-            apply_release(now, watcher, out);
-        }
-    }
 }
 
 // A decoding error is ignored here because merge_user_state() reports it.

@@ -28,7 +28,6 @@
 #include "agent/cluster/members.h"
 #include "agent/cluster/output.h"
 #include "agent/cluster/own_hold.h"
-#include "agent/cluster/pause_allowance.h"
 #include "agent/cluster/queries/queries.h"
 #include "agent/cluster/reconnect_list.h"
 #include "agent/cluster/seed_schedule.h"
@@ -47,9 +46,9 @@ public:
 
     // ---- inputs from the SWIM layer ----
 
-    // Applies a change to the wire table. `record` is the member's current entry. It is ignored for
-    // Leave, Suspect, Cleared and Conflict. The caller must also pass events about the local node,
-    // which becomes a member through its own Join at startup.
+    // Applies a change to the wire table. `record` is the member's current entry. The caller must
+    // also pass events about the local node, which becomes a member through its own Join at
+    // startup.
     void wire_event(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                     Output& out);
     // Handles a Serf message that arrived in a packet or stream from `from`.
@@ -69,14 +68,11 @@ public:
     // Reports that a broadcast with an id has left SWIM's queue, either because it reached its
     // transmit limit or because it was dropped.
     void transmitted(TimePoint now, BroadcastId id, Output& out);
-    // These report the outcome of Output::attempt. If reconnect_acked() returns true, the caller
-    // should start a push/pull with the member.
-    [[nodiscard]] bool reconnect_acked(TimePoint now, BytesView name);
-    void reconnect_timed_out(TimePoint now, BytesView name);
+    // Reports that Output::attempt was acked. Returns true if the caller should start a push/pull
+    // with the member.
+    [[nodiscard]] bool ping_acked(BytesView name);
     // Reports that the SWIM leave requested by Output::leave_wire has completed.
     void wire_left(TimePoint now, Output& out);
-    // Reports that this agent has resumed after a pause that was long enough to make it fail.
-    void paused(TimePoint now) { pause_allowance_.note_pause(now); }
 
     // ---- time ----
 
@@ -135,9 +131,6 @@ public:
     const FlapDamper& flap_damper() const { return flap_damper_; }
     // Returns the hold that the other members have placed on this agent, if any.
     const std::optional<OwnHold>& own_hold() const { return own_hold_.hold(); }
-    // Returns the number of holds that expired or were released, that is, how often a failed member
-    // came back without restarting and then stayed alive.
-    std::uint64_t failures_refuted() const { return failures_refuted_; }
     const ReconnectList& reconnect_list() const { return reconnect_list_; }
     // Returns the failed members that are no longer in the member table but are still on the
     // reconnect list.
@@ -187,8 +180,11 @@ private:
     BroadcastId broadcast_leave(const Leave& leave, Output& out);
     void report_phase(GracefulLeave::Phase before, Output& out);
     bool anyone_else_alive() const;
-    void member_left_wire(TimePoint now, const swim::WireEvent& event, Output& out);
+    void member_left_wire(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
+                          Output& out);
+    void repeat_missed_prunes(const PushPull& state, Output& out);
     // Flap damping.
+    Circumstances circumstances(const WireRecord& record) const;
     bool hold_on_return(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
     void track_flapping(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
     void hold_if_degraded(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
@@ -222,12 +218,11 @@ private:
     FlapDamper flap_damper_;
     HoldNotifier hold_notifier_;
     OwnHoldTracker own_hold_;
-    PauseAllowance pause_allowance_;
-    std::uint64_t failures_refuted_ = 0;
     Queries queries_;
     Beacon beacon_;
     std::vector<Endpoint> previous_addresses_;  // the local node's, oldest first
     RecentIntents intents_;
+    RecentIntents prunes_;  // kept for forget_after, for the members that missed them
     ReconnectList reconnect_list_;
     SeedSchedule seeds_;
     GracefulLeave leave_;

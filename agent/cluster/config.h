@@ -31,7 +31,7 @@ struct Config {
     Duration forget_after = std::chrono::hours(24 * 30);
     // Whether to reconnect to the saved members at startup even after a graceful leave.
     bool rejoin_after_leave = false;
-    Duration retry_first = std::chrono::seconds(2);  // doubles with each attempt
+    Duration retry_first = std::chrono::seconds(2);  // see reconnect_list.h
     Duration retry_max = std::chrono::hours(1);
     // The interval between seed lookups doubles from retry_first up to this value. It is then
     // multiplied by the number of live members and capped at retry_max.
@@ -57,7 +57,7 @@ struct Config {
     // Exit if the other members assign our name to another host.
     bool name_conflict_resolution = true;
     bool hold_out = true;  // hold out flapping members (flap_damper.h); false behaves like Serf
-    Duration hold_time = std::chrono::seconds(30);  // first hold; doubles as a member flaps
+    Duration hold_time = std::chrono::seconds(30);  // the shortest hold
 
     // The initial value of Members::index(). It lets the index keep rising across restarts.
     std::uint64_t first_index = 0;

@@ -11,7 +11,7 @@ namespace muster::cluster {
 
 // The numbers are sent on the wire.
 enum class HoldReason : std::uint8_t {
-    Returned = 0,   // it failed and returned without restarting
+    Returned = 0,   // it keeps failing and returning without a restart
     Degraded = 1,   // it keeps refuting suspicions
     CrashLoop = 2,  // it keeps restarting
 };
@@ -26,7 +26,7 @@ inline const char* describe(HoldReason reason) {
         case HoldReason::Returned:
             break;
     }
-    return "it failed and returned without restarting";
+    return "it keeps failing and returning without a restart";
 }
 
 // The hold that other members have placed on this agent.

@@ -39,9 +39,7 @@ void HoldNotifier::tick(TimePoint now, BytesView self, const Members& members,
     };
     std::set<BytesView> current;
     for (const FlapDamper::Hold& hold : damper.list(now)) {
-        // The brief holds after a healed partition are not announced.
-        if ((hold.remaining > heal_hold || notified_.contains(hold.name)) &&
-            is_watcher(members, hold.name, self) &&
+        if (is_watcher(members, hold.name, self) &&
             send(hold.name, *damper.reason(hold.name), hold.remaining)) {
             current.insert(hold.name);
             notified_[Bytes(hold.name)] = withdrawal_copies;

@@ -59,6 +59,13 @@ const Intent* RecentIntents::find(BytesView name) const {
     return known == entries_.end() ? nullptr : &known->second.intent;
 }
 
+void RecentIntents::erase(BytesView name) {
+    if (const auto known = entries_.find(name); known != entries_.end()) {
+        size_ -= cost(name);
+        entries_.erase(known);
+    }
+}
+
 void RecentIntents::expire(TimePoint now, Duration timeout) {
     for (auto entry = entries_.begin(); entry != entries_.end();) {
         if (now - entry->second.received_at > timeout) {

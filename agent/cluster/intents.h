@@ -61,9 +61,10 @@ public:
     // decides precedence, not the kind. On a tie the stored intent wins.
     bool add(TimePoint now, BytesView name, const Intent& intent);
 
-    // Returns the intent stored for `name`, or null. Only expire() removes entries.
+    // Returns the intent stored for `name`, or null.
     const Intent* find(BytesView name) const;
 
+    void erase(BytesView name);
     // Removes the intents received more than `timeout` ago.
     void expire(TimePoint now, Duration timeout);
 

@@ -38,6 +38,10 @@ public:
             entry = {};
         }
     }
+    // Returns true if `entry` can no longer affect the count.
+    static bool is_idle(TimePoint now, const Entry& entry) {
+        return entry.minute != minute_of(now);
+    }
     bool is_lossy(TimePoint now, std::size_t members) {
         constexpr std::size_t min_members = 3;  // fewer prove nothing, even in a small cluster
         advance(now);
@@ -46,8 +50,11 @@ public:
     }
 
 private:
+    static std::int64_t minute_of(TimePoint now) {
+        return now.time_since_epoch() / std::chrono::minutes(1);
+    }
     void advance(TimePoint now) {
-        const std::int64_t minute = now.time_since_epoch() / std::chrono::minutes(1);
+        const std::int64_t minute = minute_of(now);
         if (minute != minute_) {
             previous_count_ = minute == minute_ + 1 ? current_count_ : 0;
             current_count_ = 0;

@@ -57,6 +57,9 @@ struct WireRecord {
     BytesView meta;
     swim::Versions versions;
     bool degraded = false;  // refutes too often (swim/refutation_rate.h)
+    // The state of the rest of the wire table. See Circumstances.
+    std::size_t suspects = 0;
+    bool observer_impaired = false;
 };
 
 class Members {

@@ -50,7 +50,7 @@ struct Output {
     std::vector<swim::PacketError> rejected;  // rejected messages, to count and log
     std::vector<Bytes> pruned;       // pruned while alive; replay the Join of any that still is
     std::vector<Bytes> rate_resets;  // reset SWIM's refutation rate for these members
-    // Ping this member by name, then call Cluster::reconnect_acked() or reconnect_timed_out().
+    // Ping this member by name, and call Cluster::ping_acked() if it acks.
     std::optional<ReconnectAttempt> attempt;
     bool resolve_seeds = false;  // resolve the seeds and join them
     bool leave_wire = false;     // leave at the SWIM layer, then call Cluster::wire_left()

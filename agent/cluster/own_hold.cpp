@@ -31,18 +31,15 @@ void OwnHoldTracker::release(TimePoint now) {
 bool OwnHoldTracker::update(TimePoint now, BytesView self, const Members& members) {
     std::erase_if(notices_, [now](const auto& entry) { return entry.second.expires <= now; });
     OwnHold next;
-    bool mutual = false;
     for (const auto& [watcher, notice] : notices_) {
         next.watchers.push_back(watcher);
         next.reason = std::max(next.reason, notice.reason);
         next.until = std::max(next.until, notice.until);
-        const Member* member = members.find(watcher);
-        mutual = mutual || member == nullptr || reported_status(*member) == Status::Failed;
     }
-    // After a partition the two sides hold each other out. This agent then votes too, so that equal
-    // sides do not both give up their keys.
-    const std::size_t voters =
-        std::max(count_watchers(members, self), notices_.size()) + (mutual ? 1 : 0);
+    // In a small cluster this agent votes too, against the hold. Earlier versions hold out the
+    // other side of a healed partition, and half of a cluster must not give up its keys for that.
+    const std::size_t watchers = std::max(count_watchers(members, self), notices_.size());
+    const std::size_t voters = watchers + (watchers < max_watchers ? 1 : 0);
     const bool was_held = hold_.has_value();
     hold_ = 2 * notices_.size() > voters ? std::optional(std::move(next)) : std::nullopt;
     return hold_.has_value() != was_held;

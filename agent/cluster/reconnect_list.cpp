@@ -35,7 +35,8 @@ void ReconnectList::restore(TimePoint now, BytesView name, const Endpoint& endpo
 void ReconnectList::expedite(TimePoint now) {
     constexpr Duration second = std::chrono::seconds(1);
     for (auto& item : entries_) {
-        item.second.expedited_due = now + second + random_.below(second);
+        item.second.expedited_due =
+            std::min(item.second.expedited_due, now + second + random_.below(second));
         schedule(item);
     }
 }
@@ -56,10 +57,16 @@ void ReconnectList::evict(Entries::iterator position) {
     drop(position);
 }
 
+bool ReconnectList::is_eager(const Entry& entry) const {
+    return alive_ <= max_eager_members && entry.last - entry.failed < eager_retry_period;
+}
+
 void ReconnectList::schedule(Entries::value_type& item) {
     auto& [name, entry] = item;
-    const Duration interval = retry_interval(
-        {.first = config_.retry_first, .max = config_.retry_max}, entry.tries, alive_);
+    const Duration interval =
+        is_eager(entry) ? config_.retry_first
+                        : retry_interval({.first = config_.retry_first, .max = config_.retry_max},
+                                         entry.tries, alive_);
     queue_.erase({entry.due, name});
     entry.due = std::min({entry.last + apply_jitter(interval, entry.jitter), entry.expedited_due,
                           entry.failed + config_.forget_after});
@@ -68,20 +75,23 @@ void ReconnectList::schedule(Entries::value_type& item) {
 
 // Reschedules only if the count changed by more than a quarter. Otherwise a partition that removes
 // n members one by one would cost O(n^2) updates.
-void ReconnectList::set_alive_count(std::size_t alive) {
+void ReconnectList::set_alive_count(TimePoint now, std::size_t alive) {
     alive = std::max<std::size_t>(alive, 1);
     const std::size_t change = alive > alive_ ? alive - alive_ : alive_ - alive;
     if (change * 4 <= alive_) {
         return;
     }
-    alive_ = alive;
+    // When many members return at once, gossip may miss some of their alive messages.
+    if (std::exchange(alive_, alive) < alive) {
+        return expedite(now);
+    }
     for (auto& item : entries_) {
         schedule(item);
     }
 }
 
 std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
-    while (!in_flight_ && !queue_.empty() && queue_.begin()->first <= now) {
+    while (next_deadline() <= now) {
         const auto position = entries_.find(queue_.begin()->second);
         Entry& entry = position->second;
         if (now >= entry.failed + config_.forget_after) {
@@ -90,17 +100,17 @@ std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
         }
         entry.last = now;
         entry.expedited_due = never;
-        ++entry.tries;
+        entry.tries += is_eager(entry) ? 0U : 1U;
         entry.jitter = draw_full_jitter(random_);
         schedule(*position);
-        in_flight_ = position->first;
+        not_before_ = now + reconnect_spacing;
         return ReconnectAttempt{position->first, entry.endpoint};
     }
     return std::nullopt;
 }
 
 TimePoint ReconnectList::next_deadline() const {
-    return in_flight_ || queue_.empty() ? never : queue_.begin()->first;
+    return queue_.empty() ? never : std::max(not_before_, queue_.begin()->first);
 }
 
 std::size_t ReconnectList::max_failures_per_day() const {
@@ -120,17 +130,6 @@ std::size_t ReconnectList::max_failures_per_day() const {
         peak = std::max(peak, static_cast<std::size_t>(last - first) + 1);
     }
     return peak;
-}
-
-bool ReconnectList::acked(BytesView name) {
-    timed_out(name);
-    return contains(name);
-}
-
-void ReconnectList::timed_out(BytesView name) {
-    if (in_flight_ == name) {
-        in_flight_.reset();
-    }
 }
 
 }  // namespace muster::cluster

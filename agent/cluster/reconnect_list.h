@@ -1,13 +1,14 @@
-// ReconnectList schedules reconnect attempts to members that failed without leaving. Attempts back
-// off but continue until forget_after, so that even a long partition heals by itself
-// (docs/internals/detection.md, "Reconnecting").
+// ReconnectList schedules reconnect attempts to members that failed without leaving. A small
+// cluster tries every retry_first for ten minutes. Otherwise attempts back off, but they continue
+// until forget_after, so that even a long partition heals by itself (docs/internals/detection.md,
+// "Reconnecting").
 //
 // The list is separate from the wire table, which forgets a dead member within seconds. A dead
 // entry kept there would make peers suspect the member after it restarts. An attempt is a ping that
 // names the member. The address may belong to another cluster by now, and only a node with that
 // name responds.
 //
-// Invariants: at most one attempt is in flight. Subject to that, each member is tried at least
+// Invariants: attempts are reconnect_spacing apart. Subject to that, each member is tried at least
 // every retry_max. Pure. Randomness is used only for jitter.
 #pragma once
 
@@ -26,6 +27,12 @@
 
 namespace muster::cluster {
 
+// Up to this many live members, a failed member is retried without backoff for eager_retry_period.
+inline constexpr std::size_t max_eager_members = 16;
+inline constexpr Duration eager_retry_period = std::chrono::minutes(10);
+// The shortest time between two attempts.
+inline constexpr Duration reconnect_spacing = std::chrono::milliseconds(100);
+
 // A member to ping by name.
 struct ReconnectAttempt {
     Bytes name;
@@ -42,25 +49,18 @@ public:
     void add(TimePoint now, BytesView name, const Endpoint& endpoint);
     // Adds a member from the snapshot that failed, or was last seen, at time `failed`.
     void restore(TimePoint now, BytesView name, const Endpoint& endpoint, TimePoint failed);
-    // Schedules an attempt for every listed member within one to two seconds. Call when many
-    // members return at once, as after a partition, because gossip may lose some of their alive
-    // messages.
+    // Schedules an attempt for every listed member within one to two seconds.
     void expedite(TimePoint now);
     // Removes a member that is alive again, has left or was pruned.
     void forget(BytesView name);
     // Sets the number of live members, including the local node. Retry intervals scale with it.
-    void set_alive_count(std::size_t alive);
+    void set_alive_count(TimePoint now, std::size_t alive);
 
-    // Returns the attempt that is due, or nullopt if none is due or one is in flight. The caller
-    // must report the outcome with acked() or timed_out().
+    // Returns the attempt that is due, or nullopt if none is due. The member stays listed until
+    // SWIM reports it alive.
     std::optional<ReconnectAttempt> next(TimePoint now);
     // Returns when to call next().
     TimePoint next_deadline() const;
-
-    // Reports that the attempt in flight was acked. Returns true if a push/pull with the member is
-    // still needed. The push/pull may fail, so the member stays listed until SWIM reports it alive.
-    bool acked(BytesView name);
-    void timed_out(BytesView name);
 
     // Returns the members evicted since the last call, because forget_after passed or the list was
     // full.
@@ -85,13 +85,14 @@ private:
         Endpoint endpoint;
         TimePoint failed;                 // the entry is evicted forget_after later
         TimePoint last;                   // when it was added or last tried
-        unsigned tries = 0;               // attempts so far
+        unsigned tries = 0;               // attempts with backoff so far
         std::uint16_t jitter = 0;         // see apply_jitter()
         TimePoint expedited_due = never;  // upper bound for `due`, set by expedite()
         TimePoint due;
     };
     using Entries = std::map<Bytes, Entry, std::less<>>;
 
+    bool is_eager(const Entry& entry) const;
     void schedule(Entries::value_type& item);
     void drop(Entries::iterator position);
     void evict(Entries::iterator position);
@@ -100,7 +101,7 @@ private:
     Random random_;
     Entries entries_;
     std::set<std::pair<TimePoint, BytesView>> queue_;  // by due time; views into the keys
-    std::optional<Bytes> in_flight_;
+    TimePoint not_before_ = TimePoint::min();          // the earliest time of the next attempt
     std::vector<Bytes> evicted_;
     std::size_t alive_ = 1;  // the live count used to compute the due times
 };

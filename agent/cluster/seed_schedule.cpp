@@ -1,11 +1,13 @@
 #include "agent/cluster/seed_schedule.h"
 
 #include "agent/cluster/backoff.h"
+#include "agent/cluster/reconnect_list.h"
 
 namespace muster::cluster {
 
 void SeedSchedule::start(TimePoint now) {
     started_ = true;
+    needed_since_ = now;
     last_ = now;
 }
 
@@ -18,6 +20,7 @@ bool SeedSchedule::needs_lookup() const {
 void SeedSchedule::update(TimePoint now, bool was_needed) {
     if (needs_lookup() && !was_needed) {
         last_ = now;
+        needed_since_ = now;
         tries_ = 0;
         jitter_ = draw_half_jitter(random_);
     }
@@ -61,7 +64,11 @@ bool SeedSchedule::tick(TimePoint now) {
         return false;
     }
     last_ = now;
-    ++tries_;
+    // An agent that is alone does not back off at first, unless its cluster is large. After a power
+    // cut, the seeds may start later than it, and the members may have new addresses.
+    const bool is_eager =
+        alive_ <= 1 && missing_ <= max_eager_members && now - needed_since_ < eager_retry_period;
+    tries_ = is_eager ? 1 : tries_ + 1;
     jitter_ = draw_half_jitter(random_);
     return true;
 }

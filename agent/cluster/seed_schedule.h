@@ -48,6 +48,7 @@ private:
     std::size_t alive_ = 0;
     std::size_t missing_ = 0;
     unsigned tries_ = 0;        // lookups since needs_lookup() became true
+    TimePoint needed_since_;    // when lookups became necessary
     TimePoint last_;            // time of the last lookup, or when needs_lookup() became true
     std::uint16_t jitter_ = 0;  // see apply_jitter()
 };

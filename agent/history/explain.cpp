@@ -188,7 +188,7 @@ private:
             add_sentence(
                 std::string("It is held out because it ") +
                 (live_.crash_loop ? "keeps restarting (crash loop)"
-                                  : "recently failed or kept refuting suspicions") +
+                                  : "failed repeatedly or kept refuting suspicions") +
                 ". It stays listed as failed " +
                 (*live_.held_until_ns == 0
                      ? std::string("until it is no longer suspected and its hold time has passed.")

@@ -52,11 +52,6 @@ bool has_unknown_election_version(BytesView payload) {
            octet(payload[1]) != election::message_version;
 }
 
-// Returns true if a pause is as long as the shortest suspicion timeout.
-bool can_cause_failure(Duration pause, const swim::Config& config) {
-    return pause >= config.probe_interval * static_cast<Duration::rep>(config.suspicion_mult);
-}
-
 template <class T>
 void move_append(std::vector<T>& from, std::vector<T>& to) {
     to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
@@ -100,12 +95,11 @@ struct Node::Impl final : swim::Delegate {
         cluster.user_state(out, join ? std::optional(last_input) : std::nullopt);
     }
     void append_ack_payload(Bytes& out) const override { coordinates.append_payload(out); }
+    std::optional<swim::Departure> find_departure(BytesView name) const override;
 
     Effects acquire_effects();
     Result<Effects> finish_request(TimePoint now, std::optional<Error> error);
     void run_to_quiescence(TimePoint now, Effects& effects);
-    void note_pause(TimePoint now);
-    void resume_after_pause(TimePoint now, swim::Output& wire);
 
     void drain_swim_output(TimePoint now, Effects& effects);
     void deliver_wire_events(TimePoint now, swim::Output& wire);
@@ -149,7 +143,6 @@ struct Node::Impl final : swim::Delegate {
     cluster::Output cluster_out;  // empty between inputs
     std::vector<Effects> spare_effects;
     TimePoint last_input;
-    std::optional<Duration> wall_offset;     // wall time minus `now`, as of the last set_wall()
     bool has_left = false;                   // set as soon as leave() is called
     std::optional<RequestId> leave_request;  // waits here until election.may_leave()
     std::uint64_t rejected_messages[swim::reject_reason_count] = {};  // by the layers above SWIM
@@ -249,24 +242,13 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
                      [](const cluster::IncomingEvent& event) { return event.coalesce; });
 }
 
-// A pause does not explain a hold that began before it, so it must not end that hold.
-void Node::Impl::note_pause(TimePoint now) {
-    if (!cluster.own_hold()) {
-        cluster.paused(now);
+// A member from the snapshot is only presumed to have failed.
+std::optional<swim::Departure> Node::Impl::find_departure(BytesView name) const {
+    const cluster::Member* member = cluster.members().find(name);
+    if (member == nullptr || is_present(member->status) || member->restored) {
+        return std::nullopt;
     }
-}
-
-// A suspended machine has lost the messages that declared it dead, so it would not refute them. A
-// push/pull repeats them. The table is in random order, so this picks a random peer.
-void Node::Impl::resume_after_pause(TimePoint now, swim::Output& wire) {
-    note_pause(now);
-    const auto& entries = swim.table().entries();
-    const auto peer = std::find_if(entries.begin(), entries.end(), [this](const auto& member) {
-        return member->state == swim::State::Alive && member->name != config.swim.name;
-    });
-    if (peer != entries.end() && config.swim.push_pull_interval > Duration::zero() && !has_left) {
-        swim.push_pull(now, (*peer)->endpoint, /*join=*/false, wire);
-    }
+    return swim::Departure{member->endpoint, member->incarnation};
 }
 
 // ---- output of SWIM ----
@@ -302,6 +284,10 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
             record = {ours ? swim.local_endpoint() : member->endpoint, member->meta,
                       member->versions,
                       member->refutation_rate.is_degraded(now, config.swim.probe_interval)};
+            // Without a third member, nothing shows which end of a link is at fault.
+            const bool has_third = swim.table().live() > (member->is_live() ? 2U : 1U);
+            record.suspects = swim.table().suspects().size();
+            record.observer_impaired = !has_third || swim.is_impaired(now);
         }
         cluster.wire_event(now, event, record, cluster_out);
     }
@@ -376,6 +362,9 @@ void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
     }
     if (std::exchange(wire.address_changed, false)) {
         cluster.address_changed(now, cluster_out);
+    }
+    if (std::exchange(wire.first_announced, false) && config.has_seeds) {
+        effects.resolve_seeds = true;
     }
     joins.maybe_announce_rename(now, cluster_out, wire);
     for (const std::uint64_t ticket : tickets) {
@@ -695,12 +684,7 @@ Effects Node::start(TimePoint now) {
 
 Effects Node::tick(TimePoint now) {
     Effects effects = impl_->acquire_effects();
-    const std::uint64_t stalls = impl_->swim.stalls();
     impl_->swim.tick(now, effects.wire);
-    if (impl_->swim.stalls() != stalls &&
-        can_cause_failure(impl_->swim.last_stall(), impl_->config.swim)) {
-        impl_->resume_after_pause(now, effects.wire);
-    }
     impl_->cluster.tick(now, impl_->cluster_out);
     impl_->joins.tick(now, effects);
     if (impl_->missing.tick(now)) {
@@ -904,13 +888,6 @@ Effects Node::leader_request(TimePoint now, RequestId request, const election::R
 void Node::set_wall(TimePoint now, Duration wall) {
     impl_->swim.set_wall(now, wall - now.time_since_epoch());
     impl_->metadata.set_wall(wall - now.time_since_epoch());
-    // A virtual machine's clock may stand still while it is paused. The pause then shows only when
-    // the wall clock is corrected.
-    const Duration offset = wall - now.time_since_epoch();
-    const Duration step = offset - std::exchange(impl_->wall_offset, offset).value_or(offset);
-    if (can_cause_failure(step, impl_->config.swim)) {
-        impl_->note_pause(now);
-    }
     impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
 }
 
@@ -1122,7 +1099,7 @@ NodeStats Node::stats() const {
     stats.flapped = impl_->churn.flapped();
     stats.push_pulls = impl_->joins.push_pulls();
     stats.push_pulls_failed = impl_->joins.push_pulls_failed();
-    stats.failures_refuted = impl_->cluster.failures_refuted();
+    stats.failures_refuted = impl_->cluster.flap_damper().recoveries();
     stats.refutations = impl_->swim.refutations();
     stats.coordinate_resets = impl_->coordinates.resets();
     stats.missed_events = impl_->cluster.missed_events();

@@ -7,7 +7,7 @@
 // passed. An early or repeated tick is harmless.
 //
 // The two membership layers are separate (docs/internals/detection.md). SWIM's member table (swim/)
-// follows memberlist exactly. The reported status (agent/cluster/) follows Serf and never changes
+// follows memberlist. The reported status (agent/cluster/) follows Serf and never changes
 // what SWIM sends.
 //
 // Thread safety: none. One thread owns the Node.

@@ -5,11 +5,7 @@
 namespace muster {
 
 void Reconnects::on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire) {
-    if (!ping.answered) {
-        cluster_.reconnect_timed_out(now, ping.name);
-        return;
-    }
-    if (cluster_.reconnect_acked(now, ping.name)) {
+    if (ping.answered && cluster_.ping_acked(ping.name)) {
         const auto id = swim_.push_pull(now, ping.peer, /*join=*/false, wire);
         running_.emplace(id, Attempt{ping.name, /*is_second=*/false});
     }

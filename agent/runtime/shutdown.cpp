@@ -53,6 +53,8 @@ void Shutdown::stop_for_restart() {
     restarting_ = true;
     log_.info("stopping for a restart, without leaving the cluster");
     leave_deadline_ = loop_.now() + lease() + leave_grace;
+    // A release clears this agent's restarts at its peers, so planned ones never form a crash loop.
+    driver_.release_hold(driver_.node().name(), [](const RequestDone&) {});
     driver_.leader_request(election::Resign{}, [this](const election::Reply& reply) {
         if (reply.error.empty())
             log_.info("this agent resigned as leader (term " + std::to_string(reply.term) + ")");

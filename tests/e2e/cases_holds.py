@@ -1,6 +1,5 @@
 """Held-out members with real processes: pauses, readiness, `muster doctor` and `muster release`."""
 import signal
-import time
 
 from cases_http import get, serving
 from harness.cases import case
@@ -24,18 +23,14 @@ def a_member_that_keeps_pausing_is_held_out_until_it_is_released(run):
         paused.send_signal(signal.SIGSTOP)
         try:
             wait_for("failed")
-            # The agent measures a pause from its next timer, which a raised health score puts seconds away. What is
-            # left must still reach the 3 s that allow a release.
-            time.sleep(4)
         finally:
             paused.send_signal(signal.SIGCONT)
 
     def owns_keys():
         return paused.name in [member["name"] for member in paused.json("ring", "show")["members"]]
 
-    for _ in range(2):
-        pause()
-        wait_for("alive")
+    pause()
+    wait_for("alive")
     pause()
     wait_until(lambda: get(paused, "/healthz/ready").status == 503, 20, "that it is not ready")
     check("this agent is held out" in paused.cli("doctor").stdout, "doctor reports the hold")
@@ -48,3 +43,17 @@ def a_member_that_keeps_pausing_is_held_out_until_it_is_released(run):
     wait_for("alive")
     wait_until(lambda: get(paused, "/healthz/ready").status == 200, 20, "that it is ready again")
     wait_until(owns_keys, 20, "that it returns to its own ring")
+
+
+@case(budget=120)
+def planned_restarts_are_not_a_crash_loop(run):
+    cluster = run.cluster()
+    first = cluster.add("muster").start()
+    cluster.add("muster").start(first)
+    restarted = cluster.add("muster").start(first)
+    for _ in range(12):
+        cluster.converge(30)
+        restarted.terminate(signal.SIGUSR1)
+        restarted.start(first)
+    cluster.converge(30)
+    check("crash loop" not in first.log(), "no crash loop is logged")

@@ -108,53 +108,52 @@ TEST_CASE("a member that refutes in time is never declared dead") {
     sim.settle(repair);
 }
 
-TEST_CASE("a refutation that an accuser missed is told to it when it accuses again") {
-    const auto seed = GENERATE(from_range(seeds(5)));
-    const bool correct = GENERATE(true, false);
-    CAPTURE(correct);
-    Options options = lan();
-    options.node.swim.correct_stale = correct;
-    options.node.swim.repair = false;  // it would deliver the refutation too
-    options.node.swim.second_opinion = false;
-    options.node.swim.push_pull_interval = off;
-    Sim sim{seed, options};
+TEST_CASE("Suspicion: a member that missed a refutation gets it from the suspect") {
+    Sim sim{GENERATE(from_range(seeds(5)))};
     sim.start(5);
-    // n0 hears nothing about members while n4 refutes.
-    sim.filter([](const SentDatagram& passage) {
-        return passage.to == HostId{0} && gossips(passage.packet);
-    });
+    // n0 receives no membership updates until gossip and repair have finished.
+    for (HostId other = 1; other < 5; ++other) {
+        sim.block(0, other, Traffic::Streams);
+        sim.block(other, 0, Traffic::Streams);
+    }
+    sim.filter(
+        [](const SentDatagram& sent) { return sent.to == HostId{0} && gossips(sent.packet); });
     accuse(sim, 0, 4, 1);
-    REQUIRE(sim.run_until([&] { return sim.node(4).incarnation() == 2; }, 10s));
-    sim.run_for(5s);
+    sim.run_for(11s);
+    REQUIRE(sim.node(4).incarnation() >= 2);
     REQUIRE(sim.sees(0, 4).suspect);
     sim.filter({});
-    sim.run_for(20s);
-    CHECK((sim.first(0, 4, Status::Failed) == never) == correct);
+    sim.run_for(600ms);  // one notification and its response
+    CHECK_FALSE(sim.sees(0, 4).suspect);
+    sim.run_for(1min);
+    CHECK(sim.count(4, Status::Failed) == 0);
 }
 
-TEST_CASE("whoever missed a refutation asks the accused itself, in time") {
-    const auto seed = GENERATE(from_range(seeds(5)));
-    const bool asks = GENERATE(true, false);
-    CAPTURE(asks);
-    Options options = lan();
-    options.node.swim.accuse_first = asks;
-    options.node.swim.repair = false;  // it would deliver the refutation too
-    options.node.swim.second_opinion = false;
-    options.node.swim.buddy_system = false;
-    options.node.swim.push_pull_interval = off;
-    Sim sim{seed, options};
+TEST_CASE("Suspicion: a member that only heard of a suspicion notifies the suspect itself") {
+    Sim sim{GENERATE(from_range(seeds(5)))};
     sim.start(5);
-    sim.filter([](const SentDatagram& passage) {
-        return passage.to == HostId{0} && gossips(passage.packet);
+    sim.filter(
+        [](const SentDatagram& sent) { return sent.to == HostId{0} && gossips(sent.packet); });
+    sim.block(0, 4);
+    std::size_t notifications = 0;
+    sim.tap([&](const SentDatagram& sent) {
+        notifications +=
+            one_if(sent.from == 0 && sent.to == HostId{4} &&
+                   carries<swim::Suspect>(sent.packet, [&](const swim::Suspect& suspect) {
+                       return suspect.from == sim.name(0);
+                   }));
     });
+    for (HostId other = 1; other < 4; ++other) {
+        sim.block(0, other, Traffic::Streams);
+    }
     accuse(sim, 0, 4, 1);
-    // All that the others say of it is said by then.
-    sim.run_for(3s);
-    REQUIRE(sim.node(4).incarnation() == 2);
+    sim.run_for(6s);
     REQUIRE(sim.sees(0, 4).suspect);
+    CHECK(notifications >= swim::min_suspect_notifications);
+    sim.heal();
     sim.filter({});
-    sim.run_for(30s);
-    CHECK((sim.first(0, 4, Status::Failed) == never) == asks);
+    sim.run_for(1min);
+    CHECK(sim.count(4, Status::Failed) == 0);
 }
 
 TEST_CASE("on one member's word a suspicion takes twice as long, while others are heard") {
@@ -184,7 +183,7 @@ TEST_CASE("on one member's word a suspicion takes twice as long, while others ar
         CHECK(sim.sees(0, 4).suspect);
         sim.run_for(2s);
     }
-    CHECK(sim.sees(0, 4, Status::Failed));
+    CHECK(sim.first(0, 4, Status::Failed) != never);
 }
 
 TEST_CASE("who learns of a suspicion by an exchange of state does not confirm it") {
@@ -230,7 +229,8 @@ TEST_CASE("who is cut off from everybody judges alone, and waits for nobody") {
 }
 
 // The Rapid paper's troubles (Suresh et al., ATC 2018, section 7.2), in small.
-TEST_CASE("a member that is half broken is removed once, and stays out until it is well") {
+TEST_CASE(
+    "holds: a member with a faulty link is removed at most twice, and stays out until its repair") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const auto trouble = GENERATE(values<std::string>({"loses what it sends", "is sent", "flips"}));
     CAPTURE(trouble);
@@ -257,10 +257,10 @@ TEST_CASE("a member that is half broken is removed once, and stays out until it 
                 ++removals;
             }
         }
-        CHECK(removals == 1);
+        CHECK(removals <= 2);
     }
     sim.network().set_host_loss(bad, 0, 0);
-    sim.settle(15min);
+    sim.settle(1min);
 }
 
 TEST_CASE("where many members are half broken it is the network, and few are held out for it") {
@@ -285,7 +285,7 @@ TEST_CASE("where many members are half broken it is the network, and few are hel
             most = std::max(most, held.size());
         }
     }
-    CHECK(most == cluster::heal_size(all) - 1);
+    CHECK(most == cluster::outage_size(all) - 1);
 }
 
 TEST_CASE("where all must refute again and again nobody is held out for it") {
@@ -438,16 +438,7 @@ TEST_CASE("a host that hears little notices that it is sick, and its cluster doe
     sim.network().set_host_loss(7, 0, 0);
     sim.run_for(1min);
     CHECK(sim.health(7) == 0);
-    // On the wire all agree by now. It took the others for failed while it heard little: whoever is
-    // not reported alive is held out, for at most 10 min.
-    for (HostId observer = 0; observer < 8; ++observer) {
-        for (HostId subject = 0; subject < 8; ++subject) {
-            const auto view = sim.node(observer).member("n" + std::to_string(subject));
-            REQUIRE(view);
-            CHECK((view->status == Status::Alive || view->held_until));
-        }
-    }
-    sim.settle(11min);
+    CHECK(sim.converged());
 }
 
 // The packet of the buddy system: a ping, and the news that its receiver is suspected.

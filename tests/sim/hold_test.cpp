@@ -28,16 +28,6 @@ std::optional<HoldReason> hold_reason(const Sim& sim, HostId observer, HostId su
     return sim.node(observer).member(sim.name(subject))->hold_reason;
 }
 
-// Cuts `host` off until both sides have given up on each other, and returns once n0 holds it out.
-void fail_and_return(Sim& sim, HostId host) {
-    sim.cut_off(host);
-    REQUIRE(sim.run_until([&] { return sim.node(host).stats().alive == 1; }, 10min));
-    sim.run_for(2min);  // until it has stopped gossiping that the others are dead
-    REQUIRE(sim.all_see(host, Status::Failed));
-    sim.heal();
-    REQUIRE(sim.run_until([&] { return hold_reason(sim, 0, host).has_value(); }, 10min));
-}
-
 TEST_CASE("holds: restarts do not count as refutations") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, saving_snapshots()};
@@ -47,9 +37,10 @@ TEST_CASE("holds: restarts do not count as refutations") {
         sim.run_for(1500ms);
     }
     CHECK(sim.count(3, Status::Failed) == 0);
-    // Seven refutations would make the next hold ten minutes long.
-    fail_and_return(sim, 3);
-    CHECK(sim.run_until([&] { return sim.sees(0, 3, Status::Alive); }, 65s));
+    sim.cut_off(3);
+    sim.run_for(20s);
+    sim.heal();
+    CHECK(sim.run_until([&] { return sim.all_see(3, Status::Alive); }, 5s));
 }
 
 TEST_CASE("holds: a crash loop is named, and released within a minute of its last start") {
@@ -89,7 +80,7 @@ bool is_in_own_ring(const Sim& sim, HostId host) {
     return sim.node(host).rings().all().front().in_use()->find(sim.name(host)) != ring::no_rank;
 }
 
-TEST_CASE("holds: a paused member is back within 3 s, twice in ten minutes") {
+TEST_CASE("holds: a paused member is back within 3 s, unless it keeps pausing") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const std::size_t size = GENERATE(2U, 3U, 8U);
     const bool suspends = GENERATE(false, true);  // a suspended machine loses its packets
@@ -105,10 +96,12 @@ TEST_CASE("holds: a paused member is back within 3 s, twice in ten minutes") {
         return sim.run_until([&] { return sim.all_see(1, Status::Alive); }, 3s);
     };
     CHECK(is_back_after_pause());
+    // Two members cannot tell which of them is at fault.
+    CHECK(is_back_after_pause() == (size == 2));
+    CHECK(sim.node(1).own_hold().has_value() == (size > 2));
+    sim.run_for(1min);
     CHECK(is_back_after_pause());
-    CHECK_FALSE(is_back_after_pause());
-    CHECK(sim.node(1).own_hold());
-    sim.run_for(10min);
+    sim.run_for(1min);
     CHECK(is_back_after_pause());
 }
 
@@ -118,7 +111,7 @@ TEST_CASE("holds: a pause does not end a hold that began before it") {
     options.node.cluster.hold_time = 2min;
     Sim sim{seed, options};
     sim.start(3);
-    fail_and_return(sim, 2);
+    sim.hold_out(2);
     REQUIRE(sim.run_until([&] { return sim.node(2).own_hold().has_value(); }, 5s));
     sim.pause(2);
     sim.run_for(6s);
@@ -135,7 +128,7 @@ TEST_CASE("holds: a held-out member finds out, and leaves its own ring until it 
     options.node.cluster.hold_time = 2min;
     Sim sim{seed, options};
     sim.start(size);
-    fail_and_return(sim, 2);
+    sim.hold_out(2);
     REQUIRE(sim.run_until([&] { return sim.node(2).own_hold().has_value(); }, 5s));
     CHECK(sim.node(2).own_hold()->reason == HoldReason::Returned);
     sim.run_for(1min);
@@ -155,11 +148,7 @@ TEST_CASE("holds: a member with a bad link finds out, and misleads no healthy me
     const std::size_t size = GENERATE(3U, 12U);
     const bool inbound = GENERATE(false, true);
     CAPTURE(size, inbound);
-    // With three members and outbound loss, about a quarter of all seeds mislead a healthy member,
-    // with or without repair. The default seeds do not if repair is off.
-    Options options = lan();
-    options.node.swim.repair = size > 3 || inbound;
-    Sim sim{seed, options};
+    Sim sim{seed};
     sim.start(size);
     sim.network().set_host_loss(0, inbound ? 0.8 : 0, inbound ? 0 : 0.8);
     bool found_out = false;
@@ -198,7 +187,7 @@ TEST_CASE("holds: a release on any agent ends the hold on all") {
     sim.network().set_host_loss(7, 0, 0.8);
     sim.run_for(2min);
     sim.network().set_host_loss(7, 0, 0);
-    sim.run_for(1min);
+    sim.run_for(10s);
     REQUIRE(sim.all_see(7, Status::Failed));
     REQUIRE(sim.node(7).own_hold());
     REQUIRE(sim.release_hold(operator_host, sim.name(7)));

@@ -373,10 +373,7 @@ TEST_CASE("a voter that is held out and leaves keeps its vote") {
         const HostId leader = election.elect();
         add_spare(sim, leader);
         const HostId voter = but(election.voters(), leader).front();
-        sim.cut_off(voter);
-        REQUIRE(sim.run_until([&] { return sim.sees(leader, voter, Status::Failed); }, 40s));
-        sim.heal();
-        sim.run_for(15s);
+        sim.hold_out(voter);
         REQUIRE(sim.sees(leader, voter, Status::Failed));
         REQUIRE(election.leader() == leader);
         sim.leave(voter);

@@ -197,7 +197,7 @@ TEST_CASE("nobody that left is tried again, nobody that failed is given up") {
     sim.leave(2);
     sim.run_for(15s);
     sim.kill(3);
-    sim.run_for(5min);
+    sim.run_for(15min);  // the backoff starts after ten minutes
     std::vector<std::size_t> tries(4, 0);
     sim.tap([&](const SentDatagram& passage) {
         for (HostId host = 2; host < 4; ++host) {

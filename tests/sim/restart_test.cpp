@@ -102,14 +102,18 @@ TEST_CASE("who returns is not held out by one that joins right after it") {
     Sim sim{seed, options};
     sim.start(5);
     sim.kill(3);
+    sim.run_for(2min);
+    sim.hold_out(4);
     sim.kill(4);
+    sim.run_for(20s);
     REQUIRE(sim.run_until(
         [&] { return sim.all_see(3, Status::Failed) && sim.all_see(4, Status::Failed); }, 1min));
     // n0 has n4 back, but not heard of its new life yet, when there is other news, and then n5.
     Bytes back;
     sim.filter([&](const SentDatagram& passage) {
         carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
-            if (back.empty() && alive.node == sim.name(4) && alive.incarnation > 1) {
+            if (back.empty() && alive.node == sim.name(4) &&
+                alive.incarnation > sim.sees(0, 4).incarnation) {
                 encode(alive, back);
             }
             return false;

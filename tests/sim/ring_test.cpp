@@ -242,14 +242,12 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
     Sim sim{seed, small_rings()};
     Answers answers(sim);
     sim.start(6);
-    // The first two pauses are exempt.
-    for (int i = 0; i < 2; ++i) {
-        sim.pause(5);
-        REQUIRE(sim.run_until([&] { return sim.all_see(5, Status::Failed); }, 1min));
-        sim.resume(5);
-        sim.settle(10s);
-    }
-    sim.run_for(quiet);
+    // The first failure earns no hold.
+    sim.pause(5);
+    REQUIRE(sim.run_until([&] { return sim.all_see(5, Status::Failed); }, 1min));
+    sim.resume(5);
+    sim.settle(10s);
+    sim.run_for(settle + 2s);
     const std::size_t failures = sim.count(5, MemberEvent::Kind::Failed);
     const std::map<HostId, std::size_t> before = answers.adoptions;
     // It stands still for longer than a suspicion lasts, and is back for a few seconds.
@@ -280,11 +278,7 @@ TEST_CASE("a newcomer is told who is held out, and has the same ring") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, small_rings()};
     sim.start(5);
-    sim.pause(4);
-    REQUIRE(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 1min));
-    sim.run_for(settle + 2s);
-    sim.resume(4);
-    REQUIRE(sim.run_until([&] { return sim.node(0).member("n4")->held_until.has_value(); }, 10s));
+    sim.hold_out(4);
     const HostId late = sim.add();
     sim.boot(late);
     sim.join(late, {0});

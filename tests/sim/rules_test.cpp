@@ -319,7 +319,7 @@ TEST_CASE("a suspicion reaches others by push/pull, when gossip fails") {
         swim::encode(swim::Suspect{1, sim.name(4), sim.name(1)}, packet);
     }
     sim.inject(0, sim.endpoint(1), packet);
-    REQUIRE(sim.sees(0, 4).suspect != dead);
+    REQUIRE(sim.run_until([&] { return sim.sees(0, 4).suspect != dead; }, 1s));
     const auto reported = [&](HostId host, MemberEvent::Kind kind) {
         for (const ObservedEvent& seen : sim.events(host)) {
             if (seen.event.name == sim.name(4) && seen.event.kind == kind &&

@@ -178,6 +178,10 @@ TEST_CASE("the traffic of a member is that of one that is there") {
         tally.record_absence(host);
         sim.kill(host);
     }
+    sim.run_for(20s);
+    for (const HostId host : {2U, 3U}) {
+        sim.force_leave(0, sim.name(host), /*prune=*/false);  // ends the reconnect attempts
+    }
     sim.run_for(1000s);
     // Half of the members sends half as much; each of them as much as before.
     CHECK(tally.traffic().packets.mean > 0.6 * all);

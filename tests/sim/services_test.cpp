@@ -127,11 +127,7 @@ TEST_CASE("services: V4, a flapping check does not keep a returned member held o
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, offering_web()};
     sim.start(4);
-    sim.cut_off(3);
-    sim.run_for(5min);
-    sim.heal();
-    const auto held_until = [&] { return sim.node(0).member(sim.name(3))->held_until; };
-    REQUIRE(sim.run_until([&] { return held_until().has_value(); }, 10min));
+    sim.hold_out(3);
     // Each new instance changes the tags.
     for (int i = 0; i < 35; ++i) {
         sim.set_services(3, {{.name = {"web", std::to_string(i)}, .port = 80, .up = true}});

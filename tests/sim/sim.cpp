@@ -111,6 +111,20 @@ void Sim::cut_off(HostId host) {
     partition({host}, others);
 }
 
+void Sim::hold_out(HostId host) {
+    for (int failure = 0; failure < 2; ++failure) {
+        cut_off(host);
+        REQUIRE(run_until([&] { return all_see(host, Status::Failed); }, 1min));
+        heal();
+        run_for(5s);
+    }
+    for (HostId observer = 0; observer < size(); ++observer) {
+        if (observer != host && running(observer)) {
+            REQUIRE(node(observer).member(name(host))->held_until);
+        }
+    }
+}
+
 TimePoint Sim::first(HostId observer, HostId subject, Status status, TimePoint from) const {
     for (const ObservedEvent& seen : events(observer)) {
         if (seen.at >= from && seen.event.name == name(subject) && seen.event.to == status &&

@@ -52,6 +52,9 @@ public:
     void heal() { network().heal(); }
     void set_loss(double loss) { network().link().loss = loss; }
     void cut_off(HostId host);  // a partition of one
+    // Makes `host` fail and return twice, so that all others hold it out. REQUIRES: three members
+    // run.
+    void hold_out(HostId host);
 
     // When `observer` first reported `subject` so, since `from`; never if it did not.
     TimePoint first(HostId observer, HostId subject, Status status, TimePoint from = {}) const;

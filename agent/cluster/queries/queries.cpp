@@ -71,6 +71,14 @@ void Queries::start_conflict_vote(TimePoint now, const Endpoint& other, const Me
         vote_.reset();
         out.notices.push_back(
             {Notice::Level::Warning, "name conflict query failed: " + error->text});
+        return;
+    }
+    out.attempt = ReconnectAttempt{name_, other};
+}
+
+void Queries::conflict_ping_acked() {
+    if (vote_) {
+        vote_->other_acked = true;
     }
 }
 
@@ -233,6 +241,14 @@ void Queries::finish_conflict_vote(Output& out) {
     const std::string count = std::to_string(vote.matching) + " of " +
                               std::to_string(vote.responses) +
                               " responding members voted for this agent";
+    lost_votes_ = vote.lost() ? lost_votes_ + 1 : 0;
+    if (vote.lost() && !vote.other_acked && lost_votes_ < max_lost_votes) {
+        out.notices.push_back(
+            {Notice::Level::Warning,
+             claim +
+                 ": that host does not respond, so this agent waits for it to be declared failed"});
+        return;
+    }
     if (vote.lost()) {
         out.name_lost = true;
         out.notices.push_back(

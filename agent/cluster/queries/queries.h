@@ -62,6 +62,8 @@ public:
     // progress.
     void start_conflict_vote(TimePoint now, const Endpoint& other, const Members& members,
                              EventBuffers& buffers, Output& out);
+    // Reports that the other host in the vote has acked the ping in Output::attempt.
+    void conflict_ping_acked();
     // Broadcasts a beacon. `interval` is the time until the next one.
     void send_beacon(TimePoint now, Duration interval, const Members& members,
                      EventBuffers& buffers, Output& out);
@@ -117,6 +119,7 @@ private:
     IncomingQueries incoming_;
     KeyRounds rounds_;
     std::optional<ConflictVote> vote_;
+    unsigned lost_votes_ = 0;  // in a row
     FilterBudget filter_budget_;
 };
 

@@ -22,9 +22,11 @@ const Member& member(const Agent& agent, BytesView name) {
     return *found;
 }
 
-// An agent that has seen "n" join, fail, and come back.
+// An agent that has seen "n" fail and return twice.
 struct Held : Agent {
     Held() {
+        see(Kind::Join, "n", 2);
+        see(Kind::Leave, "n", 2);
         see(Kind::Join, "n", 2);
         pass(5s);
         see(Kind::Leave, "n", 2);
@@ -33,8 +35,7 @@ struct Held : Agent {
     }
 };
 
-TEST_CASE(
-    "who failed and is back without a new life is reported failed until it was well for so long") {
+TEST_CASE("Cluster: a member that fails twice is reported as failed until its hold expires") {
     Held agent;
     CHECK(words(agent.out.events).empty());
     CHECK(member(agent, "n").held);
@@ -104,8 +105,7 @@ TEST_CASE("one that is half broken is failed though the wire has it alive, until
     agent.see(Kind::Suspect, "n2", 2);
     refute(3);
     CHECK(words(agent.out.events).empty());
-    // Twice risen: twice as long.
-    agent.pass(2 * Config{}.hold_time - 1ns);
+    agent.pass(Config{}.hold_time - 1ns);
     CHECK(words(agent.out.events).empty());
     agent.pass(1ns);
     CHECK(words(agent.out.events) == Words{"member-join:n2:alive"});
@@ -135,8 +135,7 @@ TEST_CASE("a join intent that marks a new life ends a hold, before or after the 
         CHECK_FALSE(member(agent, "n").held);
     }
     SECTION("before") {
-        Agent agent;
-        agent.see(Kind::Join, "n", 2);
+        Held agent;
         agent.see(Kind::Leave, "n", 2);
         agent.hear(Join{20, "n"});
         agent.see(risen(Kind::Join, "n", 2), 2);
@@ -147,6 +146,8 @@ TEST_CASE("a join intent that marks a new life ends a hold, before or after the 
 TEST_CASE("a join intent that we missed, and have after the failure, is no new life") {
     const bool before_return = GENERATE(true, false);
     Agent agent;
+    agent.see(Kind::Join, "n", 2);
+    agent.see(Kind::Leave, "n", 2);
     agent.see(Kind::Join, "n", 2);
     agent.see(Kind::Join, "m", 3);
     agent.hear(Join{20, "m"});  // "n" had sent its own, 19, before that
@@ -256,16 +257,6 @@ TEST_CASE("one that is pruned while it is held is forgotten, and its hold with i
     agent.cluster.flap_damper().check();
 }
 
-TEST_CASE("FlapDamper: a release that overtakes the member's return counts for 30 s") {
-    const bool late = GENERATE(false, true);
-    FlapDamper damper(30s);
-    const TimePoint now(1h);
-    damper.failed("n", 0);
-    CHECK_FALSE(damper.release(now, "n"));
-    CHECK(damper.returned(now + (late ? 31s : 1s), "n", {0, true, 5}) == late);
-    damper.check();
-}
-
 TEST_CASE("hold notices: agents that do not know them neither deliver nor forward them") {
     const Bytes message =
         encode_hold_notice({"w", "n", HoldReason::CrashLoop, 7s}, record(2).endpoint);
@@ -290,8 +281,7 @@ TEST_CASE("HoldNotifier: sends nothing if this agent is not in the member table"
     const Bytes meta = *encode_tags({{"muster", "1"}});
     agent.cluster.wire_event(agent.now, wire(Kind::Join, "n"), record(2, meta), agent.out);
     FlapDamper damper(30s);
-    damper.failed("n", 0);
-    REQUIRE(damper.returned(agent.now, "n", {0, true, 2}));
+    REQUIRE(damper.hold_degraded(agent.now, "n", 0, {.members = 3}));
     HoldNotifier notifier;
     notifier.set_held_count(agent.now, 1);
     Output out;
@@ -302,6 +292,7 @@ TEST_CASE("HoldNotifier: sends nothing if this agent is not in the member table"
 
 TEST_CASE("hold notices: only those about this agent from known members count, and they expire") {
     Agent agent;
+    agent.see(Kind::Join, "v", 3);
     agent.see(Kind::Join, "w", 2);
     const auto receive = [&](BytesView watcher, BytesView about) {
         const Endpoint from = record(2).endpoint;
@@ -309,6 +300,7 @@ TEST_CASE("hold notices: only those about this agent from known members count, a
             agent.now, from,
             encode_hold_notice({watcher, about, HoldReason::Degraded, 10min}, from), agent.out);
     };
+    receive("v", "self");  // this agent outvotes a single watcher
     receive("w", "other");
     receive("unknown", "self");
     CHECK_FALSE(agent.cluster.own_hold());

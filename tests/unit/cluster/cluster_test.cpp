@@ -335,11 +335,11 @@ TEST_CASE("who fails is tried again until it is back, who leaves is not") {
     REQUIRE(agent.out.attempt);
     CHECK(agent.out.attempt->name == "failed");
     CHECK(agent.out.attempt->endpoint == endpoint(4));
-    agent.cluster.reconnect_timed_out(agent.now, "failed");
     agent.pass(8s);
     REQUIRE(agent.out.attempt);
-    CHECK(agent.cluster.reconnect_acked(agent.now, "failed"));
+    CHECK(agent.cluster.ping_acked("failed"));
     agent.see(Kind::Join, "failed", 4);
+    CHECK_FALSE(agent.cluster.ping_acked("failed"));
     CHECK(agent.cluster.reconnect_list().size() == 0);
     agent.pass(24h);
     CHECK_FALSE(agent.out.attempt);
@@ -350,10 +350,8 @@ TEST_CASE("a failed member is tried even after it is no longer reported") {
     agent.see(Kind::Join, "n");
     agent.see(Kind::Leave, "n");
     agent.pass(4s);
-    agent.cluster.reconnect_timed_out(agent.now, "n");
     agent.pass(24h + 15s);
     CHECK(words(agent.out.events) == Words{"member-reap:n:failed"});
-    agent.cluster.reconnect_timed_out(agent.now, "n");
     agent.pass(1h);
     REQUIRE(agent.out.attempt);
     CHECK(agent.out.attempt->name == "n");
@@ -363,10 +361,8 @@ TEST_CASE("a failed member is tried even after it is no longer reported") {
         CHECK(agent.cluster.reconnect_list().size() == 0);
     }
     SECTION("until it is forgotten") {
-        agent.cluster.reconnect_timed_out(agent.now, "n");
         for (int hours = 0; hours < 24 * 30; ++hours) {
             agent.pass(1h);
-            agent.cluster.reconnect_timed_out(agent.now, "n");
         }
         CHECK(agent.cluster.reconnect_list().size() == 0);
     }
@@ -426,9 +422,6 @@ TEST_CASE("a tick that is early or repeated is harmless, and deadlines always mo
         REQUIRE_FALSE(agent.out.attempt);
         REQUIRE(agent.cluster.next_deadline() == due);
         agent.cluster.tick(due, agent.out);
-        if (agent.out.attempt) {
-            agent.cluster.reconnect_timed_out(due, agent.out.attempt->name);
-        }
         REQUIRE(agent.cluster.next_deadline() > due);
     }
 }

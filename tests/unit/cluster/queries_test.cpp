@@ -577,6 +577,7 @@ TEST_CASE("a disputed name is kept or lost as the others say") {
     CHECK(agent.out.broadcasts.empty());
     agent.hear_bytes(answer2);
     agent.hear_bytes(answer3);
+    CHECK_FALSE(agent.cluster.ping_acked("self"));  // the other host is alive
     agent.pass(3200ms);
     CHECK(agent.out.name_lost == lost);
     REQUIRE(agent.out.notices.size() == 1);

@@ -10,7 +10,7 @@ using namespace muster::cluster::test;
 
 namespace {
 
-// An address book whose tries all take a second and are answered by nobody.
+// A reconnect list whose attempts are never acked.
 struct Silence {
     explicit Silence(Config config = {}) : book(config, Random(5)) {}
 
@@ -22,11 +22,8 @@ struct Silence {
             if (!attempt) {
                 continue;  // it was forgotten instead
             }
-            REQUIRE(book.next_deadline() == never);
-            REQUIRE_FALSE(book.next(now + 24h));  // one in flight
+            REQUIRE_FALSE(book.next(now + reconnect_spacing - 1ns));
             tries[attempt->name].push_back(now);
-            book.timed_out(attempt->name);
-            now += 1s;
         }
         now = std::max(now, end);
     }
@@ -40,7 +37,7 @@ struct Silence {
 
 TEST_CASE("a failed member is tried at a falling rate, but at least hourly") {
     Silence silence;
-    silence.book.set_alive_count(3);
+    silence.book.set_alive_count(at(0s), 30);
     silence.book.add(at(0s), "n", endpoint(9));
     silence.run_for(24h * 3);
     const auto& tries = silence.tries["n"];
@@ -49,7 +46,7 @@ TEST_CASE("a failed member is tried at a falling rate, but at least hourly") {
     TimePoint before = at(0s);
     for (std::size_t i = 0; i < tries.size(); ++i) {
         const Duration interval =
-            std::min<Duration>(6s * (std::int64_t{1} << std::min<std::size_t>(i, 20)), 1h);
+            std::min<Duration>(60s * (std::int64_t{1} << std::min<std::size_t>(i, 20)), 1h);
         INFO("try " << i);
         CHECK(tries[i] - before <= interval);
         before = tries[i];
@@ -61,7 +58,7 @@ TEST_CASE(
     std::set<TimePoint> moments;
     for (std::uint64_t agent = 0; agent < 1000; ++agent) {
         ReconnectList book(Config{}, Random(agent));
-        book.set_alive_count(1000);
+        book.set_alive_count(at(0s), 1000);
         book.add(at(0s), "n", endpoint(9));
         REQUIRE(book.next_deadline() <= at(2000s));  // one each,
         moments.insert(book.next_deadline());
@@ -75,10 +72,10 @@ TEST_CASE(
 
 TEST_CASE("an agent that loses all others tries them soon, not at the pace of the large cluster") {
     ReconnectList book(Config{}, Random(5));
-    book.set_alive_count(1000);
+    book.set_alive_count(at(0s), 1000);
     for (int i = 0; i < 999; ++i) {
         book.add(at(0s), "n" + std::to_string(i), endpoint(9));
-        book.set_alive_count(static_cast<std::size_t>(999 - i));
+        book.set_alive_count(at(0s), static_cast<std::size_t>(999 - i));
     }
     CHECK(book.next_deadline() <= at(4s));
 }
@@ -101,17 +98,16 @@ TEST_CASE("of many failed members each is tried, one at a time") {
 
 TEST_CASE("when most are back at once, the others are tried within two seconds") {
     Silence silence;
-    silence.book.set_alive_count(500);
+    silence.book.set_alive_count(at(0s), 500);
     for (const char* name : {"a", "b", "c"}) {
         silence.book.add(at(0s), name, endpoint(9));
     }
     silence.run_for(100ms);
     const std::size_t before = silence.tries.size();
-    silence.book.expedite(silence.now);
-    silence.book.set_alive_count(1000);
+    silence.book.set_alive_count(silence.now, 1000);
     silence.run_for(900ms);
     CHECK(silence.tries.size() == before);
-    silence.run_for(5s);  // one at a time, and each takes a second
+    silence.run_for(1500ms);
     CHECK(silence.tries.size() == 3);
     for (const auto& [name, tries] : silence.tries) {
         CHECK(tries.size() == 1);
@@ -129,39 +125,20 @@ TEST_CASE("a try goes to the address where the member was last") {
     CHECK(attempt->endpoint == endpoint(9));
 }
 
-TEST_CASE("who answers is exchanged with, and remembered until it is reported alive") {
-    ReconnectList book(Config{}, Random(5));
-    book.add(at(0s), "n", endpoint(9));
-    REQUIRE(book.next(at(1h)));
-    CHECK(book.acked("n"));
-    CHECK(book.contains("n"));
-    CHECK(book.next_deadline() < at(2h));
-    book.forget("n");
-    CHECK_FALSE(book.contains("n"));
-    CHECK(book.next_deadline() == never);
-}
-
-TEST_CASE("an answer of somebody who was forgotten meanwhile is not followed") {
-    ReconnectList book(Config{}, Random(5));
-    book.add(at(0s), "n", endpoint(9));
-    book.add(at(0s), "m", endpoint(9));
-    const auto attempt = book.next(at(1h));
-    REQUIRE(attempt);
-    book.forget(attempt->name);
-    // Still one in flight, until it ends.
-    CHECK_FALSE(book.next(at(1h)));
-    CHECK_FALSE(book.acked(attempt->name));
-    CHECK(book.next(at(1h)));
-}
-
-TEST_CASE("the end of another ping does not end the try under way") {
-    ReconnectList book(Config{}, Random(5));
-    book.add(at(0s), "n", endpoint(9));
-    REQUIRE(book.next(at(1h)));
-    book.timed_out("m");
-    CHECK_FALSE(book.next(at(3h)));
-    book.timed_out("n");
-    CHECK(book.next(at(3h)));
+TEST_CASE("ReconnectList: a small cluster retries without backoff for ten minutes") {
+    Silence silence;
+    silence.book.set_alive_count(at(0s), GENERATE(1U, 9U));
+    silence.book.add(at(0s), "n", endpoint(9));
+    silence.run_for(10min);
+    TimePoint before = at(0s);
+    for (const TimePoint attempt : std::exchange(silence.tries["n"], {})) {
+        REQUIRE(attempt - std::exchange(before, attempt) <= 2s);
+    }
+    CHECK(before >= at(10min - 2s));
+    silence.run_for(10min);
+    CHECK(silence.tries["n"].size() < 20);
+    silence.book.forget("n");
+    CHECK(silence.book.next_deadline() == never);
 }
 
 TEST_CASE("a member that stays away is forgotten after forget_after, and not before") {

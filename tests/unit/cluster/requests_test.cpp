@@ -145,7 +145,7 @@ TEST_CASE("who leaves contradicts nobody who says so, and looks for nobody") {
     CHECK(agent.out.broadcasts[0].message == encoded(Leave{50, "self", true}));
     agent.pass(1h);
     CHECK_FALSE(agent.out.attempt);
-    CHECK_FALSE(agent.cluster.reconnect_acked(agent.now, "m"));
+    CHECK_FALSE(agent.cluster.ping_acked("m"));
     CHECK(agent.cluster.members().find("self") != nullptr);
 }
 

@@ -38,8 +38,15 @@ TEST_CASE("an agent without seeds, or not started, never looks any up") {
     CHECK_FALSE(seeds.tick(at(1h)));
 }
 
-TEST_CASE("an agent that is alone looks its seeds up at once, and then at a falling rate") {
+TEST_CASE("SeedSchedule: a lone agent backs off only after ten minutes") {
     SeedSchedule seeds = started(at(0s));
+    CHECK(lookups(seeds, at(0s), 10min).size() >= 10min / 4s);
+    CHECK(lookups(seeds, at(10min), 10min).size() <= 10min / 15s);
+}
+
+TEST_CASE("SeedSchedule: an agent that has lost a large cluster backs off at once") {
+    SeedSchedule seeds = started(at(0s));
+    seeds.set_counts(at(0s), /*alive=*/1, /*missing=*/100);
     const auto all = lookups(seeds, at(0s), 10min);
     REQUIRE(all.size() > 6);
     CHECK(all[0] == at(0s));

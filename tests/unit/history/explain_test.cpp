@@ -277,13 +277,13 @@ TEST_CASE("what to do depends on how it stands") {
     CHECK(last(held) ==
           "What to do: check the load and network of its host (run muster doctor there). The hold "
           "ends automatically.");
-    CHECK(says(
-        *told({}, held),
-        "It is held out because it recently failed or kept refuting suspicions. It stays listed as "
-        "failed until 2026-01-31 03:13:07 UTC, or longer if it is suspected again."));
+    CHECK(says(*told({}, held),
+               "It is held out because it failed repeatedly or kept refuting suspicions. It stays "
+               "listed as "
+               "failed until 2026-01-31 03:13:07 UTC, or longer if it is suspected again."));
     held.held_until_ns = 0;
     CHECK(says(*told({}, held),
-               "It is held out because it recently failed or kept refuting suspicions. It stays "
+               "It is held out because it failed repeatedly or kept refuting suspicions. It stays "
                "listed as failed until it is no longer suspected and its hold time has passed."));
     LiveStatus sick = is(MemberState::Suspect);
     sick.health = 3;

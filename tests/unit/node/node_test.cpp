@@ -164,13 +164,13 @@ TEST_CASE("changes of members are counted by kind, and who comes back from a fai
     };
     hear(swim::Suspect{1, "n2", "n3"});
     CHECK(changes(MemberEvent::Kind::Suspect) == 1);
+    a.pass(1s);
     hear(swim::Dead{1, "n2", "n3"});
     CHECK(changes(MemberEvent::Kind::Failed) == 1);
     CHECK(a.node.stats().returned == 0);
     const Endpoint where = endpoint(2);
     hear(swim::Alive{2, "n2", where.ip(), where.port(), no_tags, vsn});
-    // It is not believed at once (docs/internals/detection.md, "Held out").
-    CHECK(a.node.stats().returned == 0);
+    CHECK(a.node.stats().returned == 1);
     CHECK(a.node.stats().failures_refuted == 0);
     a.pass(1min);
     CHECK(changes(MemberEvent::Kind::Join) == 3);
@@ -179,6 +179,7 @@ TEST_CASE("changes of members are counted by kind, and who comes back from a fai
     CHECK(a.node.stats().flapped == 0);
     CHECK(a.node.stats().failures_refuted == 1);
     hear(swim::Dead{2, "n2", "n3"});
+    a.pass(1s);
     hear(swim::Alive{3, "n2", where.ip(), where.port(), no_tags, vsn});
     a.pass(5min);
     CHECK(a.node.stats().returned == 2);
@@ -207,6 +208,7 @@ TEST_CASE("the view's fingerprint is of who is alive, whatever was before") {
     hear(a, swim::Suspect{1, "n2", "n3"});
     CHECK(a.node.view_fingerprint() == three);
     hear(a, swim::Dead{1, "n2", "n3"});
+    a.pass(1s);
     const std::uint64_t two = a.node.view_fingerprint();
     CHECK(two != three);
     // Who has never heard of the one that failed agrees with who has.

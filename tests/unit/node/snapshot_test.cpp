@@ -174,6 +174,12 @@ struct Life {
     void hear_alive(const Bytes& name, unsigned i, std::uint32_t incarnation = 1) {
         hear(swim::Alive{incarnation, name, endpoint(i).ip(), 7946, no_tags, vsn}, i);
     }
+    // n2 declares a member dead, and the member does not refute that.
+    void fail(const Bytes& name, std::uint32_t incarnation) {
+        hear(swim::Ack{0, {}}, 2);  // this node is not isolated
+        hear(swim::Dead{incarnation, name, "n2"}, 2);
+        pass(1s);
+    }
     // The pings by name that were sent since it was asked last: to whom, and their number.
     std::vector<std::pair<Bytes, std::uint32_t>> pings() {
         std::vector<std::pair<Bytes, std::uint32_t>> out;
@@ -284,25 +290,28 @@ TEST_CASE("a node wants to be remembered as soon as it lives, and after what mat
 TEST_CASE("a person is told not to force who is there, or whom nobody knows, to leave") {
     NodeConfig forgetful = config();
     forgetful.cluster.reconnect_timeout = 1h;
+    forgetful.swim.probe_interval = {};  // no peer responds here
     Life life(forgetful);
+    life.hear_alive("n2", 2);
     CHECK(life.node.force_leave_error("n3") == "no member is named n3 (see `muster members`)");
     life.hear_alive("n3", 3);
     CHECK(life.node.force_leave_error("n3") ==
           "n3 is alive: run `muster leave` there (if its host just crashed, wait until it is "
           "marked failed)");
-    life.hear(swim::Dead{1, "n3", "n2"}, 2);
+    life.fail("n3", 1);
     CHECK(life.node.force_leave_error("n3").empty());
-    // Back, and not believed yet.
     life.hear_alive("n3", 3, 2);
+    life.fail("n3", 2);
+    life.hear_alive("n3", 3, 3);
     CHECK_THAT(life.node.force_leave_error("n3"),
                Catch::StartsWith("n3 is held out but responding: run `muster leave` there"));
     // It is reported failed, and counts as nothing else.
-    life.hear(swim::Suspect{2, "n3", "n2"}, 2);
+    life.hear(swim::Suspect{3, "n3", "n2"}, 2);
     CHECK(life.node.stats().failed == 1);
     CHECK(life.node.stats().suspect == 0);
-    life.hear_alive("n3", 3, 3);
+    life.hear_alive("n3", 3, 4);
     // Reaped, and tried again.
-    life.hear(swim::Dead{3, "n3", "n2"}, 2);
+    life.fail("n3", 4);
     life.pass(2h);
     REQUIRE_FALSE(life.node.member("n3"));
     CHECK(life.node.force_leave_error("n3").empty());
@@ -325,7 +334,7 @@ TEST_CASE("all members are given when all are asked for, and who is pruned is fo
     life.hear_alive("n3", 3);
     (void)life.node.take_snapshot(life.at, false);
     CHECK(life.node.take_snapshot(life.at, /*full=*/true).state.members.size() == 2);
-    life.hear(swim::Dead{1, "n3", "n2"}, 2);
+    life.fail("n3", 1);
     life.keep(life.node.force_leave(life.at, 1, "n3", /*prune=*/true));
     const SnapshotDelta change = life.node.take_snapshot(life.at, false);
     CHECK(change.forgotten == std::vector<Bytes>{"n3"});

@@ -169,7 +169,7 @@ TEST_CASE("a dead member's name may come back at another address only after the 
     config.dead_node_reclaim_time = reclaim;
     Script s(config);
     s.alive(2, 9);
-    s.dead(2, 9, 3);
+    s.fail(2, 9, 3);
     CHECK(s.state(2) == State::Dead);
     s.now += 10s;
     s.hear(Alive{12, "n2", endpoint(9).ip(), 7946, "x", vsn});
@@ -187,12 +187,24 @@ TEST_CASE("who says of itself that it is dead has left; who is declared so by ot
     s.dead(2, 1, 2);
     s.dead(3, 1, 2);
     CHECK(s.state(2) == State::Left);
+    s.pass(1s - 1ns);
+    CHECK(s.state(3) == State::Suspect);
+    s.pass(1ns);
     CHECK(s.state(3) == State::Dead);
     const auto events = s.events();
-    REQUIRE(events.size() == 2);
+    REQUIRE(events.size() == 3);
     CHECK(events[0].cause.kind == CauseKind::Left);
-    CHECK(events[1].cause.kind == CauseKind::DeclaredDead);
-    CHECK(events[1].cause.by == "n2");
+    CHECK(events[2].cause.kind == CauseKind::DeclaredDead);
+    CHECK(events[2].cause.by == "n2");
+}
+
+TEST_CASE("Membership: a verdict applies at once after a probe interval of suspicion") {
+    Script s(quiet());
+    s.meet(3);
+    s.suspect(3, 1, 2);
+    s.pass(1s);
+    s.dead(3, 1, 2);
+    CHECK(s.state(3) == State::Dead);
 }
 
 TEST_CASE("a suspicion ends in death after its time, bracketed from both sides") {
@@ -290,7 +302,7 @@ TEST_CASE("members beyond the limit are refused, so a flood of names stays bound
 TEST_CASE("who has left says goodbye to each member that is there") {
     Script s(quiet());
     s.meet(200);
-    s.dead(3, 1, 2);
+    s.fail(3, 1, 2);
     s.swim().leave(s.now, 5, s.out);
     CHECK(s.sent_of<Dead>().empty());
     s.swim().send_final_leave(s.out);
@@ -324,7 +336,7 @@ TEST_CASE(
     const bool left = GENERATE(true, false);
     s.alive(2, 5);
     s.alive(3);
-    s.dead(2, 5, left ? 2 : 3);
+    s.fail(2, 5, left ? 2 : 3);
     s.sent();
     s.alive(2, 1);
     CHECK(s.state(2) == (left ? State::Left : State::Dead));

@@ -141,7 +141,7 @@ TEST_CASE("9 s after the last broadcast, packets and timers are the same as with
 TEST_CASE("only a live member is sent a Want, and only for what is unknown") {
     Script s(passive_config());
     s.meet(3);
-    s.dead(3, 1, 2);
+    s.fail(3, 1, 2);
     s.swim().broadcast(s.now, Tier::Event, "event", 0, s.out);
     receive_offer(s, "n3", {1});
     receive_offer(s, "stranger", {2});

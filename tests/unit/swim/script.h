@@ -84,6 +84,12 @@ public:
         const Bytes accuser = name(from);
         hear(Dead{incarnation, who, accuser});
     }
+    // Like dead(), but also waits until the verdict has been verified.
+    void fail(unsigned i, std::uint32_t incarnation, unsigned from) {
+        dead(i, incarnation, from);
+        pass(std::chrono::seconds(1));
+        sent();
+    }
     void meet(unsigned last) {
         for (unsigned i = 2; i <= last; ++i) {
             alive(i);

@@ -56,6 +56,8 @@ TEST_CASE("a ping is answered to its source if that is complete, else to where i
 TEST_CASE("each live member is probed once per round, the gone are not, nor are we") {
     Script s(only_probes());
     s.meet(6);
+    s.suspect(5, 1, 3);
+    s.now += 1s;
     s.dead(5, 1, 3);
     s.dead(6, 1, 6);
     std::multiset<Bytes> probed;
