@@ -1,11 +1,11 @@
 #!/bin/bash
 # Runs storms (random fault schedules) in the simulator. tests/run.sh builds the programs first.
 #
-#   run.sh [SEED | FIRST..LAST]   these seeds of the membership (1..600) and lock (1..300) storms; checks
-#                                 that a seed repeats exactly
+#   run.sh [SEED | FIRST..LAST]   these seeds of the membership (1..600), lock and availability (1..300)
+#                                 storms; checks that a seed repeats exactly
 #   run.sh --locks FIRST..LAST    these seeds of the lock storms only
 #   run.sh --compare-builds       checks that the release and sanitizer builds give the same transcripts
-#   run.sh --deep                 12,000 seeds, 20,000 lock storms, and 2,000 of each election storm
+#   run.sh --deep                 12,000 seeds, 20,000 lock and availability storms, and 2,000 of each election storm
 #
 # The last line is `N passed, N failed`.
 set -u
@@ -43,6 +43,11 @@ lock_storms() {
     check "the lock storms of seeds $1" build/release/tests/sim/storms --locks --seeds "$1" --jobs "$(nproc)"
 }
 
+availability_storms() {
+    check "the availability storms of seeds $1" \
+        build/release/tests/sim/storms --availability --seeds "$1" --jobs "$(nproc)"
+}
+
 case ${1:-} in
     --locks)
         lock_storms "${2:-1..300}"
@@ -53,6 +58,7 @@ case ${1:-} in
     --deep)
         storms 1..12000
         lock_storms 1..20000
+        availability_storms 1..20000
         check "2,000 seeds of each election storm" env MUSTER_SIM_SEEDS=2000 \
             build/release/tests/sim/election/election_sim_tests --filenames-as-tags '[#storm_test]'
         ;;
@@ -60,6 +66,7 @@ case ${1:-} in
         check "12 seeds give the same transcripts in two runs" same_transcripts release release
         storms "${1:-1..600}"
         lock_storms "${1:-1..300}"
+        availability_storms "${1:-1..300}"
         ;;
 esac
 echo "$passed passed, $failed failed"

@@ -1,5 +1,5 @@
-// storms --seeds A..B [--locks] [--jobs N] [--hashes] [--text FILE]: storms from many seeds, and
-// what must be true after each.
+// storms --seeds A..B [--locks | --availability] [--jobs N] [--hashes] [--text FILE]: storms from
+// many seeds, and what must be true after each.
 //
 // Jobs are processes: a seed that ends its process (an assertion inside a node) is found out and
 // named like any other. Prints its progress; of the first seed that fails, what was broken and the
@@ -23,6 +23,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/sim/availability/storm.h"
 #include "tests/sim/locks/storm.h"
 #include "tests/sim/storm_run.h"
 
@@ -32,9 +33,10 @@ using muster::sim::lock_count_names;
 using muster::sim::StormReport;
 
 constexpr const char* usage =
-    "usage: storms --seeds A..B [--locks] [--jobs N] [--hashes] [--text FILE]\n"
+    "usage: storms --seeds A..B [--locks | --availability] [--jobs N] [--hashes] [--text FILE]\n"
     "  --seeds A..B   from A to B, both included; or one seed\n"
     "  --locks        test locks and jobs instead of membership\n"
+    "  --availability test that ordinary events exclude no healthy member\n"
     "  --jobs N       processes at a time (1)\n"
     "  --hashes       print seed and transcript's hash of each, in this process\n"
     "  --text FILE    the same, and write the last one's transcript there\n";
@@ -44,9 +46,13 @@ struct Wanted {
     unsigned jobs = 1;
     bool hashes = false;
     bool locks = false;
+    bool availability = false;
     const char* text = nullptr;
 
     StormReport run(std::uint64_t seed, std::string* transcript = nullptr) const {
+        if (availability) {
+            return muster::sim::run_availability_storm(seed, transcript);
+        }
         return locks ? muster::sim::run_lock_storm(seed, transcript)
                      : muster::sim::run_storm(seed, transcript);
     }
@@ -73,8 +79,9 @@ std::optional<Wanted> read_arguments(int argc, char** argv) {
             wanted.hashes = true;
             continue;
         }
-        if (word == "--locks") {
-            wanted.locks = true;
+        if (word == "--locks" || word == "--availability") {
+            wanted.locks = word == "--locks";
+            wanted.availability = !wanted.locks;
             continue;
         }
         if (value == nullptr) {
@@ -214,7 +221,10 @@ private:
                         signal == SIGALRM ? ": it did not end in time" : "");
         }
         std::printf("to replay: %s%s --seeds %" PRIu64 " --text storm.txt\n", program_,
-                    wanted_.locks ? " --locks" : "", seed);
+                    wanted_.locks          ? " --locks"
+                    : wanted_.availability ? " --availability"
+                                           : "",
+                    seed);
     }
 
     // Prints the totals. Returns false if hundreds of seeds never did one of these things, because

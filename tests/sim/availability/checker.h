@@ -1,0 +1,57 @@
+// AvailabilityChecker compares each member's view with the simulator's truth:
+//
+// - A member that runs and is reachable is not excluded for longer than max_exclusion. That covers
+//   its status, its instances and the rings, unless a ring is settling or it is a repeat offender.
+// - A member that has been reachable for that long is never reported as failed.
+//
+// Both hold for outages of up to ten minutes in which a link either works or does not.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/sim/world.h"
+
+namespace muster::sim {
+
+inline constexpr Duration max_exclusion = std::chrono::seconds(5);
+
+class AvailabilityChecker {
+public:
+    // REQUIRES: `world` does not run after this object is destroyed.
+    explicit AvailabilityChecker(World& world);
+    AvailabilityChecker(const AvailabilityChecker&) = delete;
+    AvailabilityChecker& operator=(const AvailabilityChecker&) = delete;
+
+    // Records an unplanned fault of this host alone. After two in ten minutes it may be held out.
+    void note_offence(HostId host) { offences_[host].push_back(world_.now()); }
+
+    // Returns the first violation, or an empty string.
+    const std::string& violation() const { return violation_; }
+    Duration longest_exclusion() const { return longest_exclusion_; }
+
+private:
+    // How one member sees another that it can reach.
+    struct Path {
+        TimePoint reachable_since;
+        TimePoint last_included;
+    };
+
+    void poll();
+    void check_path(HostId observer, HostId subject);
+    void check_failure(HostId observer, const MemberEvent& event);
+    bool is_reachable(HostId observer, HostId subject) const;
+    bool is_repeat_offender(HostId host) const;
+    const char* exclusion(HostId observer, HostId subject) const;
+    void report(HostId observer, HostId subject, const std::string& problem);
+
+    World& world_;
+    std::map<std::pair<HostId, HostId>, Path> paths_;
+    std::map<HostId, std::vector<TimePoint>> offences_;
+    Duration longest_exclusion_{};
+    std::string violation_;
+};
+
+}  // namespace muster::sim
