@@ -3,6 +3,7 @@
 
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
+#include "swim/wire/repair_messages.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -60,6 +61,12 @@ TEST_CASE("no member sends a piece of news more often than its limit") {
     sim.start(n);
     std::map<HostId, unsigned> sent;
     sim.tap([&](const SentDatagram& passage) {
+        // A copy that a member requested through repair is not gossip.
+        if (carries<swim::User>(passage.packet, [](const swim::User& user) {
+                return swim::is_repair_message(user.payload);
+            })) {
+            return;
+        }
         sent[passage.from] += carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
             return alive.node == sim.name(0) && alive.incarnation == 2;
         });
