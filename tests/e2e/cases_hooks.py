@@ -103,7 +103,7 @@ def how_a_command_ended_is_known_though_a_parent_ignores_its_children(run):
     check_equal(done.returncode, 7, f"the status of muster run: {done.stderr}")
 
 
-@case(budget=60)
+@case(budget=60, needs="root")
 def what_is_written_to_a_closed_output_goes_nowhere_else(run):
     """The next file or connection that is opened takes the place of one that is closed."""
     closed = ["sh", "-c", 'exec "$@" >&- 2>&-', "sh"]

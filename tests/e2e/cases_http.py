@@ -376,7 +376,7 @@ def health_is_answered_while_the_history_is_not(run):
     wait_until(lambda: get(agent, "/v1/history").status == 200, 20, "the history again")
 
 
-@case(budget=150)
+@case(budget=150, needs="root")
 def a_thousand_clients_of_http_delay_no_probe_and_no_answer(run):
     """Idle ones, slow ones, and ones that follow the events and read nothing."""
     cluster = run.cluster()

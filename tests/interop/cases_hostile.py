@@ -8,7 +8,7 @@ import time
 
 from harness import packing, wire
 from harness.agents import PORT, ROOT
-from harness.cases import case
+from harness.cases import case, have_root
 from harness.machine import debian_buffers
 from harness.peer import Peer, truncations
 from harness.rpc import tcp, unix
@@ -24,7 +24,8 @@ class Unmoved:
     def __init__(self, agent, peer):
         self.agent, self.peer = agent, peer
         self.before = self.look()
-        self.descriptors = self.count_descriptors()
+        # musterd disables dumps, so only root can list its descriptors.
+        self.descriptors = self.count_descriptors() if have_root() else None
 
     def look(self):
         states = self.peer.observe(self.agent)
@@ -201,7 +202,7 @@ def hostile_streams(agent, peer):
     }
 
 
-@case(budget=120, needs="muster")
+@case(budget=120, needs=("muster", "root"))
 def hostile_streams_change_nothing_and_leak_no_descriptor(run):
     agent, peer, unmoved = a_musterd_that_is_watched(run)
     for name, data in hostile_streams(agent, peer).items():
@@ -231,7 +232,7 @@ def states_that_no_member_can_have_are_not_merged(run):
             unmoved.check(name)
 
 
-@case(budget=90, needs="muster")
+@case(budget=90, needs=("muster", "root"))
 def a_silent_peer_on_a_stream_is_dropped_at_its_deadline_and_delays_nobody(run):
     agent, peer, unmoved = a_musterd_that_is_watched(run)       # profile local: TCPTimeout is 1 s
     whole = wire.push_pull([peer.state()])
@@ -268,7 +269,7 @@ def a_silent_peer_on_a_stream_is_dropped_at_its_deadline_and_delays_nobody(run):
     unmoved.check_descriptors("silent peers")
 
 
-@case(budget=120, needs="muster")
+@case(budget=120, needs=("muster", "root"))
 def more_connections_than_are_allowed_keep_nobody_out(run):
     agent, peer, unmoved = a_musterd_that_is_watched(run)
     api = agent.table()
@@ -290,7 +291,7 @@ def more_connections_than_are_allowed_keep_nobody_out(run):
     unmoved.check_descriptors("a flood of connections")
 
 
-@case(budget=60, needs="muster")
+@case(budget=60, needs=("muster", "root"))
 def bytes_that_are_no_request_end_only_their_own_connection_to_the_api(run):
     agent, peer, unmoved = a_musterd_that_is_watched(run)
     chance = random.Random(run.seed)
