@@ -1,5 +1,5 @@
-// One real agent on loopback: what it does between its sockets, its node and its API. Clusters of
-// agents are the business of tests/e2e and tests/interop.
+// Tests how one real agent on loopback connects its sockets, node and API. tests/e2e and
+// tests/interop cover clusters.
 #include "agent/agent.h"
 
 #include <arpa/inet.h>
@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// An agent that keeps quiet, with everything that it needs around it.
+// An agent with a temporary directory and a log that writes to /dev/null.
 struct Fixture {
     Fixture() {
         char path[] = "/tmp/muster-agent-XXXXXX";
@@ -51,7 +51,7 @@ struct Fixture {
         REQUIRE_FALSE(error);
     }
 
-    // Runs `step` on the loop, and the loop until the agent ends. The step must see to that.
+    // Runs `step` on the loop and returns the agent's exit code. The step must make it exit.
     int run(std::function<void()> step) {
         const int fd = eventfd(1, EFD_NONBLOCK | EFD_CLOEXEC);
         agent->watch(fd, [fd, step = std::move(step)] {
@@ -79,7 +79,7 @@ struct Fixture {
     std::optional<Agent> agent;
 };
 
-// A socket that speaks to an agent.
+// A UDP socket connected to an agent.
 class Neighbour {
 public:
     explicit Neighbour(const Endpoint& agent) : fd_(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {
@@ -114,8 +114,7 @@ Bytes ping(std::uint32_t sequence) {
 
 }  // namespace
 
-TEST_CASE(
-    "an agent that is told to leave ends with status 0, and one that is stopped with its own") {
+TEST_CASE("Agent: exits with 0 after a leave, and with the given code after a stop") {
     Fixture f;
     f.start();
     SECTION("leave") {
@@ -123,7 +122,7 @@ TEST_CASE(
         CHECK(f.logged("left the cluster"));
         CHECK_FALSE(std::filesystem::exists(f.config.api.path));
     }
-    SECTION("leave by a client, who is answered first") {
+    SECTION("a client's leave request is answered before the exit") {
         std::optional<std::string> answer;
         CHECK(f.run([&] {
             f.agent->backend().members.leave(/*for_good=*/false,
@@ -136,7 +135,7 @@ TEST_CASE(
     }
 }
 
-TEST_CASE("an address that is taken is refused, and a free port is the same for UDP and TCP") {
+TEST_CASE("Agent: binds a free port, and fails to start on an address in use") {
     Fixture one;
     one.start();
     Fixture two;
@@ -151,7 +150,7 @@ TEST_CASE("an address that is taken is refused, and a free port is the same for 
     one.run([&] { one.agent->stop(0); });
 }
 
-TEST_CASE("joining oneself is no join") {
+TEST_CASE("Agent: joining its own address fails") {
     Fixture f;
     f.start();
     const std::string own = f.agent->bound().to_string();
@@ -169,12 +168,12 @@ TEST_CASE("joining oneself is no join") {
     CHECK(outcome->failed[0].error == "that is this agent's own address");
 }
 
-TEST_CASE("a join of nobody tells why, in the words that were given") {
+TEST_CASE("Agent: a failed join reports each seed as given, with its error") {
     Fixture f;
     f.start();
     std::optional<api::JoinOutcome> outcome;
     f.run([&] {
-        // Port 1 of an address of our own: nobody listens there.
+        // Nothing listens on loopback port 1.
         f.agent->backend().members.join({"127.0.0.1:1", "h 1"}, /*replay=*/false,
                                         [&](api::JoinOutcome result) {
                                             outcome = std::move(result);
@@ -188,7 +187,7 @@ TEST_CASE("a join of nobody tells why, in the words that were given") {
     CHECK(outcome->failed[1].seed == "h 1");
 }
 
-TEST_CASE("who has another name than its data directory has another journal's keys") {
+TEST_CASE("Agent: the journal gets a new ID when the node name changes") {
     Fixture f;
     f.config.data_dir = f.directory + "/data";
     std::filesystem::create_directory(f.config.data_dir);
@@ -207,7 +206,7 @@ TEST_CASE("who has another name than its data directory has another journal's ke
     CHECK(journal_of("n2") == second);
 }
 
-TEST_CASE("a ping is answered, with the label on both ways") {
+TEST_CASE("Agent: a labelled ping gets a labelled ack") {
     Fixture f;
     f.config.label = "blue";
     f.start();
@@ -230,7 +229,7 @@ TEST_CASE("a ping is answered, with the label on both ways") {
     CHECK(acked);
 }
 
-TEST_CASE("a packet with another label is counted, logged, and answered by nobody") {
+TEST_CASE("Agent: a packet with the wrong label is counted, logged and not answered") {
     Fixture f;
     f.config.label = "blue";
     f.start();
@@ -250,12 +249,12 @@ TEST_CASE("a packet with another label is counted, logged, and answered by nobod
     f.agent->run();
     CHECK(stats["rejected"]["label"] == "2");
     CHECK(f.logged("was rejected: its label does not match"));
-    // The one answer is that of the right one.
+    // Only the ping with the right label was answered.
     CHECK(neighbour.receive().find("blue") != Bytes::npos);
     CHECK(recv(neighbour.fd(), nullptr, 0, MSG_DONTWAIT) < 0);
 }
 
-TEST_CASE("a ping is answered under the primary key, and one under another is counted and named") {
+TEST_CASE("Agent: encrypts acks with the primary key, and reports undecryptable pings") {
     Fixture f;
     f.config.keyring = test::ring_of("ab");
     f.start();
@@ -296,7 +295,7 @@ TEST_CASE("a ping is answered under the primary key, and one under another is co
     CHECK(recv(neighbour.fd(), nullptr, 0, MSG_DONTWAIT) < 0);
 }
 
-TEST_CASE("how gossip is sealed is said at the start, and no key with it") {
+TEST_CASE("Agent: warns about unencrypted gossip at startup, and never logs a key") {
     const auto [keys, incoming, outgoing, text] =
         GENERATE(table<std::string, bool, bool, std::string>({
             {"", true, true, "gossip is not encrypted: anyone on this network can read it"},
@@ -320,7 +319,7 @@ TEST_CASE("how gossip is sealed is said at the start, and no key with it") {
     f.run([&] { f.agent->stop(0); });
 }
 
-TEST_CASE("a keyring that cannot be replaced is told at the start, before a rotation fails") {
+TEST_CASE("Agent: warns at startup if the keyring file cannot be replaced") {
     const auto [folder, is_told] =
         GENERATE(table<std::string, bool>({{"/not-there", true}, {"/tmp", false}}));
     CAPTURE(folder);
@@ -335,7 +334,7 @@ TEST_CASE("a keyring that cannot be replaced is told at the start, before a rota
     f.run([&] { f.agent->stop(0); });
 }
 
-TEST_CASE("info tells who we are, where, and what was refused") {
+TEST_CASE("Agent: stats include its name, addresses and rejected packet counts") {
     Fixture f;
     f.config.node.tags = {{"role", "web"}};
     f.start();
@@ -354,7 +353,7 @@ TEST_CASE("info tells who we are, where, and what was refused") {
     f.run([&] { f.agent->stop(0); });
 }
 
-TEST_CASE("tags that do not fit change nothing, and say by how much") {
+TEST_CASE("Agent: oversized tags are rejected and change nothing") {
     Fixture f;
     f.start();
     std::string error;

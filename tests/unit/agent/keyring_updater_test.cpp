@@ -1,4 +1,4 @@
-// Requests for the keyring, on a real loop with a real file: what they change, and what they tell.
+// Tests the effects and results of keyring requests, with a real loop and a real file.
 #include "agent/runtime/keyring_updater.h"
 
 #include <sys/stat.h>
@@ -43,7 +43,7 @@ struct Fixture {
     cluster::KeyResult answer(KeyAction action, const Bytes& key = {}) {
         const std::size_t before = answers.size();
         ask(action, key);
-        // Never within the call.
+        // The callback never runs within the call.
         REQUIRE(answers.size() == before);
         REQUIRE(loop.run_until([&] { return answers.size() > before; }));
         return answers.back();
@@ -52,7 +52,7 @@ struct Fixture {
         const Result<swim::Keyring> ring_in_file = store::load_keyring(file);
         return ring_in_file ? order(*ring_in_file) : ring_in_file.error().text;
     }
-    // The first byte of the key that packets are sealed with.
+    // Returns true if the keyring made from `fills` can open a newly sealed packet.
     bool seals_like(std::string_view fills) {
         swim::Seal other;
         other.set_keys(ring_of(fills));
@@ -77,7 +77,7 @@ Bytes raw(char fill, std::size_t size = 16) {
 
 }  // namespace
 
-TEST_CASE("each request, on a ring of a and b") {
+TEST_CASE("KeyringUpdater: install, use and remove update the keyring and its file, or fail") {
     const auto [action, key, message, after] =
         GENERATE(table<KeyAction, Bytes, std::string, std::string>({
             {KeyAction::Install, raw('c'), "", "abc"},
@@ -105,7 +105,7 @@ TEST_CASE("each request, on a ring of a and b") {
     CHECK(f.in_file() == after);
 }
 
-TEST_CASE("a change that could not outlive the process is none") {
+TEST_CASE("KeyringUpdater: rejects a change if there is no keyring file") {
     Fixture f("ab");
     f.start(false);
     const auto [action, key] = GENERATE(table<KeyAction, Bytes>({{KeyAction::Install, raw('c')},
@@ -116,12 +116,12 @@ TEST_CASE("a change that could not outlive the process is none") {
     CHECK_THAT(answer.message, Catch::Contains("this agent has no keyring file"));
     CHECK(order(f.keys->ring()) == "ab");
     CHECK(f.seals_like("a"));
-    // What changes nothing is no lie.
+    // A request that changes nothing needs no file.
     CHECK(f.answer(KeyAction::Install, raw('b')).ok);
     CHECK(f.answer(KeyAction::Use, raw('a')).ok);
 }
 
-TEST_CASE("the list is in base64, the primary first") {
+TEST_CASE("KeyringUpdater: lists keys in base64, with the primary key first") {
     Fixture f("ba");
     f.start(true);
     const cluster::KeyResult answer = f.answer(KeyAction::List);
@@ -131,7 +131,7 @@ TEST_CASE("the list is in base64, the primary first") {
           std::vector<std::string>{"YmJiYmJiYmJiYmJiYmJiYg==", "YWFhYWFhYWFhYWFhYWFhYQ=="});
 }
 
-TEST_CASE("without encryption nothing is changed by request, and the reference's words say why") {
+TEST_CASE("KeyringUpdater: requests fail with Serf's errors if encryption is off") {
     Fixture f("");
     f.start(false);
     const KeyAction action =
@@ -145,7 +145,7 @@ TEST_CASE("without encryption nothing is changed by request, and the reference's
     CHECK_FALSE(f.seal.has_keys());
 }
 
-TEST_CASE("a change that the disk does not take is none") {
+TEST_CASE("KeyringUpdater: a failed write leaves the keyring unchanged") {
     Fixture f("a");
     f.start(true);
     std::filesystem::create_directory(f.file + ".new");
@@ -156,13 +156,13 @@ TEST_CASE("a change that the disk does not take is none") {
     CHECK(order(f.keys->ring()) == "a");
     CHECK(f.in_file() == "a");
 
-    // And the next one finds nothing broken.
+    // The failure does not affect the next request.
     std::filesystem::remove(f.file + ".new");
     CHECK(f.answer(KeyAction::Install, raw('b')).ok);
     CHECK(f.in_file() == "ab");
 }
 
-TEST_CASE("requests at once are done one after the other, and answered in their order") {
+TEST_CASE("KeyringUpdater: concurrent requests run and complete in order") {
     Fixture f("a");
     f.start(true);
     f.ask(KeyAction::Install, raw('b'));
@@ -179,7 +179,7 @@ TEST_CASE("requests at once are done one after the other, and answered in their 
     CHECK(f.in_file() == "b");
 }
 
-TEST_CASE("a flood of requests is answered, and not kept") {
+TEST_CASE("KeyringUpdater: rejects requests beyond its queue limit") {
     Fixture f("a");
     f.start(false);
     for (int i = 0; i < 100; ++i)
@@ -191,7 +191,7 @@ TEST_CASE("a flood of requests is answered, and not kept") {
     CHECK(f.answer(KeyAction::List).ok);
 }
 
-TEST_CASE("an agent that ends in the middle of a change leaves a whole file") {
+TEST_CASE("KeyringUpdater: destruction during a change leaves a valid file") {
     Fixture f("a");
     f.start(true);
     f.ask(KeyAction::Install, raw('b'));

@@ -23,7 +23,7 @@ std::string text(const api::JoinOutcome& outcome) {
 
 }  // namespace
 
-TEST_CASE("everybody is asked once, and we ourselves are not asked") {
+TEST_CASE("PendingJoin: contacts each address once and skips the agent's own") {
     const PendingJoin joining({{"h1", {at("10.0.0.1")}, ""},
                                {"h2", {at("10.0.0.2"), at("10.0.0.3")}, ""},
                                {"10.0.0.3", {at("10.0.0.3")}, ""}},
@@ -31,7 +31,7 @@ TEST_CASE("everybody is asked once, and we ourselves are not asked") {
     CHECK(joining.peers() == std::vector{at("10.0.0.2"), at("10.0.0.3")});
 }
 
-TEST_CASE("a seed has failed when none of its addresses answered") {
+TEST_CASE("PendingJoin: a seed fails only if all its addresses fail") {
     const PendingJoin joining({{"h2", {at("10.0.0.2"), at("10.0.0.3")}, ""},
                                {"10.0.0.4:7946", {at("10.0.0.4")}, ""},
                                {"h5", {at("10.0.0.5"), at("10.0.0.6")}, ""},
@@ -39,7 +39,7 @@ TEST_CASE("a seed has failed when none of its addresses answered") {
                               is_self);
     RequestDone done;
     done.succeeded = 1;
-    // The peer as its socket knows it may have another form than the seed's.
+    // The socket may report the seed's address in IPv4-mapped form.
     done.failures = {{at("10.0.0.2"), "connection refused"},
                      {at("10.0.0.4").mapped(), "connection refused"},
                      {at("10.0.0.5"), "no route to host"},
@@ -51,7 +51,7 @@ TEST_CASE("a seed has failed when none of its addresses answered") {
           "h7 -> no such host");
 }
 
-TEST_CASE("that a host is on its own list is no failure, unless nobody else is on it") {
+TEST_CASE("PendingJoin: the agent's own address is a failure only if it is the only seed") {
     RequestDone done;
     done.succeeded = 1;
     const PendingJoin both({{"h1", {at("10.0.0.1")}, ""}, {"h2", {at("10.0.0.2")}, ""}}, is_self);
@@ -62,7 +62,7 @@ TEST_CASE("that a host is on its own list is no failure, unless nobody else is o
     CHECK(text(alone.outcome(done)) == "0\nh1 -> that is this agent's own address");
 }
 
-TEST_CASE("a join that was refused as a whole says so for each seed") {
+TEST_CASE("PendingJoin: an error for the whole join is reported for each seed") {
     const PendingJoin joining({{"h2", {at("10.0.0.2")}, ""}, {"h7", {}, "no such host"}}, is_self);
     RequestDone done;
     done.error = "this agent is leaving";

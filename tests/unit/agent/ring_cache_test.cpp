@@ -1,4 +1,4 @@
-// Rings built off the loop's thread: what is done when, and by whom.
+// Tests when ring jobs run, and on which thread.
 #include "agent/controllers/ring_cache.h"
 
 #include <asio/executor_work_guard.hpp>
@@ -34,7 +34,7 @@ struct World {
         };
         return job;
     }
-    // Runs the loop until so many jobs have ended.
+    // Runs the loop until this many jobs have completed.
     void run_until(std::size_t jobs) {
         while (said.size() < jobs)
             loop.run_one();
@@ -51,8 +51,7 @@ struct World {
 
 }  // namespace
 
-TEST_CASE(
-    "a ring that is not there is built on another thread, and one that is is answered at once") {
+TEST_CASE("RingCache: builds on another thread, and runs quick jobs on a cached ring inline") {
     World world;
     const ring::SharedMembers set = set_of(20);
     api::RingJob first = world.job(set, "first");
@@ -70,14 +69,14 @@ TEST_CASE(
     CHECK(world.said == std::vector<std::string>{"first", "quick"});
     CHECK(world.worked_on == std::this_thread::get_id());
     CHECK(world.last == built);
-    // Work that is long has a thread also with its ring there.
+    // A long job runs on another thread even if its ring is cached.
     world.desk.submit(world.job(set, "long"), world.now);
     CHECK(world.said.size() == 2);
     world.run_until(3);
     CHECK(world.last == built);
 }
 
-TEST_CASE("jobs are done one after the other, each with its own ring") {
+TEST_CASE("RingCache: runs jobs in order, each with its own ring") {
     World world;
     for (std::size_t count = 1; count <= 5; ++count)
         world.desk.submit(world.job(set_of(count), std::to_string(count)), world.now);
@@ -86,7 +85,7 @@ TEST_CASE("jobs are done one after the other, each with its own ring") {
     CHECK(world.last->set().members().size() == 5);
 }
 
-TEST_CASE("what was asked by who has gone is not begun, and not kept") {
+TEST_CASE("RingCache: discards the queued job of a disconnected client") {
     World world;
     const auto client = std::make_shared<int>();
     auto gone = std::make_shared<int>();
@@ -103,7 +102,7 @@ TEST_CASE("what was asked by who has gone is not begun, and not kept") {
     CHECK(world.said == std::vector<std::string>{"first", "last"});
 }
 
-TEST_CASE("a job of two sets has both rings, and the one that it says is kept") {
+TEST_CASE("RingCache: a job with two sets gets both rings, and the selected one is cached") {
     World world;
     const ring::SharedMembers before = set_of(3);
     const ring::SharedMembers after = set_of(4);
@@ -123,7 +122,7 @@ TEST_CASE("a job of two sets has both rings, and the one that it says is kept") 
     CHECK(world.said.back() == "quick");
 }
 
-TEST_CASE("a ring that cannot be built is an error, and the next job is done") {
+TEST_CASE("RingCache: a failed build returns an error, and the next job runs") {
     World world;
     world.desk.submit(world.job(set_of(600, {ring::Algorithm::Vnodes, ring::max_vnodes}), "large"),
                       world.now);
@@ -133,7 +132,7 @@ TEST_CASE("a ring that cannot be built is an error, and the next job is done") {
     CHECK(world.said[1] == "small");
 }
 
-TEST_CASE("points that nobody has asked for a while are given back with the next change") {
+TEST_CASE("RingCache: frees an idle ring at its next change") {
     World world;
     world.desk.submit(world.job(set_of(20), "first"), world.now);
     world.run_until(1);
@@ -145,7 +144,7 @@ TEST_CASE("points that nobody has asked for a while are given back with the next
     CHECK(world.desk.memory() == 0);
 }
 
-TEST_CASE("a desk that goes waits for its job, and tells nobody") {
+TEST_CASE("RingCache: the destructor waits for the running job and skips its callback") {
     std::vector<std::string> said;
     std::atomic<bool> ended{false};
     std::promise<void> begun;

@@ -1,4 +1,4 @@
-// A change that has been through the API is the change that a hook is given.
+// A change read through the API must give the same hook invocation as the original.
 #include "agent/history/change_record.h"
 
 #include "agent/api/protocol/history.h"
@@ -37,7 +37,7 @@ history::Change change_of_kind(Kind kind) {
     return change;
 }
 
-// As a client reads it.
+// Returns the change as a client receives it.
 history::ChangeRecord told(const history::Change& change) {
     FakeBackend backend;
     history::Page page;
@@ -55,7 +55,7 @@ history::ChangeRecord told(const history::Change& change) {
 
 }  // namespace
 
-TEST_CASE("every kind of change comes back as what a hook is given for it") {
+TEST_CASE("change_from: every kind of change gives the same hook input after a round trip") {
     const auto number = GENERATE(
         range(static_cast<unsigned>(Kind::Start), static_cast<unsigned>(history::last_kind) + 1));
     const history::Change change = change_of_kind(static_cast<Kind>(number));
@@ -80,14 +80,14 @@ TEST_CASE("every kind of change comes back as what a hook is given for it") {
     CHECK(back->wall_ns == change.wall_ns);
 }
 
-TEST_CASE("an event of a later version is none") {
+TEST_CASE("change_from: returns nullopt for an unknown event") {
     history::ChangeRecord words;
     words.seq = 3;
     words.event = "member-pondered";
     CHECK_FALSE(history::change_from(words));
 }
 
-TEST_CASE("words that make no sense become nothing, and no crash") {
+TEST_CASE("change_from: invalid fields get their default values") {
     history::ChangeRecord words;
     words.event = "ring-changed";
     words.from = "asleep";

@@ -43,7 +43,7 @@ void check_request(std::string_view id, const Command<Request, Reply>& command) 
 
 }  // namespace
 
-TEST_CASE("requests are read, and written with the bytes of the reference's client") {
+TEST_CASE("commands: requests from Serf's client decode and re-encode to the same bytes") {
     check_request("handshake_ok", commands::handshake);
     check_request("join", commands::join);
     check_request("join_fail", commands::join);
@@ -69,7 +69,7 @@ TEST_CASE("requests are read, and written with the bytes of the reference's clie
     check_request("get_coordinate", commands::get_coordinate);
 }
 
-TEST_CASE("an auth request is that of the reference's client") {
+TEST_CASE("commands: an auth request has the same bytes as Serf's") {
     const CapturedConversation& conversation = captured("auth_ok");
     const auto request = decode_request(commands::auth, conversation.client.at(3));
     REQUIRE(request);
@@ -77,7 +77,7 @@ TEST_CASE("an auth request is that of the reference's client") {
     CHECK(to_hex(commands::auth.encode_request(*request)) == to_hex(conversation.client[3]));
 }
 
-TEST_CASE("requests say what they say") {
+TEST_CASE("commands: decoded requests have the captured field values") {
     const auto join = decode_request(commands::join, captured("join_fail").client.at(1));
     REQUIRE(join);
     CHECK(join->seeds == std::vector<Bytes>{"127.0.50.99:1"});
@@ -94,7 +94,7 @@ TEST_CASE("requests say what they say") {
     CHECK(tags->remove == std::vector<Bytes>{"dc"});
 }
 
-TEST_CASE("a header in msgpack needs Command and Seq, a line of JSON only Command") {
+TEST_CASE("commands: a msgpack header requires Command and Seq, a JSON line only Command") {
     const auto header = [](const char* json, bool seq_required) {
         return decode_header(*parse_json(json, {}), seq_required);
     };
@@ -107,7 +107,7 @@ TEST_CASE("a header in msgpack needs Command and Seq, a line of JSON only Comman
           "request: field Seq: expected a whole number of at least 0, found a number");
 }
 
-TEST_CASE("a read can ask for an index") {
+TEST_CASE("commands: a header carries a minimum index and a maximum wait") {
     const std::string encoded =
         encode(RequestHeader{.command = "members", .seq = 3, .min_index = 42, .max_wait = 2s});
     const auto header = decode_header(object(encoded), /*seq_required=*/true);
@@ -118,7 +118,7 @@ TEST_CASE("a read can ask for an index") {
     CHECK(header->seq == 3);
 }
 
-TEST_CASE("a client asks for the extended records in its handshake") {
+TEST_CASE("commands: a handshake can request extended records") {
     const std::string encoded = encode(HandshakeRequest{.version = 1, .extended = true});
     const auto request = decode_request(commands::handshake, encoded);
     REQUIRE(request);
@@ -126,7 +126,7 @@ TEST_CASE("a client asks for the extended records in its handshake") {
     CHECK(request->version == 1);
 }
 
-TEST_CASE("every command is found by its name, and no other") {
+TEST_CASE("commands: a command is found only by its exact name") {
     FakeBackend backend;
     const auto is_found = [&](const std::string& name) {
         const std::string reply = Talk(backend).say(R"({"Command":")" + name + "\"}\n");
@@ -143,7 +143,7 @@ TEST_CASE("every command is found by its name, and no other") {
     CHECK_FALSE(is_found("Members"));
 }
 
-TEST_CASE("a plain header is read as the tree reads it") {
+TEST_CASE("read_plain_header: decodes a plain header, but not a truncated or padded one") {
     const Bytes command = GENERATE(Bytes(), Bytes("members"), Bytes(32, 'x'), Bytes(300, 'x'));
     const std::uint64_t seq = GENERATE(as<std::uint64_t>{}, 0, 127, 128, 65536, UINT64_MAX);
     const std::string encoded = encode(RequestHeader{.command = command, .seq = seq});
@@ -156,7 +156,7 @@ TEST_CASE("a plain header is read as the tree reads it") {
     CHECK_FALSE(read_plain_header(encoded + '\0'));
 }
 
-TEST_CASE("any other header is left to the tree") {
+TEST_CASE("read_plain_header: leaves other headers to the general decoder") {
     const BytesView other =
         GENERATE(as<BytesView>{}, "\202\243Seq\001\247Command\245stats",
                  "\202\247Command\245stats\243Seq\377", "\202\247Command\300\243Seq\001",

@@ -27,7 +27,7 @@ std::string json(void (*write)(format::Encoder&)) {
 
 }  // namespace
 
-TEST_CASE("integers have their shortest form") {
+TEST_CASE("Encoder: msgpack integers use the shortest form") {
     CHECK(msgpack([](format::Encoder& e) { e.uint(0); }) == "00");
     CHECK(msgpack([](format::Encoder& e) { e.uint(127); }) == "7f");
     CHECK(msgpack([](format::Encoder& e) { e.uint(128); }) == "cc80");
@@ -39,7 +39,7 @@ TEST_CASE("integers have their shortest form") {
     CHECK(msgpack([](format::Encoder& e) { e.integer(-1); }) == "ff");
 }
 
-TEST_CASE("strings may be str8, byte strings are bin") {
+TEST_CASE("Encoder: msgpack text may use str8, and byte strings use bin") {
     CHECK(msgpack([](format::Encoder& e) { e.text("abc"); }) == "a3616263");
     CHECK(msgpack([](format::Encoder& e) { e.text(std::string(31, 'x')); }).substr(0, 2) == "bf");
     CHECK(msgpack([](format::Encoder& e) { e.text(std::string(32, 'x')); }).substr(0, 4) == "d920");
@@ -53,7 +53,7 @@ TEST_CASE("strings may be str8, byte strings are bin") {
     CHECK(msgpack([](format::Encoder& e) { e.float64(1.0); }) == "cb3ff0000000000000");
 }
 
-TEST_CASE("an address is bytes in msgpack and text in JSON") {
+TEST_CASE("Encoder: an address is bytes in msgpack and text in JSON") {
     const auto write = [](format::Encoder& e) {
         e.begin_list(2);
         e.address(Endpoint::parse("10.0.0.1:1", 0)->mapped());
@@ -66,7 +66,7 @@ TEST_CASE("an address is bytes in msgpack and text in JSON") {
     CHECK(json(write) == R"(["10.0.0.1","::1"])");
 }
 
-TEST_CASE("JSON has its commas and brackets where they belong") {
+TEST_CASE("Encoder: nested JSON has correct commas and brackets") {
     CHECK(json([](format::Encoder& e) {
               e.begin_map(4);
               e.key("A");
@@ -88,7 +88,7 @@ TEST_CASE("JSON has its commas and brackets where they belong") {
           }) == R"({"A":[1,[],{"x":false}],"B":"b","C":{},"D":null})");
 }
 
-TEST_CASE("JSON has the true bytes beside what had to be replaced") {
+TEST_CASE("Encoder: JSON adds a base64 field for invalid UTF-8") {
     CHECK(json([](format::Encoder& e) {
               e.begin_map(2);
               e.text_field("Name", "a\xff");
@@ -107,7 +107,7 @@ TEST_CASE("JSON has the true bytes beside what had to be replaced") {
           "\"TagsBase64\":{\"YmFk\":\"Yv8=\"},\"Z\":1}");
 }
 
-TEST_CASE("what JSON has no word for is null") {
+TEST_CASE("Encoder: JSON has null for infinity and NaN") {
     CHECK(json([](format::Encoder& e) { e.float64(std::numeric_limits<double>::infinity()); }) ==
           "null");
     CHECK(json([](format::Encoder& e) { e.float64(std::numeric_limits<double>::quiet_NaN()); }) ==
@@ -117,7 +117,7 @@ TEST_CASE("what JSON has no word for is null") {
           "-9223372036854775808");
 }
 
-TEST_CASE("header and body are two objects in msgpack, one line in JSON") {
+TEST_CASE("Encoder: header and body are two objects in msgpack, one line in JSON") {
     const auto alone = [](format::Encoder& e) { e.header({.seq = 2, .error = "no"}, false); };
     CHECK(msgpack(alone) == "82a54572726f72a26e6fa353657102");
     CHECK(json(alone) == "{\"Seq\":2,\"Error\":\"no\"}\n");
@@ -131,7 +131,7 @@ TEST_CASE("header and body are two objects in msgpack, one line in JSON") {
     CHECK(json(with_body) == "{\"Seq\":2,\"Error\":\"\",\"Num\":3}\n");
 }
 
-TEST_CASE("a line of JSON is read back by a JSON parser") {
+TEST_CASE("Encoder: a string with every byte value gives valid JSON") {
     Bytes all;
     for (int byte = 0; byte < 256; ++byte)
         all += static_cast<char>(byte);

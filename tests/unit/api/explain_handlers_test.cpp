@@ -39,7 +39,7 @@ history::LiveStatus live_member() {
     return live;
 }
 
-// The reply's header and its body.
+// Sends the request and returns the reply's header and body.
 std::vector<Value> asked(FakeBackend& backend, const std::string& bytes) {
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));
@@ -50,7 +50,7 @@ std::vector<Value> asked(FakeBackend& backend, const std::string& bytes) {
 
 }  // namespace
 
-TEST_CASE("a story comes with its sentences and its rows, in msgpack") {
+TEST_CASE("explain: the msgpack reply has sentences and evidence") {
     FakeBackend backend;
     backend.past = two_steps();
     backend.lives["n3"] = live_member();
@@ -70,7 +70,7 @@ TEST_CASE("a story comes with its sentences and its rows, in msgpack") {
     CHECK(backend.calls == std::vector<std::string>{"history n3 0"});
 }
 
-TEST_CASE("a story is one JSON object") {
+TEST_CASE("explain: the JSON reply is one object") {
     FakeBackend backend;
     backend.past = two_steps();
     backend.lives["n3"] = live_member();
@@ -82,7 +82,7 @@ TEST_CASE("a story is one JSON object") {
                          Contains("],\"Since\":0,\"Status\":\"failed\"}\n"));
 }
 
-TEST_CASE("of a member with many rows the newest are asked for, and told") {
+TEST_CASE("explain: uses the newest changes of a member with a long history") {
     FakeBackend backend;
     backend.when_past = [](const history::Query& question) {
         CHECK(question.member == "n3");
@@ -103,7 +103,7 @@ TEST_CASE("of a member with many rows the newest are asked for, and told") {
     CHECK(story->evidence.back().seq == 1000 + history::max_explained_changes);
 }
 
-TEST_CASE("a name that nobody has had is an error in words") {
+TEST_CASE("explain: an unknown or missing member name is an error") {
     FakeBackend backend;
     const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n\x1b"}));
     CHECK(*said[0].find("Error")->text() ==
@@ -114,7 +114,7 @@ TEST_CASE("a name that nobody has had is an error in words") {
     CHECK_THAT(talk.say("{\"Command\":\"explain\",\"Member\":7}\n"), Contains("Member"));
 }
 
-TEST_CASE("without its history a member is told from what is known now") {
+TEST_CASE("explain: falls back to the current status if the history cannot be read") {
     FakeBackend backend;
     backend.past = Error{"the journal cannot be opened now"};
     backend.lives["n3"] = live_member();
@@ -131,7 +131,7 @@ TEST_CASE("without its history a member is told from what is known now") {
         Contains("\"Error\":\"the history cannot be read: the journal cannot be opened now\""));
 }
 
-TEST_CASE("what is found wrong comes in both encodings, to whoever may read") {
+TEST_CASE("doctor: returns findings in both encodings, and allows read-only clients") {
     FakeBackend backend;
     Access reader = Talk::full_access();
     reader.may_change = false;
@@ -150,7 +150,7 @@ TEST_CASE("what is found wrong comes in both encodings, to whoever may read") {
     CHECK(findings.at(0).remedy == "r");
 }
 
-TEST_CASE("the missing are streamed to those who ask for them, and counted in the history") {
+TEST_CASE("members-missing: is streamed on request, and has its counts in the history") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"members-missing\"}\n");

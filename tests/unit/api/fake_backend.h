@@ -1,4 +1,4 @@
-// A backend with members that a test writes down, and completions that it calls when it likes.
+// A fake backend. The test sets its members and decides when requests complete.
 #pragma once
 
 #include <algorithm>
@@ -39,7 +39,7 @@ public:
     FakeBackend();
     ~FakeBackend() override;
 
-    // ---- what a test arranges ----
+    // ---- set by the test ----
 
     std::vector<FakeMember> table;
     std::uint64_t view_index = 1;
@@ -53,32 +53,32 @@ public:
         std::string text;
     };
     std::vector<LogLine> kept_log;
-    std::function<void()> when_listed;  // called whenever the members are asked for
-    bool answers_at_once = true;        // else the completions wait in `pending`
+    std::function<void()> when_listed;  // called whenever the members are listed
+    bool answers_at_once = true;        // otherwise the completions wait in `pending`
     JoinOutcome join_outcome;
-    std::string error;               // of the other requests
+    std::string error;               // returned by the other requests
     cluster::LamportTime ltime = 1;  // of the next event or query
-    std::optional<Error> refusal;    // of the next answer
-    std::string stays;               // why nobody is to be forced to leave
-    Bytes held_out;                  // one member
+    std::optional<Error> refusal;    // returned by respond()
+    std::string stays;               // returned by force_leave_refusal()
+    Bytes held_out;                  // the member that is held out
     cluster::KeyReport key_report;
-    // Of a whole cluster's keyrings, in place of key_report.
+    // If set, simulates the cluster's keyrings and overrides key_report.
     std::function<cluster::KeyReport(cluster::KeyAction, const Bytes& key)> keyrings;
     TimePoint clock{std::chrono::seconds(100)};
-    std::function<void(std::size_t query)> when_asked;  // called when a query was taken
+    std::function<void(std::size_t query)> when_asked;  // called when a query is accepted
     std::map<Bytes, cluster::Coordinate> places;
     election::LeaderStatus leader_view;
-    election::Reply led;  // of the next requests about the leader
-    // In place of `led`.
+    election::Reply led;  // the reply to leader requests
+    // If set, overrides `led`.
     std::function<election::Reply(const election::Request&)> when_led;
 
     ring::Rings ring_views{{}, TimePoint{}};
     DrainState drain_is;
     Result<history::Page> past = history::Page{};
     Result<history::PastSnapshot> past_view = history::PastSnapshot{};
-    std::map<Bytes, history::LiveStatus> lives;  // others are no members
+    std::map<Bytes, history::LiveStatus> lives;  // other names are not members
     std::vector<Finding> found_wrong;
-    // In place of the two.
+    // If set, these override `past` and `past_view`.
     std::function<Result<history::Page>(const history::Query&)> when_past;
     std::function<Result<history::PastSnapshot>(const history::PointInTime&)> when_past_view;
 
@@ -86,11 +86,11 @@ public:
     FakeServices fake_services;
     FakeLocks fake_locks;
 
-    // What the server is given.
+    // The interfaces passed to the server.
     Backend interfaces{*this,      *this, *this, *this,         *this,     fake_hooks,
                        fake_hooks, *this, *this, fake_services, fake_locks};
 
-    // ---- what a test looks at ----
+    // ---- inspected by the test ----
 
     std::deque<std::function<void()>> pending;
     std::vector<std::string> calls;
@@ -103,7 +103,7 @@ public:
     std::vector<election::Request> leads;
 
     void add(Bytes member, const char* endpoint, cluster::Tags tags = {});
-    // Tells that a member has changed, and how it is now.
+    // Publishes a member event with the member's new state.
     void tell(MemberEvent::Kind kind, const FakeMember& member);
     void raise(std::uint64_t index);
     void log(LogLevel level, std::int64_t wall_ns, const std::string& text) const;
@@ -153,7 +153,7 @@ public:
     history::LiveStatus live(const Bytes& member) const override;
     std::vector<Finding> findings() const override;
     const ring::Rings& rings() const override;
-    // On the spot, or when the test likes.
+    // Runs the job at once, or adds it to `pending`.
     void submit(RingJob job) override;
     TimePoint now() const override;
     void drain(bool on, std::optional<Duration> time,

@@ -1,4 +1,4 @@
-// Hooks that a test arranges, and what it was asked to do with them.
+// A hook and configuration backend whose replies a test sets, and that records the calls.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@ public:
     FakeHooks();
     ~FakeHooks() override;
 
-    // ---- what a test arranges ----
+    // ---- set by the test ----
     std::vector<hooks::Spec> specs;
     std::vector<hooks::HookStatus> statuses;
     Result<std::vector<history::DeadLetter>> letters = std::vector<history::DeadLetter>{};
@@ -24,7 +24,7 @@ public:
     Result<ReloadReply> reloaded = ReloadReply{};
     std::vector<ConfigEntry> entries;
 
-    // ---- what a test looks at ----
+    // ---- inspected by the test ----
     std::vector<std::string> calls;  // "replay HOOK SEQ", ...
 
     const std::vector<hooks::Spec>& hook_specs() const override;

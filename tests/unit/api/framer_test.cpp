@@ -16,7 +16,7 @@ Framer msgpack_splitter(ValueLimits limits = {}) {
     return {Framing::Msgpack, max_bytes, limits};
 }
 
-// Hands in the stream byte by byte, as a slow client would, and gives the objects found.
+// Feeds the stream byte by byte, as a slow client would, and returns the objects found.
 std::vector<Bytes> drip(Framer framer, BytesView stream) {
     std::vector<Bytes> found;
     Bytes received;
@@ -36,7 +36,7 @@ std::vector<Bytes> drip(Framer framer, BytesView stream) {
 
 }  // namespace
 
-TEST_CASE("the first byte chooses the framing") {
+TEST_CASE("Framer: the first byte chooses the framing") {
     CHECK(framing_of('{') == Framing::JsonLines);
     CHECK(framing_of('\x80') == Framing::Msgpack);
     CHECK(framing_of('\x82') == Framing::Msgpack);
@@ -47,7 +47,7 @@ TEST_CASE("the first byte chooses the framing") {
         CHECK_FALSE(framing_of(other).has_value());
 }
 
-TEST_CASE("captured conversations are split where their objects end, however they arrive") {
+TEST_CASE("Framer: splits captured sessions correctly when they arrive byte by byte") {
     for (const CapturedConversation& conversation : captured_conversations()) {
         CAPTURE(conversation.id, conversation.version);
         for (const auto* side : {&conversation.client, &conversation.server}) {
@@ -59,7 +59,7 @@ TEST_CASE("captured conversations are split where their objects end, however the
     }
 }
 
-TEST_CASE("every form of msgpack ends where it ends") {
+TEST_CASE("Framer: finds the end of every msgpack type") {
     const auto hex = GENERATE(
         as<std::string>(), "80", "90", "a0", "c0", "c2", "c3", "00", "7f", "e0", "ff", "c400",
         "c401ff", "c50001ff", "c600000001ff", "c70100ff", "c8000100ff", "c90000000100ff",
@@ -73,7 +73,7 @@ TEST_CASE("every form of msgpack ends where it ends") {
     CHECK(drip(msgpack_splitter(), object + object) == std::vector<Bytes>{object, object});
 }
 
-TEST_CASE("several objects at once come out one by one") {
+TEST_CASE("Framer: returns buffered objects one at a time") {
     Framer framer = msgpack_splitter();
     const Bytes stream = from_hex("81a1610182");
     REQUIRE(framer.scan(stream) == Outcome::Complete);
@@ -81,7 +81,7 @@ TEST_CASE("several objects at once come out one by one") {
     CHECK(framer.scan(BytesView(stream).substr(4)) == Outcome::Incomplete);
 }
 
-TEST_CASE("a claim beyond the limit is refused at its header") {
+TEST_CASE("Framer: rejects a declared length above the limit at its header") {
     const auto hex =
         GENERATE(as<std::string>(), "dfffffffff", "ddffffffff", "dbffffffff", "c6ffffffff",
                  "c9ffffffff", "81a161dbffffffff", "de0200", "dc03e8", "da03e6");
@@ -89,12 +89,12 @@ TEST_CASE("a claim beyond the limit is refused at its header") {
     CHECK(msgpack_splitter().scan(from_hex(hex)) == Outcome::TooLarge);
 }
 
-TEST_CASE("the largest object that fits is taken") {
+TEST_CASE("Framer: accepts an object of exactly the maximum size") {
     const Bytes fits = from_hex("da03e5") + Bytes(max_bytes - 3, 'x');
     CHECK(msgpack_splitter().scan(fits) == Outcome::Complete);
 }
 
-TEST_CASE("too deep and too many are refused") {
+TEST_CASE("Framer: rejects excessive nesting and too many values") {
     CHECK(msgpack_splitter({.values = 100, .depth = 2}).scan(from_hex("919100")) ==
           Outcome::Complete);
     CHECK(msgpack_splitter({.values = 100, .depth = 2}).scan(from_hex("919191")) ==
@@ -103,17 +103,17 @@ TEST_CASE("too deep and too many are refused") {
           Outcome::TooLarge);
 }
 
-TEST_CASE("an impossible byte is malformed") {
+TEST_CASE("Framer: reports the reserved byte 0xc1 as malformed") {
     CHECK(msgpack_splitter().scan("\xc1") == Outcome::Malformed);
     CHECK(msgpack_splitter().scan("\x81\xa1\x61\xc1") == Outcome::Malformed);
 }
 
-TEST_CASE("JSON is split at the ends of lines") {
+TEST_CASE("Framer: splits JSON at line endings") {
     const Framer framer(Framing::JsonLines, max_bytes, {});
     CHECK(drip(framer, "{\"a\":1}\n{}\r\n\n") == std::vector<Bytes>{"{\"a\":1}\n", "{}\r\n", "\n"});
 }
 
-TEST_CASE("a line beyond the limit is refused before it ends") {
+TEST_CASE("Framer: rejects an oversized line before it ends") {
     Framer framer(Framing::JsonLines, 10, {});
     CHECK(framer.scan("{123456789") == Outcome::Incomplete);
     CHECK(framer.scan("{1234567890") == Outcome::TooLarge);

@@ -1,4 +1,4 @@
-// The commands about the past, in both encodings (docs/api.md).
+// The history commands, in both encodings (docs/api.md).
 #include <limits>
 
 #include "agent/api/protocol/history.h"
@@ -67,7 +67,7 @@ history::PastSnapshot two_members() {
     return past;
 }
 
-// What is left of a reply after its header, in the extended records.
+// Sends the request as an extended client and returns the reply's body.
 Value body_of(FakeBackend& backend, const std::string& asked) {
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));
@@ -88,7 +88,7 @@ std::string refusal_of(FakeBackend& backend, const std::string& asked) {
 
 }  // namespace
 
-TEST_CASE("a change comes with all that is known of it, in msgpack") {
+TEST_CASE("history: a msgpack change record has all fields") {
     FakeBackend backend;
     backend.past = page_of({failure(), adoption()});
     const auto reply =
@@ -124,7 +124,7 @@ TEST_CASE("a change comes with all that is known of it, in msgpack") {
     CHECK_FALSE(ring.tags_before);
 }
 
-TEST_CASE("a change is one JSON object, with nulls for what it has not") {
+TEST_CASE("history: a JSON change record is one object, with null for absent fields") {
     FakeBackend backend;
     backend.past = page_of({failure(), adoption()});
     Talk talk(backend);
@@ -145,7 +145,7 @@ TEST_CASE("a change is one JSON object, with nulls for what it has not") {
           "\"More\":true,\"Newest\":20,\"Next\":9,\"Oldest\":5}\n");
 }
 
-TEST_CASE("each kind of change has its word and its number") {
+TEST_CASE("history: each kind of change has its event name and number") {
     FakeBackend backend;
     const auto [kind, word] = GENERATE(table<Kind, const char*>({
         {Kind::Start, "start"},
@@ -181,7 +181,7 @@ TEST_CASE("each kind of change has its word and its number") {
     CHECK(reply->changes.at(0).fingerprint.empty());
 }
 
-TEST_CASE("bytes that are no text come in base64 beside what can be shown") {
+TEST_CASE("history: JSON adds base64 fields for invalid UTF-8") {
     FakeBackend backend;
     history::Change change;
     change.kind = Kind::UserEvent;
@@ -193,14 +193,14 @@ TEST_CASE("bytes that are no text come in base64 beside what can be shown") {
                Contains("\"SubjectBase64\":\"/wBu\"") && Contains("\"PayloadBase64\":\"/w==\""));
 }
 
-TEST_CASE("what is asked reaches the journal, however it is asked") {
+TEST_CASE("history: request fields reach the journal query in both encodings") {
     FakeBackend backend;
     std::vector<history::Query> asked;
     backend.when_past = [&](const history::Query& question) {
         asked.push_back(question);
         return history::Page{};
     };
-    SECTION("with everything") {
+    SECTION("all fields") {
         const HistoryRequest wanted{.member = "n1", .from = 4, .since_ns = -5, .limit = 10};
         body_of(backend, request("history", 2, wanted));
         Talk talk(backend);
@@ -214,7 +214,7 @@ TEST_CASE("what is asked reaches the journal, however it is asked") {
             CHECK(question.limit == 10);
         }
     }
-    SECTION("with nothing") {
+    SECTION("no fields") {
         body_of(backend, request("history", 2, HistoryRequest{}));
         Talk talk(backend);
         CHECK(talk.say("{\"Command\":\"history\"}\n") ==
@@ -228,13 +228,13 @@ TEST_CASE("what is asked reaches the journal, however it is asked") {
             CHECK(question.limit == history::max_page_size);
         }
     }
-    SECTION("of a member whose name is no text") {
+    SECTION("a member name that is not UTF-8") {
         Talk talk(backend);
         talk.say("{\"Command\":\"history\",\"MemberBase64\":\"/wBu\"}\n");
         REQUIRE(asked.size() == 1);
         CHECK(asked[0].member == Bytes("\xff\0n", 3));
     }
-    SECTION("at the ends of the numbers") {
+    SECTION("extreme integer values") {
         constexpr std::int64_t first = std::numeric_limits<std::int64_t>::min();
         constexpr std::uint64_t last = std::numeric_limits<std::uint64_t>::max();
         body_of(backend, request("history", 2, HistoryRequest{.from = last, .since_ns = first}));
@@ -244,7 +244,7 @@ TEST_CASE("what is asked reaches the journal, however it is asked") {
     }
 }
 
-TEST_CASE("the members as they were come as the members do, numbered by the last change") {
+TEST_CASE("members-at: returns member records, with the last change number as the index") {
     FakeBackend backend;
     backend.past_view = two_members();
     const auto body = body_of(backend, request("members-at", 2, MembersAtRequest{.seq = 9}));
@@ -268,7 +268,7 @@ TEST_CASE("the members as they were come as the members do, numbered by the last
     CHECK(backend.calls == std::vector<std::string>{"members-at 9", "members-at 0"});
 }
 
-TEST_CASE("a moment reaches the journal as a number or as a time") {
+TEST_CASE("members-at: passes a change number or a timestamp to the journal") {
     FakeBackend backend;
     std::vector<history::PointInTime> asked;
     backend.when_past_view = [&](const history::PointInTime& moment) {
@@ -287,7 +287,7 @@ TEST_CASE("a moment reaches the journal as a number or as a time") {
     CHECK(asked[2].wall_ns == 12);
 }
 
-TEST_CASE("a question that makes no sense is refused in words, and never asked") {
+TEST_CASE("history: an invalid JSON request is rejected without reading the journal") {
     FakeBackend backend;
     Talk talk(backend);
     const auto [line, words] = GENERATE(table<const char*, const char*>({
@@ -315,7 +315,7 @@ TEST_CASE("a question that makes no sense is refused in words, and never asked")
     CHECK_THAT(talk.say("{\"Command\":\"history\"}\n"), Contains("\"Error\":\"\""));
 }
 
-TEST_CASE("the same in msgpack, with an empty body") {
+TEST_CASE("history: an invalid msgpack request is rejected without reading the journal") {
     FakeBackend backend;
     const auto map_of = [](const char* key, const std::string& value) {
         return request("history", 2) + "\x81" +
@@ -328,7 +328,7 @@ TEST_CASE("the same in msgpack, with an empty body") {
     CHECK(backend.calls.empty());
 }
 
-TEST_CASE("what the journal cannot answer is said in its words") {
+TEST_CASE("history: journal errors are returned to the client") {
     FakeBackend backend;
     const std::string words = "there is no change 9 yet: the newest one is 8";
     backend.past = Error{"the journal cannot be opened now"};
@@ -347,7 +347,7 @@ TEST_CASE("what the journal cannot answer is said in its words") {
           "the history cannot be read: cannot read journal.db: disk I/O error");
 }
 
-TEST_CASE("who may only read may ask about the past") {
+TEST_CASE("history: read-only clients are allowed") {
     FakeBackend backend;
     backend.past_view = two_members();
     Access reader = Talk::full_access();
@@ -360,7 +360,7 @@ TEST_CASE("who may only read may ask about the past") {
     CHECK_THAT(talk.say("{\"Command\":\"drain\",\"On\":true}\n"), Contains("only root"));
 }
 
-TEST_CASE("while the journal is asked, the next request waits; a client that has gone hears none") {
+TEST_CASE("history: a pending read blocks the next request, and a closed client gets no reply") {
     FakeBackend backend;
     backend.answers_at_once = false;
     Talk talk(backend);

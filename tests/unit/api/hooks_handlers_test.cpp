@@ -1,4 +1,4 @@
-// The commands about hooks and the configuration, in both encodings (docs/api.md).
+// The hook and configuration commands, in both encodings (docs/api.md).
 #include "agent/api/protocol/hooks.h"
 #include "agent/api/protocol/status.h"
 #include "tests/unit/api/talk.h"
@@ -53,7 +53,7 @@ history::DeadLetter letter(const char* name, std::uint64_t seq) {
     return letter;
 }
 
-// An agent with the hooks "page" and "log", of which letters of the first are dead.
+// Configures the hooks "page" and "log". `dead` lists the dead letters of "page".
 void arrange(FakeBackend& agent, const std::vector<std::uint64_t>& dead = {}) {
     agent.fake_hooks.specs = {hook("page"), hook("log")};
     agent.fake_hooks.statuses = {status("page"), hooks::HookStatus{}};
@@ -82,14 +82,14 @@ std::string refusal_of(FakeBackend& backend, const std::string& asked) {
     return std::string(*said[0].find("Error")->text());
 }
 
-// What a line of JSON is answered with.
+// Returns the response to a JSON line.
 std::string answer(FakeBackend& backend, const std::string& line) {
     return Talk(backend).say(line + "\n");
 }
 
 }  // namespace
 
-TEST_CASE("hooks come as they are configured and as they fare, in msgpack") {
+TEST_CASE("hooks: the msgpack reply has each hook's configuration and status") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.specs[1].shell = true;
@@ -127,7 +127,7 @@ TEST_CASE("hooks come as they are configured and as they fare, in msgpack") {
     CHECK(listed.back().last_why.empty());
 }
 
-TEST_CASE("a hook is one JSON object") {
+TEST_CASE("hooks: each hook is one JSON object") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.specs.pop_back();
@@ -142,7 +142,7 @@ TEST_CASE("a hook is one JSON object") {
           "\"Shell\":false,\"Skipped\":5,\"TimeoutMs\":60000,\"Waiting\":3}]}\n");
 }
 
-TEST_CASE("a dead letter comes with all that is known of it, in both encodings") {
+TEST_CASE("hooks-dead: a dead letter has all fields in both encodings") {
     FakeBackend agent;
     arrange(agent, {7});
     const auto reply = commands::hooks_dead.decode_reply(
@@ -170,7 +170,7 @@ TEST_CASE("a dead letter comes with all that is known of it, in both encodings")
     CHECK(agent.fake_hooks.calls == std::vector<std::string>{"dead page", "dead "});
 }
 
-TEST_CASE("dead letters come page by page, those of one change on one page") {
+TEST_CASE("hooks-dead: pagination keeps the dead letters of one change together") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.letters =
@@ -191,7 +191,7 @@ TEST_CASE("dead letters come page by page, those of one change on one page") {
     }
     CHECK(seqs == std::vector<std::uint64_t>{3, 5, 5, 9});
     CHECK(sizes == std::vector<std::size_t>{3, 1});
-    // None is left.
+    // The page after the last dead letter is empty.
     const auto none = commands::hooks_dead.decode_reply(
         body_of(agent, request("hooks-dead", 2, DeadLettersRequest{.from = 10})));
     REQUIRE(none);
@@ -200,7 +200,7 @@ TEST_CASE("dead letters come page by page, those of one change on one page") {
     CHECK(none->next == 10);
 }
 
-TEST_CASE("one reply has no more letters than its limit, whatever is asked") {
+TEST_CASE("hooks-dead: a reply never exceeds the maximum page size") {
     std::vector<std::uint64_t> many;
     for (std::uint64_t seq = 1; seq <= max_letters_per_page + 1; ++seq)
         many.push_back(seq);
@@ -214,7 +214,7 @@ TEST_CASE("one reply has no more letters than its limit, whatever is asked") {
     CHECK(page->more);
 }
 
-TEST_CASE("what is dead is replayed: the numbers that are asked for, or all") {
+TEST_CASE("hooks-replay: replays the selected dead letters, or all of them") {
     FakeBackend agent;
     arrange(agent, {3, 5, 9});
     std::vector<std::string>& calls = agent.fake_hooks.calls;
@@ -232,7 +232,7 @@ TEST_CASE("what is dead is replayed: the numbers that are asked for, or all") {
           std::vector<std::string>{"dead page", "replay page 3", "replay page 5", "replay page 9"});
 }
 
-TEST_CASE("what is dead is dropped, and what waits") {
+TEST_CASE("hooks-drop: drops dead letters and queued deliveries") {
     FakeBackend agent;
     arrange(agent, {3, 5});
     std::vector<std::string>& calls = agent.fake_hooks.calls;
@@ -247,7 +247,7 @@ TEST_CASE("what is dead is dropped, and what waits") {
     CHECK(calls == std::vector<std::string>{"dead page", "drop page 3", "drop page 5"});
 }
 
-TEST_CASE("a hook is tested, and how that went is told") {
+TEST_CASE("hooks-test: returns the hook's exit status and output") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.tested = hooks::HookTest{3, "exit status 3", "no route\n"};
@@ -263,7 +263,7 @@ TEST_CASE("a hook is tested, and how that went is told") {
     CHECK(agent.fake_hooks.calls == std::vector<std::string>{"test page", "test page"});
 }
 
-TEST_CASE("the configuration is read again, and what that led to is told") {
+TEST_CASE("reload: returns what changed and what needs a restart, or the error") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.reloaded = ReloadReply{{"hook page is new"}, {"bind", "node"}};
@@ -279,7 +279,7 @@ TEST_CASE("the configuration is read again, and what that led to is told") {
           "m.toml:3: hook page: retries: expected 0 to 100");
 }
 
-TEST_CASE("a hook that nobody knows is named in the error, and nothing is done") {
+TEST_CASE("hook handlers: an unknown hook is an error that names it, and has no effect") {
     FakeBackend agent;
     arrange(agent);
     const auto asked =
@@ -292,7 +292,7 @@ TEST_CASE("a hook that nobody knows is named in the error, and nothing is done")
     CHECK(agent.fake_hooks.calls.empty());
 }
 
-TEST_CASE("the journal's and the hook's own errors are passed on") {
+TEST_CASE("hook handlers: journal and hook errors are returned to the client") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.letters = Error{"cannot read journal.db: disk I/O error"};
@@ -318,7 +318,7 @@ TEST_CASE("hook handlers: a replay or drop that could not be stored fails") {
               "agent restarted");
 }
 
-TEST_CASE("while nothing can be written no delivery is changed") {
+TEST_CASE("hook handlers: replay and drop fail while the outbox cannot be written") {
     FakeBackend agent;
     arrange(agent, {3});
     agent.fake_hooks.trouble = "cannot write journal.db: disk full";
@@ -329,7 +329,7 @@ TEST_CASE("while nothing can be written no delivery is changed") {
     CHECK(agent.fake_hooks.calls == std::vector<std::string>{"dead page", "dead page"});
 }
 
-TEST_CASE("a request about hooks that makes no sense is refused in words") {
+TEST_CASE("hook handlers: an invalid request is rejected with the reason") {
     FakeBackend agent;
     arrange(agent, {3});
     std::string long_list = "1";
@@ -360,7 +360,7 @@ TEST_CASE("a request about hooks that makes no sense is refused in words") {
     CHECK(agent.fake_hooks.calls.empty());
 }
 
-TEST_CASE("whoever may read sees the hooks; only some may run, replay, drop or reload") {
+TEST_CASE("hook handlers: read-only clients may list, but not test, replay, drop or reload") {
     FakeBackend agent;
     arrange(agent, {3});
     Access reader;
@@ -378,7 +378,7 @@ TEST_CASE("whoever may read sees the hooks; only some may run, replay, drop or r
     CHECK(agent.fake_hooks.calls.empty());
 }
 
-TEST_CASE("hooks are told to clients of Serf's records too, which know how to ask") {
+TEST_CASE("hook handlers: a client without extended records can list hooks") {
     FakeBackend agent;
     arrange(agent, {3});
     Talk talk(agent);
@@ -388,7 +388,7 @@ TEST_CASE("hooks are told to clients of Serf's records too, which know how to as
     CHECK(commands::hooks.decode_reply(said[1])->hooks.size() == 2);
 }
 
-TEST_CASE("the configuration in effect is told, an entry an option") {
+TEST_CASE("config: returns one entry for each effective option") {
     FakeBackend agent;
     arrange(agent);
     agent.fake_hooks.entries = {{"bind", "0.0.0.0:7946", "file", "/e/m.toml:3"},

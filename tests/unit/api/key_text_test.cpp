@@ -5,7 +5,7 @@
 using namespace muster;
 using namespace muster::api;
 
-TEST_CASE("a key's text is base64, line breaks or not") {
+TEST_CASE("decode_key_text: decodes base64 and ignores line breaks") {
     const auto [text, key] = GENERATE(table<const char*, const char*>({
         {"", ""},
         {"QQ==", "A"},
@@ -21,7 +21,7 @@ TEST_CASE("a key's text is base64, line breaks or not") {
 }
 
 // The positions are those that Go's encoding/base64 reports.
-TEST_CASE("a text that is no key says where it is wrong, as the reference does") {
+TEST_CASE("decode_key_text: reports the same error position as Serf") {
     const auto [text, position] = GENERATE(table<const char*, int>({
         {"!!!", 0},
         {"Q!==", 1},

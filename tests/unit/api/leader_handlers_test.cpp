@@ -1,4 +1,4 @@
-// The commands about the leader, as clients of both encodings ask them.
+// The leader commands, in both encodings.
 #include <catch2/catch.hpp>
 
 #include "agent/api/protocol/leader.h"
@@ -44,7 +44,7 @@ const Wanted& last(const FakeBackend& backend) {
 
 }  // namespace
 
-TEST_CASE("who leads is asked in both encodings") {
+TEST_CASE("leader handlers: the status is returned in both encodings") {
     FakeBackend backend;
     backend.leader_view = led_by_n1();
     Talk json(backend);
@@ -67,7 +67,7 @@ TEST_CASE("who leads is asked in both encodings") {
     CHECK(read->voters[1].id.empty());
 }
 
-TEST_CASE("without a leader the reason is said, and other clusters are shown") {
+TEST_CASE("leader handlers: a status without a leader has the reason and conflicting clusters") {
     FakeBackend backend;
     backend.leader_view = led_by_n1();
     backend.leader_view.leader.reset();
@@ -88,7 +88,7 @@ TEST_CASE("without a leader the reason is said, and other clusters are shown") {
             Contains(R"("Conflict":[{"ClusterID":"0000000000000005","Leader":"m1","Term":3}])"));
 }
 
-TEST_CASE("leadership is held by a connection, under a name") {
+TEST_CASE("leader handlers: a holder is identified by its connection and a name") {
     FakeBackend backend;
     backend.led.term = 7;
     backend.led.lease_ms = 790;
@@ -107,7 +107,7 @@ TEST_CASE("leadership is held by a connection, under a name") {
     CHECK(last<election::Hold>(backend).holder == first.holder);
     talk.say("{\"Command\":\"leader-hold\",\"Name\":\"other\"}\n");
     CHECK(last<election::Hold>(backend).holder != first.holder);
-    // Another connection is another holder, of the same name too.
+    // A second connection is a different holder, even with the same name.
     Talk again(talk, Talk::full_access());
     again.say("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
     CHECK(last<election::Hold>(backend).holder != first.holder);
@@ -119,7 +119,7 @@ TEST_CASE("leadership is held by a connection, under a name") {
                Contains("this client does not hold that name"));
 }
 
-TEST_CASE("each command becomes the request that is meant") {
+TEST_CASE("leader handlers: each command maps to its election request") {
     FakeBackend backend;
     Talk talk(backend);
     const std::string done = std::string(R"({"Seq":0,"Error":"",)") + nothing + "\n";
@@ -148,7 +148,7 @@ TEST_CASE("each command becomes the request that is meant") {
     CHECK(last<election::ChangeVoters>(backend).name == "n4");
 }
 
-TEST_CASE("what makes no sense is refused, and nobody is asked") {
+TEST_CASE("leader handlers: an invalid request is rejected without calling the backend") {
     const auto [line, error] = GENERATE(table<const char*, const char*>({
         {R"("leader-hold","Name":"")", "leader-hold: field Name: expected 1 to 255 bytes"},
         {R"("leader-hold","Name":7)", "leader-hold: field Name"},
@@ -165,11 +165,11 @@ TEST_CASE("what makes no sense is refused, and nobody is asked") {
     Talk talk(backend);
     const std::string said = talk.say(std::string("{\"Command\":") + line + "}\n");
     CHECK_THAT(said, Contains(error));
-    CHECK_THAT(said, Contains("\"Verdict\":\"unknown\""));  // the body is there even so
+    CHECK_THAT(said, Contains("\"Verdict\":\"unknown\""));  // an error reply also has a body
     CHECK(backend.leads.empty());
 }
 
-TEST_CASE("who may not change things may still ask who leads, and about tokens") {
+TEST_CASE("leader handlers: read-only clients may only get the status and check tokens") {
     FakeBackend backend;
     Access access = Talk::full_access();
     access.may_change = false;
@@ -186,7 +186,7 @@ TEST_CASE("who may not change things may still ask who leads, and about tokens")
     CHECK(backend.leads.size() == 2);
 }
 
-TEST_CASE("changes of the leader are streamed to our own clients, as the filter says") {
+TEST_CASE("leader handlers: events are streamed to extended clients whose filter matches") {
     const auto [filter, hears] = GENERATE(table<const char*, bool>(
         {{"*", true}, {"new-leader", true}, {"leader-lost", false}, {"member-join", false}}));
     FakeBackend backend;
@@ -199,7 +199,7 @@ TEST_CASE("changes of the leader are streamed to our own clients, as the filter 
           (hears ? "{\"Seq\":2,\"Error\":\"\",\"ClusterID\":\"0000000000000005\",\"Event\":"
                    "\"new-leader\",\"Leader\":\"n2\",\"Term\":8,\"Time\":1234}\n"
                  : ""));
-    // Serf's clients know no such event.
+    // Serf's clients do not receive leader events.
     Talk serf(backend);
     serf.say(handshake());
     serf.say(request("stream", 2, StreamRequest{.type = "*"}));
@@ -208,7 +208,7 @@ TEST_CASE("changes of the leader are streamed to our own clients, as the filter 
     CHECK(serf.heard().empty());
 }
 
-TEST_CASE("an agent that leaves for good is told so in the header") {
+TEST_CASE("leave: passes ForGood to the backend") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say("{\"Command\":\"leave\",\"ForGood\":true}\n");

@@ -17,7 +17,7 @@ bool name_matches(const Bytes& expression, BytesView name, Matching matching) {
 
 }  // namespace
 
-TEST_CASE("Serf anchors without grouping, ours matches as a whole") {
+TEST_CASE("MemberFilter: Serf mode anchors without grouping; full mode matches the whole text") {
     const auto [expression, name, serf, whole] =
         GENERATE(table<const char*, const char*, bool, bool>({
             {"node-.*", "node-a", true, true},
@@ -34,7 +34,7 @@ TEST_CASE("Serf anchors without grouping, ours matches as a whole") {
     CHECK(name_matches(expression, name, Matching::Full) == whole);
 }
 
-TEST_CASE("a tag's expression always filters, an absent tag is an empty one") {
+TEST_CASE("MemberFilter: an absent tag is matched as an empty value") {
     const auto matches = [](const cluster::Tags& wanted, const cluster::Tags& tags) {
         return MemberFilter::compile({.tags = wanted}, Matching::Full)->matches("n", "alive", tags);
     };
@@ -46,7 +46,7 @@ TEST_CASE("a tag's expression always filters, an absent tag is an empty one") {
     CHECK_FALSE(matches({{"role", "web"}, {"dc", "east"}}, {{"role", "web"}}));
 }
 
-TEST_CASE("names that are not UTF-8 can be matched, one character a byte") {
+TEST_CASE("MemberFilter: each invalid UTF-8 byte matches as one character") {
     CHECK(name_matches("a.b",
                        "a\xff"
                        "b",
@@ -61,7 +61,7 @@ TEST_CASE("names that are not UTF-8 can be matched, one character a byte") {
                              Matching::Full));
 }
 
-TEST_CASE("a wrong expression is an error that names it") {
+TEST_CASE("MemberFilter: an invalid regex is an error that quotes it") {
     const auto error = [](const FilterRequest& request, Matching matching) {
         const auto filter = MemberFilter::compile(request, matching);
         REQUIRE_FALSE(filter);
@@ -78,7 +78,7 @@ TEST_CASE("a wrong expression is an error that names it") {
     CHECK_THAT(error({.name = "[[:bogus:]]"}, Matching::Serf), Contains("is not valid"));
 }
 
-TEST_CASE("expressions are limited in length, number and complexity") {
+TEST_CASE("MemberFilter: expressions are limited in length, number and complexity") {
     CHECK(MemberFilter::compile({.name = Bytes(1024, 'a')}, Matching::Serf));
     CHECK(MemberFilter::compile({.name = Bytes(1025, 'a')}, Matching::Serf).error().text ==
           "the regex for the name has 1025 bytes, the limit is 1024");
@@ -100,7 +100,7 @@ TEST_CASE("expressions are limited in length, number and complexity") {
           "the filter has 17 tags, and the limit is 16");
 }
 
-TEST_CASE("an expression that takes others for ever is done at once") {
+TEST_CASE("MemberFilter: a pathological regex does not cause exponential backtracking") {
     CHECK_FALSE(name_matches("(a*)*b", Bytes(10'000, 'a'), Matching::Full));
     CHECK_FALSE(name_matches("(a|a)*b", Bytes(10'000, 'a'), Matching::Full));
 }

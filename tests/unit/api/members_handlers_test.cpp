@@ -9,7 +9,7 @@ using namespace muster;
 using namespace muster::api;
 using Catch::Matchers::Contains;
 
-TEST_CASE("who is there is not forced to leave, but by a client of Serf's") {
+TEST_CASE("force-leave: only Serf's clients may name a live member, unless it is held out") {
     FakeBackend backend;
     backend.stays = "x is alive";
     Talk talk(backend);
@@ -23,7 +23,7 @@ TEST_CASE("who is there is not forced to leave, but by a client of Serf's") {
         objects_in(serf.say(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
     CHECK(answer.at(0).find("Error")->text()->empty());
     CHECK(backend.calls == std::vector<std::string>{"force-leave x"});
-    // It was listed as failed here, as by no serf; and serfs would erase it.
+    // Only muster lists a held-out member as failed. A prune would make Serf agents erase it.
     backend.held_out = "x";
     const auto refused = objects_in(
         serf.say(request("force-leave", 3, ForceLeaveRequest{.node = "x", .prune = true})));
@@ -31,7 +31,7 @@ TEST_CASE("who is there is not forced to leave, but by a client of Serf's") {
     CHECK(backend.calls.size() == 1);
 }
 
-TEST_CASE("tags: a new set is the old one without the deleted ones, with the set ones") {
+TEST_CASE("tags: deletions are applied before additions") {
     FakeBackend backend;
     backend.own_tags = {{"a", "1"}, {"b", "2"}, {"c", "3"}};
     Talk talk(backend);
@@ -41,7 +41,7 @@ TEST_CASE("tags: a new set is the old one without the deleted ones, with the set
     CHECK(backend.own_tags == cluster::Tags{{"b", "20"}, {"c", "3"}, {"d", "4"}});
 }
 
-TEST_CASE("tags that do not fit are refused, with how much is over in ours") {
+TEST_CASE("tags: oversized tags are rejected with the number of excess bytes") {
     FakeBackend backend;
     Talk talk(backend);
     const std::string value(520, 'x');
@@ -51,7 +51,7 @@ TEST_CASE("tags that do not fit are refused, with how much is over in ours") {
     CHECK(backend.calls.empty());
 }
 
-TEST_CASE("where a member stands is told, if anybody knows") {
+TEST_CASE("get-coordinate: returns a member's coordinate if it is known") {
     FakeBackend backend;
     cluster::Coordinate there;
     there.vec[0] = 0.25;
@@ -65,7 +65,7 @@ TEST_CASE("where a member stands is told, if anybody knows") {
           "\"Vec\":null},\"Ok\":false}\n");
 }
 
-TEST_CASE("all coordinates are given at once, with the name of the agent that they are seen from") {
+TEST_CASE("coordinates: returns all coordinates and the agent's name") {
     FakeBackend backend;
     backend.places["n\xff"].vec[0] = 0.25;
     Talk talk(backend);
@@ -75,7 +75,7 @@ TEST_CASE("all coordinates are given at once, with the name of the agent that th
           "\"Vec\":[0.25,0,0,0,0,0,0,0]}],\"Node\":\"node-a\"}\n");
 }
 
-TEST_CASE("programs are shown how far each member is from the agent that answers") {
+TEST_CASE("coordinates: the JSON has each member's round-trip time from the agent") {
     cluster::Coordinate here;
     cluster::Coordinate there;
     there.vec[0] = 0.25;
@@ -96,7 +96,7 @@ TEST_CASE("programs are shown how far each member is from the agent that answers
               (known ? "250.02" : "null") + "}]}\n");
 }
 
-TEST_CASE("coordinates that are none are refused, with the field") {
+TEST_CASE("coordinates: decoding rejects a malformed vector") {
     const auto [vec, expected] = GENERATE(table<std::vector<double>, std::string>({
         {{1, 2}, "coordinates reply: Coordinates: field Vec: expected 8 numbers, found 2"},
         {{0, 0, 0, 0, 0, 0, 0, std::numeric_limits<double>::infinity()},

@@ -50,7 +50,7 @@ std::uint64_t refused(const Talk& talk, const char* reason) {
 
 // ---- user events ----
 
-TEST_CASE("an event is fired, and its time told to who has a field for it") {
+TEST_CASE("event: sends the event and returns its Lamport time to extended clients") {
     FakeBackend backend;
     backend.ltime = 17;
     Talk json(backend);
@@ -66,7 +66,7 @@ TEST_CASE("an event is fired, and its time told to who has a field for it") {
     CHECK(answer[1].find("LTime")->uint() == 17U);
 }
 
-TEST_CASE("an event that is refused has its body, too") {
+TEST_CASE("event: an error reply also has a body") {
     FakeBackend backend;
     backend.error = "user event exceeds configured limit of 512 bytes before encoding";
     Talk talk(backend);
@@ -75,7 +75,7 @@ TEST_CASE("an event that is refused has its body, too") {
           "encoding\",\"LTime\":0}\n");
 }
 
-TEST_CASE("user events and queries are streamed as the filter says") {
+TEST_CASE("stream: sends the user events and queries that match the filter") {
     const auto [filter, hears] = GENERATE(table<const char*, const char*>({
         {"*", "deploy other load"},
         {"", "deploy other load"},
@@ -104,7 +104,7 @@ TEST_CASE("user events and queries are streamed as the filter says") {
     CHECK(names == hears);
 }
 
-TEST_CASE("records of events and queries say in JSON what there is to say") {
+TEST_CASE("stream: JSON records of user events and queries have all fields") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(R"({"Command":"stream","Seq":3,"Type":"*"})"
@@ -121,7 +121,7 @@ TEST_CASE("records of events and queries say in JSON what there is to say") {
           "\"Name\":\"load\",\"Payload\":\"15m\",\"Source\":\"n7\",\"Time\":55}\n");
 }
 
-TEST_CASE("a stream that is not read loses events and queries, and is told how many") {
+TEST_CASE("stream: a slow client loses events and queries, and receives their count") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(R"({"Command":"stream","Seq":3,"Type":"*"})"
@@ -137,12 +137,12 @@ TEST_CASE("a stream that is not read loses events and queries, and is told how m
     talk.session->resume();
     CHECK(talk.heard() == "{\"Seq\":3,\"Error\":\"\",\"Event\":\"lost\",\"Lost\":4}\n");
     talk.publish(heard_query(2));
-    CHECK_THAT(talk.heard(), Contains("\"ID\":1,"));  // none was lost to a number
+    CHECK_THAT(talk.heard(), Contains("\"ID\":1,"));  // the dropped query did not use an ID
 }
 
-// ---- queries of our own ----
+// ---- outgoing queries ----
 
-TEST_CASE("a query is asked as it was meant, and its answers come to who asked") {
+TEST_CASE("query: passes on all fields, and sends responses only to the requester") {
     FakeBackend backend;
     backend.ltime = 5;
     Talk asker(backend);
@@ -175,7 +175,7 @@ TEST_CASE("a query is asked as it was meant, and its answers come to who asked")
     CHECK_FALSE(asker.session->is_subscribed());
 }
 
-TEST_CASE("queries that run at the same time do not mix") {
+TEST_CASE("query: responses to concurrent queries are kept apart") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());
@@ -186,13 +186,13 @@ TEST_CASE("queries that run at the same time do not mix") {
     CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 6U);
     backend.answer(0, Kind::Done);
     CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 5U);
-    backend.answer(0, Kind::Response, "n1", "x");  // nothing follows the end
+    backend.answer(0, Kind::Response, "n1", "x");  // ignored after Done
     CHECK(talk.heard().empty());
     backend.answer(1, Kind::Done);
     CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 6U);
 }
 
-TEST_CASE("who does not read loses answers, but never the end of the query") {
+TEST_CASE("query: a slow client loses responses, but never the done record") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(query_line);
@@ -206,7 +206,7 @@ TEST_CASE("who does not read loses answers, but never the end of the query") {
     CHECK(talk.stats.records_dropped == 2);
 }
 
-TEST_CASE("answers for a client that is gone are nobody's") {
+TEST_CASE("query: responses for a disconnected client are discarded") {
     FakeBackend backend;
     {
         Talk talk(backend);
@@ -217,7 +217,7 @@ TEST_CASE("answers for a client that is gone are nobody's") {
     CHECK_NOTHROW(backend.answer(0, Kind::Done));
 }
 
-TEST_CASE("a query that nobody could answer is refused before it is asked") {
+TEST_CASE("query: an invalid query is rejected before it is sent") {
     const auto [fields, error] = GENERATE(table<std::string, std::string>({
         {R"("Name":"_serf_list-keys")", "Queries cannot contain the '_serf_' prefix"},
         {R"("Name":"_serf_ping","Payload":"x")", "Queries cannot contain the '_serf_' prefix"},
@@ -239,14 +239,14 @@ TEST_CASE("a query that nobody could answer is refused before it is asked") {
     CHECK_FALSE(talk.session->is_subscribed());
 }
 
-TEST_CASE("the ping is the one internal query that may be asked") {
+TEST_CASE("query: the internal _serf_ping query is allowed") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say("{\"Command\":\"query\",\"Name\":\"_serf_ping\",\"RequestAck\":true}\n");
     CHECK(backend.calls == std::vector<std::string>{"query _serf_ping "});
 }
 
-TEST_CASE("one client has a bounded number of queries running") {
+TEST_CASE("query: the number of running queries per client is limited") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());
@@ -262,9 +262,9 @@ TEST_CASE("one client has a bounded number of queries running") {
     CHECK(backend.queries.size() == max_queries + 1);
 }
 
-// ---- queries of others ----
+// ---- incoming queries ----
 
-TEST_CASE("a query is answered by the number that its record has on this connection") {
+TEST_CASE("respond: query IDs are local to the connection") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say("{\"Command\":\"stream\",\"Seq\":1,\"Type\":\"query\"}\n");
@@ -285,7 +285,7 @@ TEST_CASE("a query is answered by the number that its record has on this connect
           "{\"Seq\":0,\"Error\":\"No pending queries matching ID\"}\n");
 }
 
-TEST_CASE("an answer that is late is told so in ours, and as Serf tells it in Serf's") {
+TEST_CASE("respond: a late response gets a deadline error, or Serf's error for its clients") {
     FakeBackend backend;
     constexpr std::string_view too_late =
         "failed to respond to key query: response is past the deadline";
@@ -301,11 +301,11 @@ TEST_CASE("an answer that is late is told so in ours, and as Serf tells it in Se
         return *answer.at(0).find("Error")->text();
     };
     CHECK(respond() == (extended ? too_late : errors::no_pending_query));
-    CHECK(respond() == errors::no_pending_query);  // forgotten
+    CHECK(respond() == errors::no_pending_query);  // the query was removed
     CHECK(backend.calls.size() == 1);
 }
 
-TEST_CASE("a client that answers nothing has a bounded number of queries kept") {
+TEST_CASE("respond: the number of unanswered queries per client is limited") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say("{\"Command\":\"stream\",\"Type\":\"query\"}\n");
@@ -318,7 +318,7 @@ TEST_CASE("a client that answers nothing has a bounded number of queries kept") 
 
 // ---- keys ----
 
-TEST_CASE("a list of keys tells our own clients who has which") {
+TEST_CASE("list-keys: returns each member's keys to extended clients") {
     FakeBackend backend;
     cluster::KeyReport& report = backend.key_report;
     report.error = "2/3 nodes reported success";
@@ -339,7 +339,7 @@ TEST_CASE("a list of keys tells our own clients who has which") {
           "\"NumNodes\":3,\"NumResp\":2,\"PrimaryKeys\":{\"QQ==\":2},\"Silent\":[\"n3\"]}\n");
 }
 
-TEST_CASE("a change of keys is for the backend, its key as bytes; others wait for it") {
+TEST_CASE("key commands: pass the decoded key to the backend and block later requests") {
     const auto [command, call] = GENERATE(table<std::string, std::string>({
         {"install-key", "keys install 0123456789abcdef"},
         {"use-key", "keys use 0123456789abcdef"},
@@ -360,7 +360,7 @@ TEST_CASE("a change of keys is for the backend, its key as bytes; others wait fo
           "{\"Seq\":9,\"Error\":\"\"}\n");
 }
 
-TEST_CASE("a key report for a client that is gone is nobody's") {
+TEST_CASE("key commands: the report for a disconnected client is discarded") {
     FakeBackend backend;
     backend.answers_at_once = false;
     {
@@ -370,7 +370,7 @@ TEST_CASE("a key report for a client that is gone is nobody's") {
     CHECK_NOTHROW(backend.complete_one());
 }
 
-TEST_CASE("who may only read can neither act on the cluster nor see its keys") {
+TEST_CASE("messaging handlers: read-only clients cannot send messages or access keys") {
     const auto line = GENERATE(
         as<std::string>(), R"({"Command":"event","Name":"e"})", R"({"Command":"query","Name":"q"})",
         R"({"Command":"respond","ID":1})", R"({"Command":"install-key","Key":"QQ=="})",
@@ -385,7 +385,7 @@ TEST_CASE("who may only read can neither act on the cluster nor see its keys") {
                Contains("\"Error\":\"\""));
 }
 
-TEST_CASE("requests of wrong types end Serf's conversations, and none of ours") {
+TEST_CASE("messaging handlers: a wrong field type closes only a Serf client's connection") {
     const auto line = GENERATE(
         as<std::string>(), R"({"Command":"event","Name":[]})",
         R"({"Command":"event","Coalesce":"yes"})", R"({"Command":"query","Timeout":"1s"})",

@@ -22,7 +22,7 @@ T field(RecordReader& reader, std::string_view key) {
 
 }  // namespace
 
-TEST_CASE("absent and nil fields are zero") {
+TEST_CASE("RecordReader: absent and nil fields are zero") {
     const Value value = record(R"({"Nil":null})");
     RecordReader reader(value, "record");
     for (const char* key : {"Nil", "Absent"}) {
@@ -37,7 +37,7 @@ TEST_CASE("absent and nil fields are zero") {
     CHECK_FALSE(reader.error());
 }
 
-TEST_CASE("a client without booleans says 0 and 1; nil among texts is an empty one") {
+TEST_CASE("RecordReader: reads 0 and 1 as booleans, and a nil element as an empty string") {
     const Value value = record(R"({"No":0,"Yes":1,"Two":2,"List":["a",null],"Map":{"k":null}})");
     RecordReader reader(value, "record");
     CHECK_FALSE(field<bool>(reader, "No"));
@@ -49,7 +49,7 @@ TEST_CASE("a client without booleans says 0 and 1; nil among texts is an empty o
     CHECK(reader.error());
 }
 
-TEST_CASE("a field of the wrong kind is named") {
+TEST_CASE("RecordReader: a type error names the field") {
     const Value value = record(R"({"A":[1],"B":"x","C":-1,"D":{"k":1},"E":1.5,"F":true})");
     const auto [take, expected] = GENERATE(table<void (*)(RecordReader&), std::string>({
         {[](RecordReader& r) { field<Bytes>(r, "A"); }, "field A: expected text, found a list"},
@@ -76,7 +76,7 @@ TEST_CASE("a field of the wrong kind is named") {
     CHECK(reader.error()->text == "join: " + expected);
 }
 
-TEST_CASE("the first thing that is wrong is the one reported") {
+TEST_CASE("RecordReader: reports only the first error") {
     const Value value = record(R"({"A":1,"B":1})");
     RecordReader reader(value, "record");
     field<Bytes>(reader, "B");
@@ -84,7 +84,7 @@ TEST_CASE("the first thing that is wrong is the one reported") {
     CHECK(reader.error()->text == "record: field B: expected text, found a number");
 }
 
-TEST_CASE("a record that is no map has no fields") {
+TEST_CASE("RecordReader: a record that is not a map is an error") {
     const Value value = record("[1]");
     RecordReader reader(value, "stop");
     CHECK(field<Bytes>(reader, "A").empty());
@@ -92,7 +92,7 @@ TEST_CASE("a record that is no map has no fields") {
     CHECK(reader.error()->text == "stop: expected a map, found a list");
 }
 
-TEST_CASE("true bytes beside garbled text win") {
+TEST_CASE("RecordReader: a base64 field overrides its text field") {
     const Value value =
         record(R"({"Node":"a\ufffd","NodeBase64":"Yf8=",)"
                R"("Tags":{"k":"plain","g":"b\ufffd"},"TagsBase64":{"Zw==":"Yv8="}})");
@@ -103,7 +103,7 @@ TEST_CASE("true bytes beside garbled text win") {
     CHECK_FALSE(reader.error());
 }
 
-TEST_CASE("what is not base64 is named") {
+TEST_CASE("RecordReader: a base64 error names the field") {
     const Value value = record(R"({"NodeBase64":"?","TagsBase64":{"Zw==":1}})");
     RecordReader node(value, "record");
     field<Bytes>(node, "Node");

@@ -1,4 +1,4 @@
-// The commands about rings and drain, in both encodings (docs/api.md).
+// The ring and drain commands, in both encodings (docs/api.md).
 #include "agent/api/handlers/broadcast_query.h"
 #include "agent/api/protocol/errors.h"
 #include "agent/api/protocol/ring.h"
@@ -13,7 +13,7 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-// A backend whose default ring has these members.
+// A backend whose rings have the members n1, n2 and n3.
 struct World {
     explicit World(std::vector<ring::RingSettings> settings = {}) {
         backend.ring_views = ring::Rings(std::move(settings), TimePoint{});
@@ -33,7 +33,7 @@ struct World {
     std::string fingerprint() const {
         return ring::fingerprint_text(backend.ring_views.all().front().in_use()->fingerprint());
     }
-    // The reply's body, in the extended records.
+    // Sends the request as an extended client and returns the decoded reply.
     template <class Request, class Reply>
     Reply ask(const Command<Request, Reply>& command, const Request& request) {
         Talk talk(backend);
@@ -64,7 +64,7 @@ std::vector<Bytes> owners_of(const World& world, BytesView key, std::size_t want
 
 }  // namespace
 
-TEST_CASE("owners are told of every key, in their order, with the fingerprint") {
+TEST_CASE("ring-owners: returns the fingerprint and each key's owners in request order") {
     World world;
     const Bytes odd("\xff\0k", 3);
     const auto reply =
@@ -81,7 +81,7 @@ TEST_CASE("owners are told of every key, in their order, with the fingerprint") 
     CHECK(zoned.owners.at(0) == owners_of(world, "a", 2, true));
 }
 
-TEST_CASE("a few keys are answered on the spot, and many are work") {
+TEST_CASE("ring-owners: only a request with few keys is a quick job") {
     World world;
     Talk talk(world.backend);
     talk.say(handshake(true));
@@ -92,7 +92,7 @@ TEST_CASE("a few keys are answered on the spot, and many are work") {
           std::vector<std::string>{"ask-ring default quick", "ask-ring default"});
 }
 
-TEST_CASE("while a ring is worked on, the next request waits and nothing is said") {
+TEST_CASE("ring: a pending job blocks the next request") {
     World world;
     world.backend.answers_at_once = false;
     Talk talk(world.backend);
@@ -102,7 +102,7 @@ TEST_CASE("while a ring is worked on, the next request waits and nothing is said
     CHECK_THAT(talk.link.sent, Contains("\"Seq\":1") && Contains("\"Seq\":2"));
 }
 
-TEST_CASE("JSON gives keys that are no text in base64") {
+TEST_CASE("ring-owners: JSON accepts binary keys in base64") {
     World world;
     Talk talk(world.backend);
     const std::string said =
@@ -114,7 +114,7 @@ TEST_CASE("JSON gives keys that are no text in base64") {
                Contains("'?' is not base64"));
 }
 
-TEST_CASE("a ring is shown with weight, zone and share of each") {
+TEST_CASE("ring: returns each member's weight, zone and share") {
     World world;
     world.backend.add("n1", "10.0.0.1:7946");
     const auto shown = world.ask(commands::ring, RingRequest{});
@@ -137,18 +137,18 @@ TEST_CASE("a ring is shown with weight, zone and share of each") {
     CHECK(sum == Approx(1));
 }
 
-TEST_CASE("a change that is pending is told with the ring") {
+TEST_CASE("ring: reports a pending change") {
     World world;
     world.backend.ring_views.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {},
                                            false);
     const auto shown = world.ask(commands::ring, RingRequest{});
     REQUIRE(shown.pending);
     CHECK(*shown.pending != shown.fingerprint);
-    CHECK(shown.pending_in == 2s);  // settled 3 s after; it is 100 s now
+    CHECK(shown.pending_in == 2s);  // it settles 3 s after the update, and now is 100 s
     CHECK(shown.members.size() == 3);
 }
 
-TEST_CASE("who is to join and to leave a ring is told, and how much that moves") {
+TEST_CASE("ring: reports joining and leaving members and the share that will move") {
     World world;
     ring::Rings& rings = world.backend.ring_views;
     rings.update_member(TimePoint(99s), "n4", ring::Eligibility::Eligible, {}, false);
@@ -158,12 +158,12 @@ TEST_CASE("who is to join and to leave a ring is told, and how much that moves")
     CHECK(shown.joining == std::vector<Bytes>{"n4"});
     CHECK(shown.leaving == std::vector<Bytes>{"n2"});
     REQUIRE(shown.moving);
-    // What n2 had, at least, and what n4 gets beside it.
+    // All of n2's share moves, plus what n4 takes from the others.
     CHECK(*shown.moving >= shown.members[1].share);
     CHECK(*shown.moving < 2.0 / 3);
 }
 
-TEST_CASE("a diff says what would move, from whom to whom") {
+TEST_CASE("ring-diff: returns the shares that would move between members") {
     World world;
     const auto gone = world.ask(commands::ring_diff, RingDiffRequest{.without = "n2"});
     CHECK(gone.fingerprint == world.fingerprint());
@@ -191,7 +191,7 @@ TEST_CASE("a diff says what would move, from whom to whom") {
     CHECK(last.moved == Approx(1));
 }
 
-TEST_CASE("what has moved since a moment is told from the members as they were") {
+TEST_CASE("ring-diff: compares with a past ring built from the member history") {
     ring::RingSettings web;
     web.name = "web";
     web.filter = {{"role", "web"}};
@@ -239,7 +239,7 @@ TEST_CASE("what has moved since a moment is told from the members as they were")
           "{\"Seq\":0,\"Error\":\"change 9 is before what is kept\"}\n");
 }
 
-TEST_CASE("an export in parts is the whole ring") {
+TEST_CASE("ring-export: the pages add up to the whole ring") {
     World world;
     RingExportReply whole;
     while (whole.positions.empty() || whole.positions.size() < whole.count) {
@@ -256,8 +256,7 @@ TEST_CASE("an export in parts is the whole ring") {
     CHECK(std::is_sorted(whole.positions.begin(), whole.positions.end()));
 }
 
-TEST_CASE(
-    "who computes the ring itself is told its members at once, and the agent builds nothing") {
+TEST_CASE("ring-export: a members-only request does not build the ring") {
     World world;
     const auto told = world.ask(commands::ring_export, RingExportRequest{.members_only = true});
     CHECK(world.backend.calls.empty());
@@ -267,7 +266,7 @@ TEST_CASE(
     CHECK(told.self == world.backend.self());
 }
 
-TEST_CASE("the status waits for those with the mark alone, and no longer than for them") {
+TEST_CASE("ring-status: waits only for live members with the muster tag") {
     World world;
     world.backend.add("n1", "10.0.0.1:7946", {{"muster", "1"}});
     world.backend.add("n2", "10.0.0.2:7946", {{"muster", "1d"}});
@@ -283,7 +282,7 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
         ring::make_status_response(TimePoint(100s), world.backend.ring_views, "", {}), 1000);
     world.backend.answer(0, cluster::QueryReply::Kind::Response, "n2", same);
     CHECK(talk.heard().empty());
-    SECTION("all have answered") {
+    SECTION("all members respond") {
         ring::StatusResponse other;
         other.rings["default"] = {.in_use = 17, .pending = 18, .pending_in = 5ms};
         other.held = {"n3"};
@@ -296,35 +295,35 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
               "\"Fingerprint\":\"" +
                   world.fingerprint() +
                   "\",\"Pending\":null,\"PendingIn\":null,\"Ring\":\"default\",\"Silent\":[]}\n");
-        // What comes after is nobody's.
+        // Later query records are discarded.
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
     }
-    SECTION("one is silent, and is asked once more") {
+    SECTION("a silent member is queried again") {
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
         REQUIRE(world.backend.queries.size() == 2);
         CHECK(world.backend.queries[1].wanted.name == "muster:ring");
         CHECK(world.backend.queries[1].wanted.filter_nodes == std::vector<Bytes>{"n1"});
-        SECTION("and answers") {
+        SECTION("it responds to the retry") {
             world.backend.answer(1, cluster::QueryReply::Kind::Response, "n1", same);
             CHECK_THAT(talk.heard(),
                        Contains("\"Agree\":[\"n1\",\"n2\"]") && Contains("\"Silent\":[]"));
         }
-        SECTION("and stays so") {
+        SECTION("it stays silent") {
             world.backend.answer(1, cluster::QueryReply::Kind::Done);
             CHECK_THAT(talk.heard(), Contains("\"Agree\":[\"n2\"],\"Differ\":[]") &&
                                          Contains("\"Silent\":[\"n1\"]"));
             CHECK(world.backend.queries.size() == 2);
         }
     }
-    SECTION("one is silent, and nothing more can be asked") {
+    SECTION("the retry for a silent member cannot be sent") {
         world.backend.error = "the query is too large";
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK_THAT(talk.heard(),
                    Contains("\"Agree\":[\"n2\"],\"Differ\":[]") && Contains("\"Silent\":[\"n1\"]"));
     }
-    SECTION("the client has gone") {
+    SECTION("the client has disconnected") {
         talk.session.reset();
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
         CHECK(talk.heard().empty());
@@ -332,7 +331,7 @@ TEST_CASE("the status waits for those with the mark alone, and no longer than fo
     }
 }
 
-TEST_CASE("a drain is told to the backend, and the state after it to the client") {
+TEST_CASE("drain: calls the backend and returns the new state") {
     World world;
     Talk talk(world.backend);
     CHECK(talk.say("{\"Command\":\"drain\",\"On\":true}\n") ==
@@ -354,7 +353,7 @@ TEST_CASE("a drain is told to the backend, and the state after it to the client"
     CHECK_THAT(other.say("{\"Command\":\"ring\"}\n"), Contains("\"Error\":\"\""));
 }
 
-TEST_CASE("what cannot be answered is refused in words, with an empty body") {
+TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
     ring::RingSettings first;
     first.name = "a";
     ring::RingSettings second;
@@ -383,11 +382,11 @@ TEST_CASE("what cannot be answered is refused in words, with an empty body") {
     CAPTURE(line);
     CHECK_THAT(talk.say(std::string(line) + "\n"), Contains(words));
     CHECK_FALSE(talk.link.finished);
-    // Without a name, the first that is configured.
+    // A request without a name selects the first configured ring.
     CHECK_THAT(talk.say("{\"Command\":\"ring\"}\n"), Contains("\"Ring\":\"a\""));
 }
 
-TEST_CASE("a ring that is too large is an error of the one who asks") {
+TEST_CASE("ring: a ring with too many points is an error") {
     ring::RingSettings settings;
     settings.placement.vnodes = ring::max_vnodes;
     World world({settings});
@@ -399,7 +398,7 @@ TEST_CASE("a ring that is too large is an error of the one who asks") {
     CHECK_THAT(talk.say("{\"Command\":\"ring\"}\n"), Contains("points, more than"));
 }
 
-TEST_CASE("more owners than fit an answer are refused before anybody looks for them") {
+TEST_CASE("ring-owners: a request whose reply would be too large is rejected early") {
     World world;
     for (int i = 0; i < 100; ++i)
         world.put("m" + std::to_string(i), {});
@@ -418,7 +417,7 @@ TEST_CASE("more owners than fit an answer are refused before anybody looks for t
     CHECK(world.backend.calls == std::vector<std::string>{"ask-ring default"});
 }
 
-TEST_CASE("questions to all agents leave room for those who may change things") {
+TEST_CASE("BroadcastQueries: reserves slots for clients with write access") {
     World world;
     world.backend.add("n1", "10.0.0.1:7946", {{"muster", "1"}});
     Talk talk(world.backend);
@@ -440,7 +439,7 @@ TEST_CASE("questions to all agents leave room for those who may change things") 
                Contains("from 0 to 1m"));
 }
 
-TEST_CASE("only who asks for ring-changed by its name is told, and makes the agent count") {
+TEST_CASE("stream: ring changes are computed and sent only if the filter names them") {
     World world;
     Talk all(world.backend), asks(world.backend), serf(world.backend);
     all.say("{\"Command\":\"stream\",\"Type\":\"*\"}\n");

@@ -1,4 +1,4 @@
-// Who has to give a token first.
+// Token authentication of RPC sessions.
 #include <catch2/catch.hpp>
 
 #include "agent/api/protocol/errors.h"
@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* token = "s3cret";
 
-// A client that has shaken hands, and has to authenticate.
+// A client that has completed the handshake and must still authenticate.
 struct Client {
     FakeBackend backend;
     Talk talk;
@@ -34,7 +34,7 @@ struct Client {
 
 }  // namespace
 
-TEST_CASE("a token must match wholly") {
+TEST_CASE("RpcSession: a token must match exactly") {
     const auto given =
         GENERATE(as<std::string>(), "", "s3cre", "s3crets", "S3cret", "s3crets3cret");
     Client client;
@@ -43,13 +43,13 @@ TEST_CASE("a token must match wholly") {
     CHECK(client.talk.stats.refused.at("invalid-token") == 1);
 }
 
-TEST_CASE("who has to authenticate and does not is in one wait, whatever it says") {
+TEST_CASE("RpcSession: requests do not restart an unauthenticated client's timeout") {
     Client client;
     const std::uint64_t wait = client.talk.session->requests();
     client.talk.say(request("stats", 2));
     CHECK(client.talk.session->owes_input());
     CHECK(client.talk.session->requests() == wait);
-    // Nor by more than is taken in one turn.
+    // The same holds for more requests than one loop iteration handles.
     std::string many;
     for (std::uint64_t i = 0; i < 100; ++i)
         many += request("auth", 3 + i, AuthRequest{.key = "x"});
@@ -62,7 +62,7 @@ TEST_CASE("who has to authenticate and does not is in one wait, whatever it says
     CHECK_FALSE(client.talk.session->owes_input());
 }
 
-TEST_CASE("who has not authenticated may ask little, and then as much as all") {
+TEST_CASE("RpcSession: the request size limit is lower before authentication") {
     const Bytes long_name(std::size_t{64} * 1024, 'x');
     const std::string event = request("event", 3, EventRequest{.name = long_name});
     Client stranger;
@@ -75,7 +75,7 @@ TEST_CASE("who has not authenticated may ask little, and then as much as all") {
     CHECK(client.talk.stats.refused.empty());
 }
 
-TEST_CASE("without a token configured, only an empty one is right") {
+TEST_CASE("RpcSession: accepts only an empty token if none is configured") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());

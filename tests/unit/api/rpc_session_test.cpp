@@ -32,7 +32,7 @@ std::string min_index_request(std::uint64_t seq, std::uint64_t index, Duration w
 
 // ---- the two encodings ----
 
-TEST_CASE("a line of JSON is answered with one line, without a handshake") {
+TEST_CASE("RpcSession: a JSON line gets a one-line reply without a handshake") {
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946", {{"role", "web"}});
     Talk talk(backend);
@@ -45,7 +45,7 @@ TEST_CASE("a line of JSON is answered with one line, without a handshake") {
           "\"Tags\":{\"role\":\"web\"}}]}\n");
 }
 
-TEST_CASE("every command can be asked in JSON") {
+TEST_CASE("RpcSession: commands can be sent in JSON") {
     FakeBackend backend;
     backend.join_outcome.joined = 1;
     backend.sections = {{"agent", {{"name", "node-a"}}}};
@@ -70,7 +70,7 @@ TEST_CASE("every command can be asked in JSON") {
     CHECK(talk.say(line + "\n") == answer + "\n");
 }
 
-TEST_CASE("a wrong line of JSON is answered, and the next one is carried out") {
+TEST_CASE("RpcSession: an invalid JSON line gets an error, and the next line is handled") {
     FakeBackend backend;
     Talk talk(backend);
     const auto [line, answer] = GENERATE(table<std::string, std::string>({
@@ -97,7 +97,7 @@ TEST_CASE("a wrong line of JSON is answered, and the next one is carried out") {
     CHECK(talk.say("\n{\"Command\":\"stop\"}\n") == "{\"Seq\":0,\"Error\":\"\"}\n");
 }
 
-TEST_CASE("a line without an end is refused at the limit, with a word") {
+TEST_CASE("RpcSession: an unterminated line is rejected at the size limit") {
     FakeBackend backend;
     ServerConfig config;
     config.limits.request_bytes = 100;
@@ -108,7 +108,7 @@ TEST_CASE("a line without an end is refused at the limit, with a word") {
     CHECK(refused(talk, "too-large") == 1);
 }
 
-TEST_CASE("JSON is not spoken where only Serf's clients are expected") {
+TEST_CASE("RpcSession: JSON is rejected on a connection for Serf's clients") {
     FakeBackend backend;
     Access access = Talk::full_access();
     access.json = false;
@@ -120,7 +120,7 @@ TEST_CASE("JSON is not spoken where only Serf's clients are expected") {
 
 // ---- hostile bytes ----
 
-TEST_CASE("bytes that are no request close the connection, and are counted by reason") {
+TEST_CASE("RpcSession: malformed input closes the connection and is counted by reason") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());
@@ -133,7 +133,7 @@ TEST_CASE("bytes that are no request close the connection, and are counted by re
          "Command"
          "\xa7"
          "members",
-         "undecodable"},  // and one without Seq
+         "undecodable"},  // a header without Seq
         {"\x82\xa7"
          "Command"
          "\x01\xa3"
@@ -149,10 +149,10 @@ TEST_CASE("bytes that are no request close the connection, and are counted by re
     CHECK(talk.say(bytes).empty());
     CHECK(talk.link.finished);
     CHECK(refused(talk, reason) == 1);
-    CHECK(talk.say(handshake()).empty());  // nothing is heard any more
+    CHECK(talk.say(handshake()).empty());  // later input is ignored
 }
 
-TEST_CASE("a body of the wrong kind closes a Serf client's connection, and is an error to ours") {
+TEST_CASE("RpcSession: a mistyped body closes a Serf connection, but not an extended one") {
     FakeBackend backend;
     const std::string wrong = request("stop", 2) +
                               "\x81\xa4"
@@ -173,7 +173,7 @@ TEST_CASE("a body of the wrong kind closes a Serf client's connection, and is an
 
 // ---- the extended records ----
 
-TEST_CASE("a client that asks for the extended records is told that it gets them") {
+TEST_CASE("RpcSession: the handshake confirms and enables extended records") {
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946");
     backend.table[0].suspect = true;
@@ -188,10 +188,10 @@ TEST_CASE("a client that asks for the extended records is told that it gets them
     CHECK(*member.find("Suspect")->boolean());
     CHECK(*member.find("Self")->boolean());
     CHECK(member.find("Since")->integer() == 5'000'000'000);
-    CHECK(*member.find("Status")->text() == "alive");  // Serf's word
+    CHECK(*member.find("Status")->text() == "alive");  // Serf has no suspect status
 }
 
-TEST_CASE("the fields of every record are sorted by their bytes") {
+TEST_CASE("RpcSession: the fields of every record are sorted bytewise") {
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946");
     backend.join_outcome.failed = {{"h", "no"}};
@@ -225,8 +225,7 @@ TEST_CASE("the fields of every record are sorted by their bytes") {
         check_sorted(check_sorted, object);
 }
 
-TEST_CASE(
-    "a filter's status is the word that the client is shown, and who is suspected is alive, too") {
+TEST_CASE("RpcSession: a suspect matches status alive, and also suspect for extended clients") {
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946");
     backend.table[0].suspect = true;
@@ -243,9 +242,9 @@ TEST_CASE(
     CHECK(count(true, "suspect") == 1);
 }
 
-// ---- who may what ----
+// ---- permissions ----
 
-TEST_CASE("anyone who may connect reads; root, the daemon's user and writers change") {
+TEST_CASE("RpcSession: only root, the daemon's user and listed writers have write access") {
     CHECK(unix_access(0, 997, {}).may_change);
     CHECK(unix_access(997, 997, {}).may_change);
     CHECK(unix_access(1000, 997, {1000}).may_change);
@@ -256,7 +255,7 @@ TEST_CASE("anyone who may connect reads; root, the daemon's user and writers cha
     CHECK_THAT(unix_access(1000, 0, {}).denial, StartsWith("only root, which runs musterd, may"));
 }
 
-TEST_CASE("a reader is refused what changes things, and told who may") {
+TEST_CASE("RpcSession: a read-only client's write fails with the permitted users") {
     FakeBackend backend;
     Talk talk(backend, reader_only());
     talk.say(handshake());
@@ -274,7 +273,7 @@ TEST_CASE("a reader is refused what changes things, and told who may") {
     CHECK(objects_in(talk.say(request("stream", 7, StreamRequest{}))).size() == 1);
 }
 
-TEST_CASE("a refused join still has its body") {
+TEST_CASE("RpcSession: a denied join still has a reply body") {
     FakeBackend backend;
     Talk talk(backend, reader_only());
     talk.say(handshake());
@@ -285,7 +284,7 @@ TEST_CASE("a refused join still has its body") {
 
 // ---- order ----
 
-TEST_CASE("while one request waits for the backend, the next ones stay unread") {
+TEST_CASE("RpcSession: a request that waits for the backend blocks later requests") {
     FakeBackend backend;
     backend.answers_at_once = false;
     backend.join_outcome.joined = 1;
@@ -307,18 +306,18 @@ TEST_CASE("while one request waits for the backend, the next ones stay unread") 
     CHECK(answers[4].find("Seq")->uint() == 4);
 }
 
-TEST_CASE("a client that went away while the backend worked is not missed") {
+TEST_CASE("RpcSession: a client may disconnect while its request is pending") {
     FakeBackend backend;
     backend.answers_at_once = false;
     {
         Talk talk(backend);
         talk.say(handshake() + request("join", 2, JoinRequest{.seeds = {"a"}}));
     }
-    backend.complete_one();  // must touch nothing that is gone
+    backend.complete_one();  // must not access the destroyed session
     CHECK(backend.pending.empty());
 }
 
-TEST_CASE("the backend's error is the reply's") {
+TEST_CASE("RpcSession: the reply carries the backend's error") {
     FakeBackend backend;
     backend.error = "timed out broadcasting node removal";
     Talk talk(backend);
@@ -328,7 +327,7 @@ TEST_CASE("the backend's error is the reply's") {
     CHECK(*answer.at(0).find("Error")->text() == backend.error);
 }
 
-TEST_CASE("one client takes a bounded number of requests in a turn") {
+TEST_CASE("RpcSession: handles a limited number of requests per loop iteration") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());
@@ -346,7 +345,7 @@ TEST_CASE("one client takes a bounded number of requests in a turn") {
     CHECK(talk.link.calls == 3);
 }
 
-TEST_CASE("a filtered list takes the whole turn, and so do statistics") {
+TEST_CASE("RpcSession: members-filtered and stats each use a whole loop iteration") {
     const std::string costly =
         GENERATE(request("members-filtered", 2, FilterRequest{.name = "x"}), request("stats", 2));
     FakeBackend backend;
@@ -359,7 +358,7 @@ TEST_CASE("a filtered list takes the whole turn, and so do statistics") {
     CHECK(objects_in(talk.heard()).size() == 4);
 }
 
-TEST_CASE("a costly filter goes on for several turns, on the view of its first") {
+TEST_CASE("RpcSession: a costly filter spans loop iterations and uses its initial view") {
     FakeBackend backend;
     for (int i = 0; i < 200; ++i)
         backend.add("node-" + std::to_string(i), "10.0.0.1:7946", {{"t", Bytes(300, 'a')}});
@@ -390,7 +389,7 @@ TEST_CASE("a costly filter goes on for several turns, on the view of its first")
     CHECK(answers[2].find("Seq")->uint() == 3);
 }
 
-TEST_CASE("a client that does not read is asked nothing more of") {
+TEST_CASE("RpcSession: handles no requests while the client's output is congested") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());
@@ -406,7 +405,7 @@ TEST_CASE("a client that does not read is asked nothing more of") {
 
 // ---- reading at an index ----
 
-TEST_CASE("a read waits until the view has the index that was asked for") {
+TEST_CASE("RpcSession: a blocking read waits until the view reaches its index") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));
@@ -422,7 +421,7 @@ TEST_CASE("a read waits until the view has the index that was asked for") {
     CHECK_FALSE(talk.link.wake);
 }
 
-TEST_CASE("a read at an index that is already there does not wait") {
+TEST_CASE("RpcSession: a blocking read returns at once if its index is reached") {
     FakeBackend backend;
     backend.view_index = 5;
     Talk talk(backend);
@@ -430,7 +429,7 @@ TEST_CASE("a read at an index that is already there does not wait") {
     CHECK(objects_in(talk.say(min_index_request(2, 5))).size() == 2);
 }
 
-TEST_CASE("a read that waited too long is an error with its body") {
+TEST_CASE("RpcSession: a blocking read that times out returns an error and a body") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));
@@ -442,11 +441,11 @@ TEST_CASE("a read that waited too long is an error with its body") {
     REQUIRE(answer.size() == 2);
     CHECK(*answer[0].find("Error")->text() ==
           "timed out waiting for index 50; the member list has index 1");
-    talk.session->on_timer();  // late: nothing waits
+    talk.session->on_timer();  // a late timer finds no pending read
     CHECK(talk.heard().empty());
 }
 
-TEST_CASE("nobody waits longer than the limit") {
+TEST_CASE("RpcSession: the timeout of a blocking read is capped") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));
@@ -456,7 +455,7 @@ TEST_CASE("nobody waits longer than the limit") {
 
 // ---- streams ----
 
-TEST_CASE("the log is told again from where it is kept, then as it comes") {
+TEST_CASE("RpcSession: monitor replays buffered log lines, then streams new ones") {
     FakeBackend backend;
     backend.kept_log = {{LogLevel::Info, 0, "old"}, {LogLevel::Err, 0, "bad"}};
     Talk talk(backend);
@@ -476,7 +475,7 @@ TEST_CASE("the log is told again from where it is kept, then as it comes") {
     CHECK(objects_in(talk.heard()).size() == 2);
 }
 
-TEST_CASE("a Serf client's log lines look like Serf's, and drive no terminal") {
+TEST_CASE("RpcSession: log lines for Serf's clients use Serf's format and are escaped") {
     FakeBackend backend;
     backend.kept_log = {{LogLevel::Warn, 0, "a\x1b[2J"}};
     Talk talk(backend);
@@ -489,7 +488,7 @@ TEST_CASE("a Serf client's log lines look like Serf's, and drive no terminal") {
     CHECK(line.size() == std::string("2006/01/02 15:04:05 [WARN] a\\x1b[2J").size());
 }
 
-TEST_CASE("records beyond the queue are dropped and counted, and our clients are told") {
+TEST_CASE("RpcSession: records that overflow the queue are dropped, counted and reported") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));
@@ -510,7 +509,7 @@ TEST_CASE("records beyond the queue are dropped and counted, and our clients are
     CHECK(told[1].find("Lost")->uint() == 3);
 }
 
-TEST_CASE("Serf's clients hear no event that Serf does not have") {
+TEST_CASE("RpcSession: Serf's clients do not receive muster's own events") {
     FakeBackend backend;
     const MemberEvent event = event_of(MemberEvent::Kind::Suspect);
     for (const bool extended : {false, true}) {
@@ -523,7 +522,7 @@ TEST_CASE("Serf's clients hear no event that Serf does not have") {
     }
 }
 
-TEST_CASE("several streams each get their record, once") {
+TEST_CASE("RpcSession: each matching stream receives a record once") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake());
@@ -539,7 +538,7 @@ TEST_CASE("several streams each get their record, once") {
     CHECK(records[2].find("Seq")->uint() == 3);
 }
 
-TEST_CASE("the number of streams on a connection is limited") {
+TEST_CASE("RpcSession: the number of streams on a connection is limited") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say("{\"Command\":\"handshake\",\"Version\":1}\n");

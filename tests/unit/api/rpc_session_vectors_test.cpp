@@ -1,5 +1,5 @@
-// The reference's conversations, replayed: to its requests, the same bytes come back. Every
-// captured one is played, of both reference versions.
+// Replays every RPC session captured from two versions of Serf. The same requests must get the same
+// response bytes.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <ctime>
@@ -38,7 +38,7 @@ std::uint64_t number_of(const Value& record, std::string_view field) {
     return record.find(field)->uint().value();
 }
 
-// What was captured without its beginning comes after a handshake, and where it was so, after auth.
+// Replays one capture. If it starts mid-session, the handshake and any auth are sent first.
 struct Replay {
     explicit Replay(const CapturedConversation& its_conversation)
         : conversation(its_conversation), talk(backend, access(), config()) {
@@ -82,7 +82,7 @@ struct Replay {
     Talk talk;
 };
 
-// A value as text, with maps and lists of maps in one order: theirs is arbitrary.
+// Returns a value as text. Maps and lists of maps are sorted, because Serf's order is arbitrary.
 std::string canonical(const Value& value) {
     if (const Value::Map* map = value.map()) {
         std::map<Bytes, std::string> fields;
@@ -120,14 +120,14 @@ void check_but_for_order(Replay& replay) {
         CHECK(canonical(found[i]) == canonical(decoded(replay.conversation.server[i])));
 }
 
-// ---- how each is played ----
+// ---- replay functions ----
 
 void plainly(Replay& replay) {
     replay.speak();
     replay.check_bytes();
 }
 
-// The error comes from below.
+// The backend returns the captured error.
 void refused(Replay& replay) {
     replay.backend.error = replay.captured_error();
     plainly(replay);
@@ -144,7 +144,7 @@ void join_fail(Replay& replay) {
                                            "dial tcp 127.0.50.99:1: connect: connection refused"}};
     replay.speak();
     Bytes expected = join_all(replay.conversation.server);
-    if (is_head)  // it says "failed" with a small letter
+    if (is_head)  // this version writes "failed" in lower case
         expected[expected.find("failed to join")] = 'F';
     CHECK(to_hex(replay.talk.heard()) == to_hex(expected));
 }
@@ -220,7 +220,7 @@ void keys(Replay& replay) {
     CHECK(replay.backend.calls.front().ends_with(" " + format::decode_base64(base64).value()));
 }
 
-// The first object is the reply, the others are records: what the cluster answered.
+// The first object is the reply. The others are the cluster's acks and responses.
 void query(Replay& replay) {
     replay.speak();
     REQUIRE(replay.backend.queries.size() == 1);
@@ -266,8 +266,8 @@ std::vector<std::string> sorted_objects(BytesView bytes) {
     return objects;
 }
 
-// The whole life of an event and a query on one connection. Records come when they come: the order
-// of v0.9.4 is played, head's differs in it.
+// Replays an event and a query from start to finish on one connection. Records are asynchronous.
+// This uses the order of v0.9.4, which differs from head's.
 void stream_user_query_respond_stop(Replay& replay) {
     const CapturedConversation& conversation = replay.conversation;
     const auto say = [&](std::size_t first) {
@@ -305,7 +305,7 @@ void stream_user_query_respond_stop(Replay& replay) {
     CHECK(replay.talk.heard().empty());  // stopped
 }
 
-// One change of one member is one record of ours; the reference gathers them for a second.
+// muster sends one record per member change. Serf coalesces changes for a second.
 void stream_member(Replay& replay) {
     const CapturedConversation& conversation = replay.conversation;
     replay.talk.say(join_all({conversation.client.begin(), conversation.client.begin() + 4}));
@@ -342,7 +342,7 @@ void stream_member(Replay& replay) {
     CHECK(replay.talk.heard().empty());  // stopped
 }
 
-// One of Serf's log lines, as our log would have kept it.
+// Converts a Serf log line to a muster log entry.
 FakeBackend::LogLine log_line(const Bytes& line) {
     std::tm time{};
     REQUIRE(::strptime(line.c_str(), "%Y/%m/%d %H:%M:%S", &time) != nullptr);
@@ -352,7 +352,7 @@ FakeBackend::LogLine log_line(const Bytes& line) {
             std::int64_t{::mktime(&time)} * 1'000'000'000, line.substr(close + 2)};
 }
 
-// Serf's log lines may have several lines; none of ours has.
+// Serf's log records may span several lines. muster escapes the line breaks.
 Bytes with_printable_logs(const CapturedConversation& conversation) {
     Bytes all;
     for (const Bytes& object : conversation.server) {
@@ -391,7 +391,7 @@ void monitor_twice(Replay& replay) {
     replay.check_bytes();
 }
 
-// The reference takes the body for another request; we answer once, the body consumed.
+// Serf mistakes the body for another request. muster consumes the body and replies once.
 void auth_required_with_body(Replay& replay) {
     replay.speak();
     const std::vector<Bytes>& server = replay.conversation.server;
@@ -459,9 +459,9 @@ const std::map<std::string, void (*)(Replay&)>& players() {
 
 }  // namespace
 
-TEST_CASE("every captured conversation is answered with the reference's bytes") {
+TEST_CASE("RpcSession: replies to every captured session with the same bytes as Serf") {
     const std::size_t count = captured_conversations().size();
-    REQUIRE(count > players().size());  // of some, the two versions differ
+    REQUIRE(count > players().size());  // some captures differ between the two versions
     const auto index = GENERATE_COPY(range(std::size_t{0}, count));
     const CapturedConversation& conversation = captured_conversations()[index];
     CAPTURE(conversation.id, conversation.version);
@@ -471,7 +471,7 @@ TEST_CASE("every captured conversation is answered with the reference's bytes") 
     player->second(replay);
 }
 
-TEST_CASE("conversations may come in any pieces") {
+TEST_CASE("RpcSession: accepts input that arrives byte by byte") {
     const CapturedConversation& conversation = captured("cli_auth_members");
     Replay replay(conversation);
     replay.backend.table.clear();

@@ -1,4 +1,4 @@
-// The server under clients that are slow, silent, hostile, too many or not allowed.
+// Tests the server with slow, silent, hostile and unauthorised clients, and with too many.
 #include "agent/api/server/server.h"
 
 #include <sys/wait.h>
@@ -18,7 +18,7 @@ using Catch::Matchers::EndsWith;
 
 // ---- clients that misbehave ----
 
-TEST_CASE("garbage closes its connection, and is counted") {
+TEST_CASE("Server: garbage closes only its own connection and is counted") {
     World world;
     world.start();
     Peer good(world.config.path);
@@ -32,7 +32,7 @@ TEST_CASE("garbage closes its connection, and is counted") {
     CHECK(world.ask(good, stop_line) == stop_answer);
 }
 
-TEST_CASE("a client that begins a request and falls silent is dropped, others go on") {
+TEST_CASE("Server: an incomplete request times out without affecting other clients") {
     Limits limits;
     limits.half_request = 30ms;
     World world(limits);
@@ -49,12 +49,12 @@ TEST_CASE("a client that begins a request and falls silent is dropped, others go
     CHECK(world.refused("half-request") == 1);
     CHECK(world.notices ==
           std::vector<std::string>{"dropped an API client: it did not finish its request in time"});
-    // One that has finished its requests may be silent as long as it likes.
+    // A client without an incomplete request may stay idle indefinitely.
     CHECK_FALSE(listener.is_closed());
     CHECK(world.ask(listener, stop_line) == stop_answer);
 }
 
-TEST_CASE("a body that does not follow its header is waited for no longer than a request") {
+TEST_CASE("Server: a header without its body times out") {
     Limits limits;
     limits.half_request = 30ms;
     World world(limits);
@@ -65,7 +65,7 @@ TEST_CASE("a body that does not follow its header is waited for no longer than a
     CHECK(world.refused("half-request") == 1);
 }
 
-TEST_CASE("a client that does not read its reply is dropped, others go on meanwhile") {
+TEST_CASE("Server: drops a client that does not read, and serves others meanwhile") {
     Limits limits;
     limits.stalled_write = 100ms;
     World world(limits);
@@ -81,7 +81,7 @@ TEST_CASE("a client that does not read its reply is dropped, others go on meanwh
     CHECK(world.ask(good, stop_line) == stop_answer);
 }
 
-TEST_CASE("a client that reads slowly is dropped only when it reads no more") {
+TEST_CASE("Server: drops a slow reader only when it stops reading") {
     Limits limits;
     limits.stalled_write = 100ms;
     World world(limits);
@@ -93,20 +93,20 @@ TEST_CASE("a client that reads slowly is dropped only when it reads no more") {
     world.loop.poll();
     for (int i = 0; i < 2; ++i) {
         std::this_thread::sleep_for(limits.stalled_write);
-        slow.read_some(std::size_t{64} * 1024);  // less than what makes room in its socket
+        slow.read_some(std::size_t{64} * 1024);  // too little to make the socket writable
         world.loop.poll();
         CHECK(world.refused("stalled-write") == 0);
     }
     world.until([&] { return world.refused("stalled-write") == 1; });
 }
 
-TEST_CASE("clients that do not read fill no memory: who has the most unread is dropped") {
+TEST_CASE("Server: at the memory limit, drops the client with the most unread output") {
     Limits limits;
     limits.held_bytes = 4'000'000;
     World world(limits);
     world.add_members(20'000);
     world.start();
-    // Each of them is given a list of its own, of some 3 MB.
+    // Each client gets its own list of about 3 MB.
     std::vector<std::unique_ptr<Peer>> slow;
     for (int i = 0; i < 4; ++i) {
         slow.push_back(std::make_unique<Peer>(world.config.path));
@@ -117,7 +117,7 @@ TEST_CASE("clients that do not read fill no memory: who has the most unread is d
     CHECK_THAT(world.notices.front(), EndsWith("it did not read its replies in time"));
     Peer good(world.config.path);
     CHECK(world.ask(good, stop_line) == stop_answer);
-    // One alone may have as much as it asks for, and so may all who are given the same.
+    // A single reply may have any size, even if several clients share it.
     CHECK(world.ask(good, members_line).size() > 1'000'000);
 }
 
@@ -140,7 +140,7 @@ TEST_CASE("Server: of two clients with equally much unread, the older one is dro
     }
 }
 
-TEST_CASE("a client that has read a long reply may be silent ever after") {
+TEST_CASE("Server: a client may stay idle after it has read a large reply") {
     Limits limits;
     limits.stalled_write = 500ms;
     World world(limits);
@@ -148,7 +148,7 @@ TEST_CASE("a client that has read a long reply may be silent ever after") {
     world.start();
     Peer good(world.config.path);
     CHECK(world.ask(good, members_line).size() > 1'000'000);
-    // One that came later, and does not read, has been dropped by then.
+    // A later client that does not read shows that the timeout has passed.
     Peer slow(world.config.path);
     slow.send("{\"Command\":\"members\"}\n");
     world.until([&] { return world.refused("stalled-write") >= 1; });
@@ -157,14 +157,14 @@ TEST_CASE("a client that has read a long reply may be silent ever after") {
     CHECK(world.ask(good, stop_line) == stop_answer);
 }
 
-TEST_CASE("requests that wait behind a slow one and an unread reply are all answered") {
+TEST_CASE("Server: answers all requests queued behind a slow request and an unread reply") {
     World world;
-    world.add_members(2'000);  // more than a socket takes, less than makes a session wait
+    world.add_members(2'000);  // fills the socket, but does not congest the session
     world.backend.answers_at_once = false;
     world.start();
     Peer peer(world.config.path);
     peer.send("{\"Command\":\"members\"}\n{\"Command\":\"join\",\"Existing\":[\"a\"]}\n");
-    // Few, and more bytes than are read at once.
+    // A few requests, with more bytes than one read returns.
     constexpr std::size_t count = 8;
     for (std::size_t i = 0; i < count; ++i)
         peer.send("{" + std::string(12 * 1024, ' ') + &stop_line[1] + "\n");
@@ -182,7 +182,7 @@ TEST_CASE("requests that wait behind a slow one and an unread reply are all answ
     CHECK_THAT(peer.received, EndsWith(stop_answer));
 }
 
-TEST_CASE("a client that the agent itself connected is never dropped for being slow") {
+TEST_CASE("Server: never drops the agent's own connections for being slow") {
     Limits limits;
     limits.half_request = 30ms;
     limits.stalled_write = 30ms;
@@ -199,7 +199,7 @@ TEST_CASE("a client that the agent itself connected is never dropped for being s
         CHECK(::send(ours[i], beginnings[i].data(), beginnings[i].size(), 0) > 0);
     }
     world.until([&] { return world.server->stats().requests == 1; });
-    // Others are dropped for the same, though they came later.
+    // Ordinary clients that do the same are dropped, although they connected later.
     Peer slow(world.config.path);
     slow.send(beginnings[0]);
     Peer silent(world.config.path);
@@ -214,7 +214,7 @@ TEST_CASE("a client that the agent itself connected is never dropped for being s
     }
 }
 
-TEST_CASE("a listener that does not read loses records, is told how many, and hears on") {
+TEST_CASE("Server: a slow subscriber loses records, receives their count, and continues") {
     Limits limits;
     limits.queued_bytes = 10'000;
     World world(limits);
@@ -244,7 +244,7 @@ TEST_CASE("a listener that does not read loses records, is told how many, and he
     CHECK_THAT(peer.received, Contains("member-update"));
 }
 
-TEST_CASE("the number of connections is limited") {
+TEST_CASE("Server: the number of connections is limited") {
     Limits limits;
     limits.connections = 2;
     limits.kept_for_root = 0;
@@ -265,7 +265,7 @@ TEST_CASE("the number of connections is limited") {
     CHECK(world.ask(fourth, stop_line) == stop_answer);
 }
 
-TEST_CASE("a client that goes in the middle of things leaves nothing behind") {
+TEST_CASE("Server: frees a connection that closes during a request or reply") {
     World world;
     world.add_members(20'000);
     world.backend.answers_at_once = false;
@@ -284,9 +284,9 @@ TEST_CASE("a client that goes in the middle of things leaves nothing behind") {
     world.until([&] { return world.server->stats().connections == 0; });
 }
 
-// ---- who may what ----
+// ---- permissions ----
 
-TEST_CASE("another user may read, and is told who may change things") {
+TEST_CASE("Server: another user may read, and a write fails with the permitted users") {
     if (::geteuid() != 0)
         return muster::test::skip("only root can become another user");
     World world;
@@ -298,7 +298,7 @@ TEST_CASE("another user may read, and is told who may change things") {
     REQUIRE(::pipe(pipe) == 0);
     const pid_t child = ::fork();
     if (child == 0) {
-        // Only system calls: this process has a copy of everything.
+        // Use only system calls, because the child has a copy of all the parent's state.
         const int socket = ::socket(AF_UNIX, SOCK_STREAM, 0);
         sockaddr_un address{};
         address.sun_family = AF_UNIX;

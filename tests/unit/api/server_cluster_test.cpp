@@ -21,7 +21,7 @@ bool has(Peer& peer, const char* text) {
 
 }  // namespace
 
-TEST_CASE("user events and queries reach those who listen, and only they may answer") {
+TEST_CASE("Server: subscribers receive user events and queries, and only they may respond") {
     World world;
     world.start();
     Peer listener(world.config.path);
@@ -39,7 +39,7 @@ TEST_CASE("user events and queries reach those who listen, and only they may ans
     world.until([&] { return has(listener, R"("Event":"query")"); });
     CHECK_THAT(listener.received, Contains("\"LTime\":2,\"Name\":\"deploy\",\"Payload\":\"v1\"") &&
                                       !Contains("\"Name\":\"other\""));
-    // By the calendar as it stands, as the time beside it.
+    // Deadline and Time use the same wall clock reading.
     const auto number = [&](const std::string& field) {
         return std::stoll(listener.received.substr(listener.received.rfind(field) + field.size()));
     };
@@ -50,7 +50,7 @@ TEST_CASE("user events and queries reach those who listen, and only they may ans
     CHECK(world.backend.calls == std::vector<std::string>{"respond 77 x"});
 }
 
-TEST_CASE("who sends no more still gets the answers to its query, and is closed after the last") {
+TEST_CASE("Server: a half-closed client receives all query responses before it is closed") {
     World world;
     world.start();
     Peer peer(world.config.path);
@@ -65,7 +65,7 @@ TEST_CASE("who sends no more still gets the answers to its query, and is closed 
     CHECK_THAT(peer.received, EndsWith("\"Type\":\"done\"}\n"));
 }
 
-TEST_CASE("a client that goes while its query runs leaves nothing behind") {
+TEST_CASE("Server: frees a connection that closes during its query") {
     World world;
     world.start();
     {
@@ -80,7 +80,7 @@ TEST_CASE("a client that goes while its query runs leaves nothing behind") {
     CHECK(world.ask(next, stop_line) == stop_answer);
 }
 
-TEST_CASE("a client that asks and does not read loses answers, and the others lose nothing") {
+TEST_CASE("Server: a slow client loses query responses without affecting others") {
     Limits limits;
     limits.queued_bytes = 64 * 1024;
     World world(limits);
@@ -107,8 +107,7 @@ TEST_CASE("a client that asks and does not read loses answers, and the others lo
     CHECK_THAT(idle.received, !Contains("\"Lost\":0,"));
 }
 
-TEST_CASE(
-    "a payload as large as a request may be is the node's to refuse, a larger one is not read") {
+TEST_CASE("Server: a payload reaches the backend only if it is within the request limit") {
     World world;
     world.start();
     world.backend.error = "user event exceeds configured limit of 512 bytes before encoding";

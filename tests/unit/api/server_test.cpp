@@ -19,7 +19,7 @@ using Catch::Matchers::StartsWith;
 
 // ---- the socket file ----
 
-TEST_CASE("the socket has its mode before anybody can connect") {
+TEST_CASE("Server: the socket has its configured mode on start") {
     World world;
     world.config.mode = 0600;
     world.start();
@@ -28,7 +28,7 @@ TEST_CASE("the socket has its mode before anybody can connect") {
     CHECK((found.st_mode & 07777) == 0600);
 }
 
-TEST_CASE("the socket file of a daemon that is gone is replaced") {
+TEST_CASE("Server: replaces a stale socket file") {
     World world;
     {
         const int socket = ::socket(AF_UNIX, SOCK_STREAM, 0);
@@ -43,7 +43,7 @@ TEST_CASE("the socket file of a daemon that is gone is replaced") {
     CHECK(world.ask(peer, stop_line) == stop_answer);
 }
 
-TEST_CASE("the socket of a daemon that answers is refused, and left as it is") {
+TEST_CASE("Server: fails to start on a running daemon's socket, and leaves it intact") {
     World world;
     world.start();
     ServerConfig config;
@@ -58,7 +58,7 @@ TEST_CASE("the socket of a daemon that answers is refused, and left as it is") {
     CHECK(world.ask(peer, stop_line) == stop_answer);
 }
 
-TEST_CASE("what cannot be a socket is refused, with what to do") {
+TEST_CASE("Server: an unusable socket path is an error that gives the remedy") {
     World world;
     std::ofstream(world.config.path) << "precious";
     CHECK(world.start_error() ==
@@ -72,7 +72,7 @@ TEST_CASE("what cannot be a socket is refused, with what to do") {
     CHECK_THAT(world.start_error(), EndsWith("the limit for a socket is 107 (see --api)"));
 }
 
-TEST_CASE("the socket file goes with the server, unless it is another's by then") {
+TEST_CASE("Server: removes the socket file on stop, unless the file was replaced") {
     World world;
     world.start();
     world.server->stop();
@@ -84,9 +84,9 @@ TEST_CASE("the socket file goes with the server, unless it is another's by then"
     CHECK(std::filesystem::exists(world.config.path));
 }
 
-// ---- conversations ----
+// ---- sessions ----
 
-TEST_CASE("two encodings are served side by side") {
+TEST_CASE("Server: serves msgpack and JSON clients at the same time") {
     World world;
     world.add_members(2);
     world.start();
@@ -104,7 +104,7 @@ TEST_CASE("two encodings are served side by side") {
     CHECK(world.server->stats().requests == 3);
 }
 
-TEST_CASE("a reply larger than any buffer arrives whole") {
+TEST_CASE("Server: a reply larger than the buffers arrives complete") {
     World world;
     world.add_members(8'000);
     world.start();
@@ -116,7 +116,7 @@ TEST_CASE("a reply larger than any buffer arrives whole") {
     CHECK(reply->find("Members")->list()->size() == 8'000);
 }
 
-TEST_CASE("requests that come at once are all answered, in order, however small the queue") {
+TEST_CASE("Server: answers all pipelined requests in order, even with a small queue") {
     Limits limits;
     limits.queued_bytes = 100;
     World world(limits);
@@ -137,7 +137,7 @@ TEST_CASE("requests that come at once are all answered, in order, however small 
     }
 }
 
-TEST_CASE("an event reaches those who listen") {
+TEST_CASE("Server: sends an event only to subscribers") {
     World world;
     world.add_members(1);
     world.start();
@@ -159,7 +159,7 @@ TEST_CASE("an event reaches those who listen") {
     CHECK(other.received.empty());
 }
 
-TEST_CASE("the log reaches those who monitor it") {
+TEST_CASE("Server: sends log lines to monitoring clients") {
     World world;
     world.start();
     Peer peer(world.config.path);
@@ -171,7 +171,7 @@ TEST_CASE("the log reaches those who monitor it") {
           "{\"Seq\":5,\"Error\":\"\",\"Level\":\"info\",\"Log\":\"something\\n\",\"Time\":7}\n");
 }
 
-TEST_CASE("a read waits for its index, and is answered when the view has it") {
+TEST_CASE("Server: answers a blocking read when the view reaches its index") {
     World world;
     world.start();
     Peer peer(world.config.path);
@@ -185,7 +185,7 @@ TEST_CASE("a read waits for its index, and is answered when the view has it") {
     CHECK_THAT(peer.received, StartsWith("{\"Seq\":0,\"Error\":\"\",\"Index\":9,"));
 }
 
-TEST_CASE("a read that waits for its index in vain is told so") {
+TEST_CASE("Server: a blocking read that times out returns an error") {
     World world;
     world.start();
     Peer peer(world.config.path);
@@ -193,7 +193,7 @@ TEST_CASE("a read that waits for its index in vain is told so") {
                Contains("timed out waiting for index 9; the member list has index 1"));
 }
 
-TEST_CASE("a client that sends no more still gets its answers") {
+TEST_CASE("Server: a half-closed client still receives its replies") {
     World world;
     world.backend.answers_at_once = false;
     world.backend.join_outcome.joined = 1;
@@ -212,7 +212,7 @@ TEST_CASE("a client that sends no more still gets its answers") {
           "{\"Seq\":0,\"Error\":\"\",\"Failed\":[],\"Num\":1}\n{\"Seq\":0,\"Error\":\"\"}\n");
 }
 
-TEST_CASE("a line that ends with the input is answered") {
+TEST_CASE("Server: answers a last line that has no newline") {
     World world;
     world.start();
     Peer peer(world.config.path);
@@ -222,7 +222,7 @@ TEST_CASE("a line that ends with the input is answered") {
     CHECK(peer.received == "{\"Seq\":1,\"Error\":\"\"}\n{\"Seq\":2,\"Error\":\"\"}\n");
 }
 
-TEST_CASE("a listener that sends no more still listens, until it is gone") {
+TEST_CASE("Server: a half-closed subscriber receives events until it disconnects") {
     World world;
     world.start();
     {
@@ -238,7 +238,7 @@ TEST_CASE("a listener that sends no more still listens, until it is gone") {
     world.until([&] { return world.server->stats().connections == 0; });
 }
 
-TEST_CASE("a leave is answered before the connection closes") {
+TEST_CASE("Server: a leave is answered before the connection closes") {
     World world;
     world.start();
     Peer peer(world.config.path);
@@ -247,7 +247,7 @@ TEST_CASE("a leave is answered before the connection closes") {
     CHECK(peer.received == stop_answer);
 }
 
-TEST_CASE("what is queued when the server stops is still sent") {
+TEST_CASE("Server: flushes queued replies when it stops") {
     World world;
     world.backend.answers_at_once = false;
     world.start();
@@ -255,12 +255,12 @@ TEST_CASE("what is queued when the server stops is still sent") {
     peer.send("{\"Command\":\"leave\"}\n");
     world.until([&] { return !world.backend.pending.empty(); });
     world.backend.complete_one();
-    world.server->stop();  // before the loop has had another turn
+    world.server->stop();  // before the next loop iteration
     CHECK(peer.is_closed());
     CHECK(peer.received == stop_answer);
 }
 
-TEST_CASE("a server can go while clients are connected and requests wait") {
+TEST_CASE("Server: can be destroyed with open connections and pending requests") {
     World world;
     world.backend.answers_at_once = false;
     world.start();
@@ -273,14 +273,14 @@ TEST_CASE("a server can go while clients are connected and requests wait") {
     CHECK(world.backend.subscribers.empty());
     world.backend.complete_one();
     world.loop.restart();
-    world.loop.run();  // comes to an end: nothing is left to do
+    world.loop.run();  // returns because no work is left
     CHECK(waiting.is_closed());
     CHECK(half.is_closed());
 }
 
 // ---- TCP ----
 
-TEST_CASE("Serf's clients are served on loopback TCP") {
+TEST_CASE("Server: Serf's clients are served on loopback TCP") {
     World world;
     world.add_members(1);
     world.config.path.clear();
@@ -296,7 +296,7 @@ TEST_CASE("Serf's clients are served on loopback TCP") {
     CHECK(world.backend.calls == std::vector<std::string>{"join h"});
 }
 
-TEST_CASE("on TCP a token is asked for, and JSON is not spoken") {
+TEST_CASE("Server: TCP requires the token and rejects JSON") {
     World world;
     world.config.rpc = *Endpoint::parse("127.0.0.1:0", 0);
     world.config.auth_key = "s3cret";
@@ -312,12 +312,12 @@ TEST_CASE("on TCP a token is asked for, and JSON is not spoken") {
     json.send("{\"Command\":\"members\"}\n");
     world.until([&] { return json.is_closed(); });
     CHECK(json.received.empty());
-    // The socket's file says who may use that.
+    // The Unix socket needs no token, because its file mode controls access.
     Peer local(world.config.path);
     CHECK(world.ask(local, stop_line) == stop_answer);
 }
 
-TEST_CASE("TCP is refused where it would be open to the network, or is taken") {
+TEST_CASE("Server: rejects a public TCP address without a token, and an address in use") {
     World world;
     world.config.rpc = *Endpoint::parse("0.0.0.0:0", 0);
     CHECK(world.start_error() ==

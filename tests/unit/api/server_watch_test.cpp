@@ -1,4 +1,4 @@
-// `watch` on real sockets: who does not read holds nothing up but itself, and misses nothing.
+// `watch` on real sockets. A slow client delays only itself and misses no changes.
 #include "agent/api/server/server.h"
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t most = 5000;
 constexpr std::uint64_t page_size = 64;  // of agent/api/handlers/watch.cpp
 
-// A journal of so many user events.
+// A fake journal with `newest` user events.
 struct Journal {
     explicit Journal(World& world) {
         world.backend.when_past = [this](const history::Query& question) {
@@ -46,7 +46,7 @@ bool has_all(Peer& peer) {
 
 }  // namespace
 
-TEST_CASE("a watch that is not read costs a bounded part, and then comes whole and in order") {
+TEST_CASE("Server: an unread watch pauses, then delivers every change in order") {
     Limits limits;
     limits.queued_bytes = 10'000;
     World world(limits);
@@ -74,7 +74,7 @@ TEST_CASE("a watch that is not read costs a bounded part, and then comes whole a
     CHECK(std::count(slow.received.begin(), slow.received.end(), '\n') == most + 1);
 }
 
-TEST_CASE("a watch goes on for a client that has nothing more to ask, until that is gone") {
+TEST_CASE("Server: a half-closed client's watch continues until it disconnects") {
     World world;
     Journal journal(world);
     journal.newest = 1;

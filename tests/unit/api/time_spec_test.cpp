@@ -14,7 +14,7 @@ constexpr std::int64_t now = noted + 1000 * second;
 
 }  // namespace
 
-TEST_CASE("a number is that of a change") {
+TEST_CASE("parse_time_spec: an integer is a change number") {
     const auto [text, seq] = GENERATE(table<const char*, std::uint64_t>({
         {"0", 0},
         {"1", 1},
@@ -29,7 +29,7 @@ TEST_CASE("a number is that of a change") {
     CHECK(moment->wall_ns == 0);
 }
 
-TEST_CASE("a duration is so long before now") {
+TEST_CASE("parse_time_spec: a duration counts back from now") {
     const auto [text, wall_ns] = GENERATE(table<const char*, std::int64_t>({
         {"0s", now},
         {"10m", now - 600 * second},
@@ -46,7 +46,7 @@ TEST_CASE("a duration is so long before now") {
     CHECK(moment->wall_ns == wall_ns);
 }
 
-TEST_CASE("a time of the calendar is taken as people write it, in UTC unless it says otherwise") {
+TEST_CASE("parse_time_spec: accepts common timestamp forms, and defaults to UTC") {
     const auto [text, wall_ns] = GENERATE(table<const char*, std::int64_t>({
         {"2026-01-31T03:12:07Z", noted},
         {"2026-01-31t03:12:07z", noted},
@@ -65,7 +65,7 @@ TEST_CASE("a time of the calendar is taken as people write it, in UTC unless it 
         {"1970-01-01T00:00:00Z", 0},
         {"1970-01-01T00:00:00+01:00", -3600 * second},
         {"2024-02-29T00:00Z", 1'709'164'800 * second},
-        {"2016-12-31T23:59:60Z", 1'483'228'800 * second},  // a leap second is the next one
+        {"2016-12-31T23:59:60Z", 1'483'228'800 * second},  // a leap second rolls over
         {"2200-12-31T23:59:59Z", 7'289'654'399 * second},
     }));
     CAPTURE(text);
@@ -75,7 +75,7 @@ TEST_CASE("a time of the calendar is taken as people write it, in UTC unless it 
     CHECK(moment->wall_ns == wall_ns);
 }
 
-TEST_CASE("a time that is yet to come is refused: it was meant in another zone") {
+TEST_CASE("parse_time_spec: rejects a future time with a hint about time zones") {
     CHECK(parse_time_spec("2026-01-31 03:29:47", now));  // a minute ahead
     const auto moment = parse_time_spec("2026-01-31 04:12", now);
     REQUIRE_FALSE(moment);
@@ -84,7 +84,7 @@ TEST_CASE("a time that is yet to come is refused: it was meant in another zone")
           "a zone are UTC)");
 }
 
-TEST_CASE("what is no moment is refused with its text and the forms") {
+TEST_CASE("parse_time_spec: the error for an invalid time lists the accepted forms") {
     const auto* const text = GENERATE(values<const char*>({
         "",
         " ",

@@ -29,7 +29,7 @@ struct World {
 
 }  // namespace
 
-TEST_CASE("a trace is a query that no agent of Serf takes part in, and its answers a tree") {
+TEST_CASE("trace: sends a query that excludes Serf agents, and returns a tree") {
     World world;
     Talk talk(world.backend);
     CHECK(talk.say("{\"Command\":\"trace\",\"Seq\":3,\"Timeout\":1000000000}\n").empty());
@@ -51,7 +51,7 @@ TEST_CASE("a trace is a query that no agent of Serf takes part in, and its answe
         "\"Sending\":1},"
         "{\"After\":6000000,\"BySerf\":true,\"Depth\":1,\"From\":\"s1\",\"Member\":\"n3\","
         "\"Sending\":1}],\"Time\":100000000000}\n");
-    // Whoever only reads may see it again.
+    // A read-only client may fetch the stored trace.
     Access reader = Talk::full_access();
     reader.may_change = false;
     reader.denial = "only root";
@@ -62,7 +62,7 @@ TEST_CASE("a trace is a query that no agent of Serf takes part in, and its answe
           "{\"Seq\":0,\"Error\":\"permission denied: only root\"}\n");
 }
 
-TEST_CASE("who does not answer is asked once more, and then told as silent") {
+TEST_CASE("trace: retries a member once, then reports it as silent") {
     World world;
     Talk talk(world.backend);
     talk.say("{\"Command\":\"trace\"}\n");
@@ -72,18 +72,18 @@ TEST_CASE("who does not answer is asked once more, and then told as silent") {
     CHECK(world.backend.queries[1].wanted.filter_nodes == std::vector<Bytes>{"n3"});
     CHECK(world.backend.queries[1].wanted.filter_tags.size() == 1);
     CHECK(talk.heard().empty());
-    SECTION("it answers") {
+    SECTION("the member responds to the retry") {
         world.answer(1, "n3", "n2", 0ms);
         CHECK_THAT(talk.heard(), Contains("\"Member\":\"n3\",\"Sending\":2}"));
     }
-    SECTION("it does not") {
+    SECTION("the member stays silent") {
         world.backend.answer(1, Kind::Done);
         CHECK_THAT(talk.heard(), Contains("{\"After\":null,\"BySerf\":false,\"Depth\":1,\"From\":"
                                           "null,\"Member\":\"n3\",\"Sending\":1}"));
     }
 }
 
-TEST_CASE("what cannot be asked is refused with the reason, and nothing is kept") {
+TEST_CASE("trace: a failed request returns the reason and stores nothing") {
     World world;
     world.backend.error = "too many queries";
     Talk talk(world.backend);
@@ -92,7 +92,7 @@ TEST_CASE("what cannot be asked is refused with the reason, and nothing is kept"
     CHECK(talk.say("{\"Command\":\"traces\"}\n") == "{\"Seq\":0,\"Error\":\"\",\"Traces\":[]}\n");
 }
 
-TEST_CASE("who is alone asks nobody, and waits for nobody") {
+TEST_CASE("trace: the only member replies at once without a query") {
     FakeBackend backend;
     backend.add(backend.name, "10.0.0.1:7946", {{"muster", "1"}});
     Talk talk(backend);
@@ -100,7 +100,7 @@ TEST_CASE("who is alone asks nobody, and waits for nobody") {
     CHECK(backend.queries.empty());
 }
 
-TEST_CASE("a few traces are kept, the newest first, and of large clusters fewer") {
+TEST_CASE("trace: stores a few traces, newest first, and fewer for large clusters") {
     FakeBackend backend;
     Talk talk(backend);
     talk.say(handshake(/*extended=*/true));

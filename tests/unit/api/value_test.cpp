@@ -19,7 +19,7 @@ Result<Value> json(std::string_view text, ValueLimits limits = {}) {
 
 }  // namespace
 
-TEST_CASE("integers of any width and sign are one number") {
+TEST_CASE("Value: all msgpack integer widths decode to the same number") {
     const auto [hex, expected] = GENERATE(table<std::string, std::int64_t>({
         {"07", 7},
         {"cc07", 7},
@@ -43,7 +43,7 @@ TEST_CASE("integers of any width and sign are one number") {
     CHECK(value->uint().has_value() == (expected >= 0));
 }
 
-TEST_CASE("a number that does not fit is none") {
+TEST_CASE("Value: integer() returns nullopt for a number that does not fit") {
     CHECK(msgpack("cfffffffffffffffff")->uint() == UINT64_MAX);
     CHECK_FALSE(msgpack("cfffffffffffffffff")->integer());
     CHECK_FALSE(msgpack("cb3ff0000000000000")->integer());
@@ -51,7 +51,7 @@ TEST_CASE("a number that does not fit is none") {
     CHECK(msgpack("ca3f800000")->number() == 1.0);
 }
 
-TEST_CASE("text and byte strings are one kind, as values and as keys") {
+TEST_CASE("Value: msgpack str and bin are equivalent as values and keys") {
     const auto hex = GENERATE(as<std::string>(), "81a161a162", "81d90161d90162", "81c40161c40162",
                               "de0001da000161db0000000162");
     const Result<Value> value = msgpack(hex);
@@ -60,12 +60,12 @@ TEST_CASE("text and byte strings are one kind, as values and as keys") {
     CHECK(*value->find("a")->text() == "b");
 }
 
-TEST_CASE("of equal keys the last one counts") {
+TEST_CASE("Value: the last duplicate key wins") {
     CHECK(msgpack("82a16101a16102")->find("a")->uint() == 2);
     CHECK(json(R"({"a":1,"a":2})")->find("a")->uint() == 2);
 }
 
-TEST_CASE("both encodings make the same tree") {
+TEST_CASE("Value: msgpack and JSON parse to the same tree") {
     const auto from_msgpack = msgpack("84a14c93c0c3c2a14dc0a15481a16101a15801");
     const auto from_json = json(R"({"L":[null,true,false],"M":null,"T":{"a":1},"X":1})");
     for (const Result<Value>* each : {&from_msgpack, &from_json}) {
@@ -83,7 +83,7 @@ TEST_CASE("both encodings make the same tree") {
     }
 }
 
-TEST_CASE("a msgpack object must be whole and alone") {
+TEST_CASE("Value: rejects truncated msgpack and trailing bytes") {
     const Bytes whole = from_hex("83a14c93c0c3c2a15481a161cd0102a158cb3ff0000000000000");
     REQUIRE(parse_msgpack(whole, {}));
     for (std::size_t size = 0; size < whole.size(); ++size) {
@@ -93,7 +93,7 @@ TEST_CASE("a msgpack object must be whole and alone") {
     CHECK_FALSE(parse_msgpack(whole + '\x01', {}));
 }
 
-TEST_CASE("what is no value of ours is refused") {
+TEST_CASE("Value: rejects reserved bytes, extension types and non-string keys") {
     const auto hex =
         GENERATE(as<std::string>(), "c1", "81c1", "8101a162" /* a number as a key */, "819001",
                  "818001", "81c0a162", "d40001", "c70100ff", "c9000000010001");
@@ -101,14 +101,14 @@ TEST_CASE("what is no value of ours is refused") {
     CHECK_FALSE(msgpack(hex));
 }
 
-TEST_CASE("a header's claim allocates nothing") {
+TEST_CASE("Value: rejects a huge declared length without allocating it") {
     const auto hex = GENERATE(as<std::string>(), "dfffffffff", "ddffffffff", "dbffffffff",
                               "c6ffffffff", "81a161ddffffffff", "c9ffffffff00");
     CAPTURE(hex);
     CHECK_FALSE(msgpack(hex));
 }
 
-TEST_CASE("depth and number of values are limited in both encodings") {
+TEST_CASE("Value: depth and number of values are limited in both encodings") {
     CHECK(msgpack("9190", {.values = 10, .depth = 2}));
     CHECK_FALSE(msgpack("919190", {.values = 10, .depth = 2}));
     CHECK(json("[[]]", {.values = 10, .depth = 2}));
@@ -121,7 +121,7 @@ TEST_CASE("depth and number of values are limited in both encodings") {
     CHECK_FALSE(parse_msgpack(std::string(200'000, '\x91'), {}));
 }
 
-TEST_CASE("a line that is not JSON is refused, with the place") {
+TEST_CASE("Value: the error for invalid JSON gives the byte position") {
     const auto [text, place] = GENERATE(table<std::string, std::string>({
         {"{", "2"},
         {R"({"a":})", "6"},
@@ -134,7 +134,7 @@ TEST_CASE("a line that is not JSON is refused, with the place") {
     CHECK(value.error().text == "invalid JSON or UTF-8 at byte " + place);
 }
 
-TEST_CASE("every captured message is read") {
+TEST_CASE("Value: parses every captured message") {
     for (const CapturedConversation& conversation : captured_conversations()) {
         CAPTURE(conversation.id, conversation.version);
         for (const auto* side : {&conversation.client, &conversation.server}) {

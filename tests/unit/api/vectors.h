@@ -11,15 +11,15 @@ namespace muster::api {
 
 struct CapturedConversation {
     std::string id;
-    std::string version;        // of the reference that spoke
+    std::string version;        // the version of Serf that was captured
     std::vector<Bytes> client;  // one msgpack object each
     std::vector<Bytes> server;
     bool server_closed = false;
 };
 
-// All of them, of both reference versions where these differ.
+// Returns all captures, including both Serf versions where they differ.
 const std::vector<CapturedConversation>& captured_conversations();
-// Fails the test if there is none.
+// Returns the capture with this ID. Fails the test if there is none.
 const CapturedConversation& captured(std::string_view id);
 
 Bytes from_hex(std::string_view hex);

@@ -18,7 +18,7 @@ constexpr std::uint64_t page_size = 64;
 constexpr std::uint64_t report_interval = 256;
 constexpr std::uint64_t max_watches = 8;
 
-// A journal of user events and, for each tenth number, a failure.
+// A fake journal of user events, in which every tenth change is a member failure.
 struct Kept {
     std::uint64_t oldest = 1;
     std::uint64_t newest = 0;
@@ -57,7 +57,7 @@ struct Watched {
         kept.newest = newest;
         talk.session->on_written(newest);
     }
-    // What came since it was last asked, each as a word.
+    // Returns a short description of each record received since the last call.
     std::vector<std::string> heard() {
         std::vector<std::string> words;
         const auto objects = objects_in(talk.heard());
@@ -131,7 +131,7 @@ TEST_CASE("RpcSession: awaits the changes that a watch sends, and the user event
     CHECK_FALSE(awaits(Kind::MemberUpdate, "web-1"));
 }
 
-TEST_CASE("a watch tells what is there from a number on, and then what comes") {
+TEST_CASE("watch: sends stored changes from the given number, then new ones") {
     Watched watched;
     watched.kept.newest = 5;
     CHECK(watched.watch({.from = 3, .on = {}}) == Words{"j1 from 3", "3", "4", "5"});
@@ -140,46 +140,46 @@ TEST_CASE("a watch tells what is there from a number on, and then what comes") {
     watched.write(6);
     watched.write(8);
     CHECK(watched.heard() == Words{"6", "7", "8"});
-    watched.write(8);  // of hooks' outcomes alone
+    watched.write(8);  // a write that stored only hook results
     CHECK(watched.heard().empty());
 }
 
-TEST_CASE("without a number a watch begins now, and with 0 at the oldest") {
+TEST_CASE("watch: starts at the end by default, and at the oldest change for From 0") {
     Watched watched;
     watched.kept = {.oldest = 4, .newest = 6};
     CHECK(watched.watch({}) == Words{"j1 from 7"});
     CHECK(watched.watch({.from = 0, .on = {}}, 3) == Words{"j1 from 4", "4", "5", "6"});
 }
 
-TEST_CASE("a history of many pages comes whole and in order") {
+TEST_CASE("watch: sends a history of many pages completely and in order") {
     Watched watched;
     watched.kept.newest = 5 * page_size + 3;
     CHECK(watched.watch({.from = 1, .on = {}}) ==
           Words{"j1 from 1"} + numbers(1, watched.kept.newest));
 }
 
-TEST_CASE("what is not kept any more is a gap, at the beginning and later") {
+TEST_CASE("watch: reports trimmed changes as a gap, at the start and later") {
     Watched watched;
     watched.kept = {.oldest = 7, .newest = 8};
     CHECK(watched.watch({.from = 3, .on = {}}) == Words{"j1 from 3", "gap 3-6", "7", "8"});
     watched.kept.oldest = 20;
     watched.write(21);
     CHECK(watched.heard() == Words{"gap 9-19", "20", "21"});
-    watched.kept.oldest = 31;  // and nothing after it
+    watched.kept.oldest = 31;  // no change follows the gap
     watched.write(30);
     CHECK(watched.heard() == Words{"gap 22-30"});
     watched.write(31);
     CHECK(watched.heard() == Words{"31"});
 }
 
-TEST_CASE("only the events that were asked for are told, and gaps whatever they are") {
+TEST_CASE("watch: the filter applies to changes but not to gaps") {
     Watched watched;
     watched.kept = {.oldest = 5, .newest = 25};
     CHECK(watched.watch({.from = 1, .on = "member-failed, user:e12"}) ==
           Words{"j1 from 1", "gap 1-4", "10", "12", "20"});
 }
 
-TEST_CASE("who is told nothing for long is told how far that is") {
+TEST_CASE("watch: reports its position after many changes that do not match") {
     Watched watched;
     watched.watch({.from = 1, .on = "leader-lost"});
     watched.write(report_interval - 1);
@@ -190,7 +190,7 @@ TEST_CASE("who is told nothing for long is told how far that is") {
     CHECK(watched.heard().empty());
 }
 
-TEST_CASE("a watch with a limit ends with the number to go on with") {
+TEST_CASE("watch: ends at its limit with the number to resume from") {
     Watched watched;
     watched.kept.newest = 2;
     CHECK(watched.watch({.from = 1, .on = {}, .limit = 3}) == Words{"j1 from 1", "1", "2"});
@@ -204,16 +204,16 @@ TEST_CASE("a watch with a limit ends with the number to go on with") {
           Words{"j1 from 4", "4", "done, next 5"});
 }
 
-TEST_CASE("for a client that does not read nothing is asked and nothing is kept") {
+TEST_CASE("watch: reads and buffers nothing while the client is congested") {
     Watched watched;
     watched.kept.newest = 10 * page_size;
     watched.backend.answers_at_once = false;
     watched.talk.session->receive(request("watch", 2, WatchRequest{.from = 1, .on = {}}));
-    watched.backend.complete_one();  // of the reply
+    watched.backend.complete_one();  // the read for the reply
     watched.backend.complete_one();  // the first page
     CHECK(watched.heard().size() == 1 + page_size);
     watched.talk.link.full = true;
-    watched.backend.complete_one();  // one was asked for before
+    watched.backend.complete_one();  // this page was already requested
     CHECK(watched.heard().size() == page_size);
     CHECK(watched.backend.pending.empty());
     watched.write(watched.kept.newest + 1000);
@@ -227,14 +227,14 @@ TEST_CASE("for a client that does not read nothing is asked and nothing is kept"
     CHECK(watched.heard().front() == std::to_string(2 * page_size + 1));
 }
 
-TEST_CASE("what is written while a page is read is in the next one") {
+TEST_CASE("watch: a change written during a page read is in the next page") {
     Watched watched;
     watched.watch({.from = 1, .on = {}});
     watched.backend.answers_at_once = false;
     watched.write(1);
     watched.write(2);
     REQUIRE(watched.backend.pending.size() == 1);
-    watched.kept.newest = 1;  // as it was when it was read
+    watched.kept.newest = 1;  // the journal's state at the time of the read
     watched.backend.complete_one();
     CHECK(watched.heard() == Words{"1"});
     watched.write(2);
@@ -243,7 +243,7 @@ TEST_CASE("what is written while a page is read is in the next one") {
     CHECK(watched.backend.pending.empty());
 }
 
-TEST_CASE("many who watch are answered in turn, and none is refused") {
+TEST_CASE("watch: concurrent reads are queued, and none is rejected") {
     FakeBackend backend;
     Kept kept;
     backend.when_past = [&](const history::Query& question) { return kept.read(question); };
@@ -261,7 +261,7 @@ TEST_CASE("many who watch are answered in turn, and none is refused") {
     for (const auto& each : all)
         each->on_written(1);
     CHECK(backend.pending.size() == ReadLimiter::max_reads);
-    all[0].reset();  // a client that has gone takes nobody's turn
+    all[0].reset();  // a disconnected client must not block the others
     std::size_t answered = 0;
     for (; !backend.pending.empty(); ++answered)
         backend.complete_one();
@@ -272,7 +272,7 @@ TEST_CASE("many who watch are answered in turn, and none is refused") {
     CHECK(lines == 9);
 }
 
-TEST_CASE("a watch is stopped, also while a page is read for it") {
+TEST_CASE("watch: can be stopped during a page read") {
     Watched watched;
     watched.watch({.from = 1, .on = {}});
     watched.backend.answers_at_once = false;
@@ -284,7 +284,7 @@ TEST_CASE("a watch is stopped, also while a page is read for it") {
     CHECK_FALSE(watched.talk.session->is_subscribed());
 }
 
-TEST_CASE("a journal that cannot be read, or is another one, ends the watch in words") {
+TEST_CASE("watch: ends with an error if the journal is unreadable or replaced") {
     Watched watched;
     watched.watch({.from = 1, .on = {}});
     watched.trouble = "cannot read journal.db: disk I/O error";
@@ -302,7 +302,7 @@ TEST_CASE("a journal that cannot be read, or is another one, ends the watch in w
     CHECK_THAT(words[0], StartsWith("error: the journal was replaced"));
 }
 
-TEST_CASE("who knows more than is there begins at the end") {
+TEST_CASE("watch: a position beyond the journal starts at its end") {
     Watched watched;
     watched.kept.newest = 5;
     CHECK(watched.watch({.from = 9, .on = {}}) == Words{"j1 from 6"});
@@ -310,7 +310,7 @@ TEST_CASE("who knows more than is there begins at the end") {
     CHECK(watched.heard() == Words{"6"});
 }
 
-TEST_CASE("what cannot be watched is refused in words") {
+TEST_CASE("watch: an invalid request is rejected with the reason") {
     Watched watched;
     CHECK(watched.watch({.from = {}, .on = "member-failed, query:load"}) ==
           Words{"error: watch: field On: 'query:load' cannot be watched: queries are not recorded "
@@ -330,7 +330,7 @@ TEST_CASE("what cannot be watched is refused in words") {
     CHECK_THAT(many[0], Contains("which is the limit"));
 }
 
-TEST_CASE("in JSON a watch is lines: its reply, changes, gaps") {
+TEST_CASE("watch: JSON has one line for the reply and for each change or gap") {
     FakeBackend backend;
     Kept kept{.oldest = 3, .newest = 3};
     backend.when_past = [&](const history::Query& question) { return kept.read(question); };
@@ -346,7 +346,7 @@ TEST_CASE("in JSON a watch is lines: its reply, changes, gaps") {
                StartsWith("{\"Seq\":0,\"Error\":\"watch: field From"));
 }
 
-TEST_CASE("who may only read may watch, and Serf's clients too") {
+TEST_CASE("watch: read-only clients and Serf's clients are allowed") {
     FakeBackend backend;
     Kept kept{.oldest = 1, .newest = 1};
     backend.when_past = [&](const history::Query& question) { return kept.read(question); };

@@ -1,5 +1,5 @@
-// A server of ours and its clients, on real sockets in one thread: a client's socket is read
-// between turns of the loop, so nothing here sleeps; a wait ends when its condition holds.
+// Runs an API server and its clients on real sockets in one thread. Client sockets are read between
+// loop iterations, so tests wait for conditions and do not sleep.
 #pragma once
 
 #include <fcntl.h>
@@ -32,7 +32,7 @@ private:
     std::string path_;
 };
 
-// A client's end: reads only when it is told to.
+// A client socket that reads only when the test calls it.
 class Peer {
 public:
     explicit Peer(const std::string& path);
@@ -43,9 +43,9 @@ public:
 
     void send(BytesView bytes) const;
     void end_sending() const;
-    // Takes what has come so far.
+    // Appends all available bytes to `received`.
     void read();
-    // No more than this of it.
+    // Reads at most `size` bytes.
     void read_some(std::size_t size);
     bool has_line();
     bool is_closed();
@@ -64,9 +64,9 @@ struct World {
     explicit World(Limits limits = {});
     void start();
     std::string start_error();
-    // Runs the loop until it holds.
+    // Runs the loop until the condition holds.
     void until(const std::function<bool()>& condition);
-    // The answer to one line of JSON.
+    // Sends one JSON line and returns the response.
     std::string ask(Peer& peer, const std::string& line);
     std::uint64_t refused(const char* reason) const;
     void add_members(int count);

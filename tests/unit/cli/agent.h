@@ -1,5 +1,5 @@
-// An agent of ours for `muster` to talk to, in one process: the server's loop has a thread of its
-// own, and all that a test arranges there happens before it starts, or in it.
+// An in-process fake agent for the CLI tests. The server's loop runs on its own thread, so a test
+// must change the backend before start() or through later().
 #pragma once
 
 #include <unistd.h>
@@ -44,10 +44,10 @@ public:
     Agent();
     ~Agent();
     void start();
-    // In the loop, after what it does now.
+    // Posts a function to the server's loop.
     void later(std::function<void()> what);
     void stop();
-    // In the loop: its clients are cut off, and find another one at the same place.
+    // Disconnects all clients and starts a new server on the same socket. Call in the loop.
     void restart();
     Endpoint rpc() const;
 
@@ -62,12 +62,12 @@ private:
     std::string directory_;
 };
 
-// Its loop stands still until end(), and 30 s at most.
+// Blocks the agent's loop until end() is called, for at most 30 s.
 class Pause {
 public:
     explicit Pause(Agent& agent);
     ~Pause();
-    // False: the 30 s had passed.
+    // Resumes the loop. Returns false if the 30 s had already passed.
     bool end() const;
 
 private:

@@ -4,14 +4,14 @@
 
 using namespace muster::cli;
 
-TEST_CASE("columns are as wide as their widest cell, the last one is not padded") {
+TEST_CASE("render_table: pads all columns but the last to their widest cell") {
     CHECK(render_table({{"NAME", "STATUS"}, {"a", "alive"}, {"longer-name", "x"}}) ==
           "NAME         STATUS\n"
           "a            alive\n"
           "longer-name  x\n");
 }
 
-TEST_CASE("width is counted in characters") {
+TEST_CASE("render_table: width is counted in characters") {
     CHECK(render_table({{"n\xc3\xb6"
                          "de",
                          "1"},
@@ -20,7 +20,7 @@ TEST_CASE("width is counted in characters") {
           "de  1\nabcd  2\n");
 }
 
-TEST_CASE("rows may be short, and there may be none") {
+TEST_CASE("render_table: accepts short rows and an empty table") {
     CHECK(render_table({{"a", "b"}, {"long"}}) == "a     b\nlong\n");
     CHECK(render_table({}).empty());
 }

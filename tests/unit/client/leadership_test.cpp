@@ -1,4 +1,4 @@
-// Leadership of the library against a server of ours, which grants and refuses it.
+// Leadership in the C++ client, against a fake agent that grants or refuses it.
 #include "agent/client/muster/client.h"
 #include "tests/unit/cli/agent.h"
 
@@ -33,7 +33,7 @@ std::size_t count(const Agent& agent) {
 
 }  // namespace
 
-TEST_CASE("leadership is waited for, renewed, and given up with the object") {
+TEST_CASE("client::Leadership: waits for the grant, renews it, and resigns when destroyed") {
     Agent agent;
     int asked = 0;
     agent.backend.when_led = [&](const election::Request&) {
@@ -46,17 +46,17 @@ TEST_CASE("leadership is waited for, renewed, and given up with the object") {
         CHECK(lead->term() == 7);
         CHECK(lead->cluster() == "0000000000000abc");
         CHECK(lead->left() > 0s);
-        CHECK(lead->left() <= 4750ms);  // the lease, less a twentieth
+        CHECK(lead->left() <= 4750ms);  // the lease minus a 5% margin
         CHECK_FALSE(lead->wait_lost(1s));
     }
-    // The server has answered the last question: nothing changes there any more.
+    // The server has answered the last request, so its state is safe to read.
     REQUIRE(std::holds_alternative<election::Released>(agent.backend.leads.back()));
     CHECK(std::get<election::Released>(agent.backend.leads.back()).resign);
     CHECK(std::get<election::Hold>(agent.backend.leads.front()).waits);
     CHECK(count<election::Hold>(agent) > 3);
 }
 
-TEST_CASE("leadership is lost with the first refusal, another term, or an agent that is gone") {
+TEST_CASE("client::Leadership: is lost on a refusal, a new term or an agent restart") {
     Agent agent;
     agent.backend.led = granted();
     agent.start();
@@ -67,19 +67,18 @@ TEST_CASE("leadership is lost with the first refusal, another term, or an agent 
         CHECK(lead->wait_lost(20s));
         CHECK(lead->left() == 0s);
     };
-    SECTION("a refusal") {
+    SECTION("the renewal is refused") {
         loses_it([&] { agent.backend.led = refused(); });
     }
-    SECTION("another term") {
+    SECTION("the term changes") {
         loses_it([&] { agent.backend.led = granted(8); });
     }
-    SECTION("a restart: who connects again is another holder") {
+    SECTION("the agent restarts, so the new connection is a different holder") {
         loses_it([&] { agent.restart(); });
     }
 }
 
-TEST_CASE(
-    "who does not lead in time has no leadership, and what waiting does not mend is an error") {
+TEST_CASE("client::Leadership: returns nothing on timeout, and throws if waiting cannot help") {
     Agent agent;
     agent.backend.led = refused();
     agent.start();
@@ -95,7 +94,7 @@ TEST_CASE(
                       "no agent answers at /nowhere (is musterd running?)");
 }
 
-TEST_CASE("who has no time for it asks whether this host leads now, also an agent that hangs") {
+TEST_CASE("client::Leadership: a zero timeout checks once, and returns if the agent hangs") {
     Agent agent;
     agent.backend.led = granted();
     agent.start();

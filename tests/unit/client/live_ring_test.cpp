@@ -1,4 +1,4 @@
-// The ring of the library against a server of ours, whose members change.
+// The C++ client's ring, against a fake agent whose members change.
 #include "agent/client/muster/client.h"
 #include "tests/unit/cli/agent.h"
 
@@ -10,7 +10,8 @@ using client::Ring;
 
 namespace {
 
-// In the loop, or before it runs: at `at`, which rises from call to call.
+// Adds ring members at `at`, which must increase with each call. Call in the agent's loop or before
+// it starts.
 void come(Agent& agent, TimePoint at, std::initializer_list<BytesView> names) {
     for (const BytesView name : names)
         agent.backend.ring_views.update_member(at, name, ring::Eligibility::Eligible, {},
@@ -21,7 +22,7 @@ void come(Agent& agent, TimePoint at, std::initializer_list<BytesView> names) {
 
 }  // namespace
 
-TEST_CASE("a live ring follows the agent's, over a restart too") {
+TEST_CASE("client::LiveRing: follows the agent's ring across a restart") {
     Agent agent;
     come(agent, TimePoint(1s), {"n1"});
     agent.start();
@@ -40,7 +41,7 @@ TEST_CASE("a live ring follows the agent's, over a restart too") {
     CHECK(first.owner("user:42") == "n1");
 }
 
-TEST_CASE("without a name it is the agent's first ring") {
+TEST_CASE("client::LiveRing: an empty name selects the agent's first ring") {
     Agent agent;
     ring::RingSettings jobs;
     jobs.name = "jobs";
@@ -50,7 +51,7 @@ TEST_CASE("without a name it is the agent's first ring") {
     CHECK(LiveRing("", {.socket = agent.config.path}).now().owner("user:42") == "n1");
 }
 
-TEST_CASE("a ring that there is not is said at once") {
+TEST_CASE("client::LiveRing: throws at once for an unknown ring") {
     Agent agent;
     agent.start();
     CHECK_THROWS_WITH(LiveRing("web", {.socket = agent.config.path}),

@@ -1,4 +1,4 @@
-// The ring as the library has it, against the vectors of docs/ring.md.
+// The C++ client's ring copy, against the test vectors of docs/ring.md.
 #include "agent/client/ring_copy.h"
 #include "tests/support/vectors.h"
 
@@ -48,7 +48,7 @@ json ring_vectors() {
 
 }  // namespace
 
-TEST_CASE("a copied ring has the owners of the specification, made anew or from another one") {
+TEST_CASE("copy_ring: owners match the vectors, whether built anew or from a previous copy") {
     RingCopy before;
     std::size_t questions = 0;
     for (const json& vector : ring_vectors()) {
@@ -73,7 +73,7 @@ TEST_CASE("a copied ring has the owners of the specification, made anew or from 
     CHECK(questions > 50);
 }
 
-TEST_CASE("without a count there are as many owners as the ring has replicas") {
+TEST_CASE("copy_ring: the owner count defaults to the ring's replica count") {
     const json vector = ring_vectors().at(0);
     const Ring ring(*copy_ring(told(vector), nullptr));
     CHECK(ring.owners("user:42") == std::vector<std::string>{"n2", "n3"});
@@ -81,7 +81,7 @@ TEST_CASE("without a count there are as many owners as the ring has replicas") {
     CHECK_FALSE(ring.is_mine("user:42"));
 }
 
-TEST_CASE("a ring that comes out otherwise than the agent's is refused") {
+TEST_CASE("copy_ring: fails if it cannot reproduce the agent's ring") {
     api::RingExportReply ring = told(ring_vectors().at(0));
     ring.algorithm = "jump";
     const Result<RingCopy> copy = copy_ring(ring, nullptr);

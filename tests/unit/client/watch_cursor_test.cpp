@@ -19,7 +19,7 @@ api::WatchReply begin(const std::string& journal, std::uint64_t from, std::uint6
 
 }  // namespace
 
-TEST_CASE("a cursor goes on behind its change") {
+TEST_CASE("WatchCursor: resumes after its change") {
     WatchCursor progress = *WatchCursor::after("j1:17");
     CHECK(progress.from() == 18);
     CHECK(progress.cursor() == "j1:17");
@@ -30,7 +30,7 @@ TEST_CASE("a cursor goes on behind its change") {
     CHECK(progress.cursor() == "j1:18");
 }
 
-TEST_CASE("without a cursor it begins where the agent says") {
+TEST_CASE("WatchCursor: an empty cursor starts at the agent's position") {
     WatchCursor progress = *WatchCursor::after("");
     CHECK_FALSE(progress.from());
     CHECK(progress.cursor().empty());
@@ -38,28 +38,28 @@ TEST_CASE("without a cursor it begins where the agent says") {
     CHECK(progress.cursor() == "j1:7");
 }
 
-TEST_CASE("a number alone is of whichever journal there is") {
+TEST_CASE("WatchCursor: a bare number applies to any journal") {
     WatchCursor progress = *WatchCursor::after("17");
     CHECK_FALSE(progress.on_started(begin("j1", 18)));
     CHECK(progress.cursor() == "j1:17");
 }
 
-TEST_CASE("all that is kept is asked for as that, and not from a first change that may be gone") {
+TEST_CASE("WatchCursor: 0 starts at the oldest retained change without a gap") {
     WatchCursor progress = *WatchCursor::after("0");
     CHECK(progress.from() == 0);
     CHECK_FALSE(progress.on_started(begin("j1", 31, 31)));
     CHECK(progress.cursor() == "j1:30");
-    CHECK(WatchCursor::after("j1:0")->from() == 1);  // it has been there, and was told of none
+    CHECK(WatchCursor::after("j1:0")->from() == 1);  // it knows the journal but has seen no change
 }
 
-TEST_CASE("what is no cursor is refused") {
+TEST_CASE("WatchCursor: rejects malformed text") {
     for (const char* text : {"x", "j1:", "j1:x", "17 ", "-1", "j1:99999999999999999999"}) {
         INFO(text);
         CHECK_FALSE(WatchCursor::after(text));
     }
 }
 
-TEST_CASE("a change that comes again is told once") {
+TEST_CASE("WatchCursor: a repeated change is delivered once") {
     WatchCursor progress = *WatchCursor::after("j1:17");
     CHECK_FALSE(progress.on_started(begin("j1", 18)));
     CHECK(progress.on_record(change(18)));
@@ -67,7 +67,7 @@ TEST_CASE("a change that comes again is told once") {
     CHECK(progress.on_record(change(19)));
 }
 
-TEST_CASE("what is no longer kept is a gap, and the watch goes on behind it") {
+TEST_CASE("WatchCursor: reports trimmed changes as a gap and resumes after it") {
     WatchCursor progress = *WatchCursor::after("j1:17");
     const auto news = progress.on_record({.change = {}, .gap = api::WatchRecord::Gap{18, 30}});
     REQUIRE(news);
@@ -76,7 +76,7 @@ TEST_CASE("what is no longer kept is a gap, and the watch goes on behind it") {
     CHECK(progress.from() == 31);
 }
 
-TEST_CASE("changes that are not of interest move the cursor") {
+TEST_CASE("WatchCursor: a progress record moves it forward, never back") {
     WatchCursor progress = *WatchCursor::after("j1:17");
     CHECK_FALSE(progress.on_record({.change = {}, .gap = {}, .next = 274}));
     CHECK(progress.cursor() == "j1:273");
@@ -84,7 +84,7 @@ TEST_CASE("changes that are not of interest move the cursor") {
     CHECK(progress.cursor() == "j1:273");
 }
 
-TEST_CASE("another journal is a gap of unknown size, and begins with its oldest change") {
+TEST_CASE("WatchCursor: a new journal gives an open-ended gap, then its oldest change") {
     WatchCursor progress = *WatchCursor::after("j1:17");
     const std::optional<Gap> gap = progress.on_started(begin("j2", 5, 3));
     REQUIRE(gap);
@@ -94,7 +94,7 @@ TEST_CASE("another journal is a gap of unknown size, and begins with its oldest 
     CHECK_FALSE(progress.on_started(begin("j2", 3, 3)));
 }
 
-TEST_CASE("a journal that lost its end goes on with the numbers that it has") {
+TEST_CASE("WatchCursor: follows a truncated journal back to its end") {
     WatchCursor progress = *WatchCursor::after("j1:17");
     CHECK_FALSE(progress.on_started(begin("j1", 12)));
     CHECK(progress.on_record(change(12)));

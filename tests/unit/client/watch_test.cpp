@@ -1,4 +1,4 @@
-// A watch of the library against a server of ours, which is restarted under it.
+// The C++ client's watch, against a fake agent that restarts.
 #include "agent/client/muster/client.h"
 
 #include <sys/stat.h>
@@ -50,7 +50,7 @@ std::uint64_t next_seq(Watch& watch) {
 
 }  // namespace
 
-TEST_CASE("each change comes once and in order, though the agent is restarted between any two") {
+TEST_CASE("client::Watch: delivers each change once and in order across agent restarts") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 100;
@@ -67,7 +67,7 @@ TEST_CASE("each change comes once and in order, though the agent is restarted be
     CHECK(next_seq(another) == 99);
 }
 
-TEST_CASE("another journal is a gap without an end, and then its oldest change") {
+TEST_CASE("client::Watch: a new journal gives an open-ended gap, then its oldest change") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 3;
@@ -85,13 +85,13 @@ TEST_CASE("another journal is a gap without an end, and then its oldest change")
     CHECK(next_seq(watch) == 1);
 }
 
-TEST_CASE("of another journal that is longer than the cursor nothing is left out") {
+TEST_CASE("client::Watch: skips nothing in a new journal that is longer than the cursor") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 100;
     agent.start();
     Watch watch("", "j0:40", at(agent));
-    CHECK(watch.cursor() == "j0:40");  // who ends here is told of the gap in its next life
+    CHECK(watch.cursor() == "j0:40");  // a client that exits here gets the gap on its next run
     const auto news = watch.next(20s);
     REQUIRE(news);
     CHECK(std::get<Gap>(*news).from == 41);
@@ -100,7 +100,7 @@ TEST_CASE("of another journal that is longer than the cursor nothing is left out
         REQUIRE(next_seq(watch) == seq);
 }
 
-TEST_CASE("what the agent refuses is said at once, and an agent that is away when patience ends") {
+TEST_CASE("client::Watch: throws for an invalid request or an unreachable agent") {
     Agent agent;
     const Journal journal(agent);
     agent.start();
@@ -110,11 +110,11 @@ TEST_CASE("what the agent refuses is said at once, and an agent that is away whe
                       "no agent answers at /nowhere (is musterd running?)");
 }
 
-TEST_CASE("who may not connect waits for nothing") {
+TEST_CASE("client::Watch: throws at once if it has no permission to connect") {
     Agent agent;
     agent.start();
     REQUIRE(::chmod(agent.config.path.c_str(), 0) == 0);
-    const uid_t user = ::geteuid();  // root may connect all the same
+    const uid_t user = ::geteuid();  // root ignores the socket's mode
     REQUIRE((user != 0 || ::seteuid(65534) == 0));
     std::string words;
     try {
@@ -127,7 +127,7 @@ TEST_CASE("who may not connect waits for nothing") {
                        " (use sudo, or join the group that owns it)");
 }
 
-TEST_CASE("a watch that waits can be stopped from another thread") {
+TEST_CASE("client::Watch: a blocked next() can be stopped from another thread") {
     Agent agent;
     const Journal journal(agent);
     agent.start();
@@ -137,13 +137,13 @@ TEST_CASE("a watch that waits can be stopped from another thread") {
     other.join();
 }
 
-TEST_CASE("a watch waits for an agent that hangs no longer than it is told, and misses nothing") {
+TEST_CASE("client::Watch: times out if the agent hangs, and then misses no change") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 40;
     agent.start();
     Watch watch("", "0", at(agent, 60s));
-    for (std::uint64_t seq = 1; seq <= 32; ++seq)  // as many as it asks for at once
+    for (std::uint64_t seq = 1; seq <= 32; ++seq)  // one full batch
         CHECK(next_seq(watch) == seq);
     const cli::Pause pause(agent);
     CHECK_FALSE(watch.next(50ms));
@@ -152,7 +152,7 @@ TEST_CASE("a watch waits for an agent that hangs no longer than it is told, and 
     CHECK(next_seq(watch) == 33);
 }
 
-TEST_CASE("questions outlast a restart") {
+TEST_CASE("client::Agent: requests succeed across agent restarts") {
     Agent agent;
     agent.backend.leader_view.reason = "2 of 5 voters reachable";
     agent.start();

@@ -5,7 +5,7 @@
 using namespace muster;
 using namespace std::chrono_literals;
 
-TEST_CASE("durations are read as people write them") {
+TEST_CASE("parse_duration: accepts common units and spellings") {
     const auto [text, expected] = GENERATE(table<std::string, Duration>({
         {"0", 0ns},
         {"0s", 0ns},
@@ -37,7 +37,7 @@ TEST_CASE("durations are read as people write them") {
     CHECK(*parsed == expected);
 }
 
-TEST_CASE("what is not a duration is refused, with the form that is expected") {
+TEST_CASE("parse_duration: the error for invalid text gives examples") {
     const auto text = GENERATE(as<std::string>(), "", "s", "1x", "-1s", "1 1s", "1h30", "1.s.",
                                ".s", "1e3s", "9223372036854775808ns", "106752d", "99999999999h",
                                "9223372036s1000000000s", "1.0000001s", "1,5s", "1 month", "1ss");
@@ -53,7 +53,7 @@ TEST_CASE("parse_duration: an ambiguous value is refused with the cause") {
     CHECK_THAT(format::parse_duration("5M").error().text, Catch::Contains("minutes or months"));
 }
 
-TEST_CASE("a duration is written so that it reads back exactly") {
+TEST_CASE("duration_to_string: the text parses back to the same duration") {
     const auto [duration, expected] = GENERATE(table<Duration, std::string>({
         {0ns, "0s"},
         {1ns, "1ns"},

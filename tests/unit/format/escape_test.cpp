@@ -20,7 +20,7 @@ std::string base64(BytesView bytes) {
 
 }  // namespace
 
-TEST_CASE("only strict UTF-8 counts as UTF-8") {
+TEST_CASE("is_utf8: accepts only strict UTF-8") {
     const auto [bytes, valid] = GENERATE(table<std::string, bool>({
         {"", true},
         {"plain", true},
@@ -46,13 +46,13 @@ TEST_CASE("only strict UTF-8 counts as UTF-8") {
     CHECK(format::is_utf8(bytes) == valid);
 }
 
-TEST_CASE("every byte that is not UTF-8 is replaced by itself, as Go does it") {
+TEST_CASE("append_utf8: replaces each invalid byte separately, as Go does") {
     std::string out;
     format::append_utf8("a\xff\xe2\x82z\xc3\xa9", out);
     CHECK(out == "a\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbdz\xc3\xa9");
 }
 
-TEST_CASE("JSON strings are escaped, and cannot drive a terminal either") {
+TEST_CASE("append_json_string: escapes quotes and terminal control characters") {
     CHECK(json("") == R"("")");
     CHECK(json("plain text") == R"("plain text")");
     CHECK(json("a\"b\\c\nd\te\x1b[2J\x7f") == R"("a\"b\\c\nd\te\u001b[2J\u007f")");
@@ -63,14 +63,14 @@ TEST_CASE("JSON strings are escaped, and cannot drive a terminal either") {
     CHECK(json("\xc3\xa9\xf0\x9f\x98\x80") == "\"\xc3\xa9\xf0\x9f\x98\x80\"");
 }
 
-TEST_CASE("a JSON string says whether bytes had to be replaced") {
+TEST_CASE("append_json_string: returns false if it replaced invalid bytes") {
     std::string out;
     CHECK(format::append_json_string("ok", out));
     CHECK_FALSE(format::append_json_string("a\xff", out));
     CHECK(out == "\"ok\"\"a\xef\xbf\xbd\"");
 }
 
-TEST_CASE("base64 is the standard's, padded, both ways") {
+TEST_CASE("base64: encodes and decodes the standard alphabet with padding") {
     const auto [bytes, text] = GENERATE(table<std::string, std::string>({
         {"", ""},
         {"f", "Zg=="},
@@ -84,14 +84,14 @@ TEST_CASE("base64 is the standard's, padded, both ways") {
     CHECK(format::decode_base64(text) == bytes);
 }
 
-TEST_CASE("what is not base64 is refused") {
+TEST_CASE("decode_base64: rejects invalid input") {
     const auto text = GENERATE(as<std::string>(), "Z", "Zg", "Zg=", "Zg==Zg==", "Zm9v!",
                                "====", "Z===", "Zm 9", "=Zm9");
     CAPTURE(text);
     CHECK_FALSE(format::decode_base64(text).has_value());
 }
 
-TEST_CASE("no peer can drive a terminal") {
+TEST_CASE("printable: escapes control characters, invisible characters and invalid UTF-8") {
     const auto [bytes, shown] = GENERATE(table<std::string, std::string>({
         {"node-1", "node-1"},
         {"n\xc3\xb6"
@@ -114,7 +114,7 @@ TEST_CASE("no peer can drive a terminal") {
     CHECK(format::printable(bytes) == shown);
 }
 
-TEST_CASE("width counts the columns of a terminal, not bytes") {
+TEST_CASE("display_width: counts terminal columns, not bytes") {
     CHECK(format::display_width("abc") == 3);
     CHECK(format::display_width("n\xc3\xb6"
                                 "de") == 4);

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-TEST_CASE("the distance counts letters changed, added, dropped and swapped") {
+TEST_CASE("edit_distance: counts substitutions, insertions, deletions and transpositions") {
     struct Row {
         const char* a;
         const char* b;
@@ -25,7 +25,7 @@ TEST_CASE("the distance counts letters changed, added, dropped and swapped") {
     CHECK(muster::format::edit_distance(row.b, row.a) == row.distance);
 }
 
-TEST_CASE("a flag is no value of the one before it") {
+TEST_CASE("missing_value_error: detects a flag taken as the previous flag's value") {
     const std::vector<std::string> arguments{"--join", "--voter", "--tag=--a", "--node", "n1"};
     CHECK(muster::format::missing_value_error(arguments, "--join", {"--voter"}) ==
           "--join has no value before --voter (to use that as the value, write --join=--voter)");
@@ -33,7 +33,7 @@ TEST_CASE("a flag is no value of the one before it") {
     CHECK(muster::format::missing_value_error(arguments, "--node", {"n1"}).empty());
 }
 
-TEST_CASE("a whole number has digits alone") {
+TEST_CASE("whole_number_error: accepts only digits") {
     CHECK(muster::format::whole_number_error("0").empty());
     CHECK(muster::format::whole_number_error("18446744073709551615").empty());
     for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", "1 1"})
@@ -41,7 +41,7 @@ TEST_CASE("a whole number has digits alone") {
               "'" + std::string(text) + "' is not a non-negative integer");
 }
 
-TEST_CASE("the nearest word is proposed, and none that nobody meant") {
+TEST_CASE("closest_match: suggests the nearest word only if it is similar") {
     const std::vector<std::string> words{"bind", "node", "probe_interval", "probe_timeout"};
     CHECK(muster::format::closest_match("bnid", words) == "bind");
     CHECK(muster::format::closest_match("probe_intervall", words) == "probe_interval");

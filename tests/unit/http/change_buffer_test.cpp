@@ -16,7 +16,7 @@ BufferedChange change(std::uint64_t seq, std::size_t size = 10) {
 
 }  // namespace
 
-TEST_CASE("a change is fed with what it is for, and its line") {
+TEST_CASE("ChangeBuffer: an entry has the change's kind, subject and JSON line") {
     history::ChangeRecord words;
     words.seq = 7;
     words.event = "member-failed";
@@ -31,7 +31,7 @@ TEST_CASE("a change is fed with what it is for, and its line") {
     CHECK(to_buffered_change(words).event == "member-promoted");
 }
 
-TEST_CASE("the latest are kept, up to a number and a size") {
+TEST_CASE("ChangeBuffer: keeps the newest changes within its count and size limits") {
     ChangeBuffer feed;
     CHECK_FALSE(feed.next());
     CHECK_FALSE(feed.oldest());
@@ -46,12 +46,12 @@ TEST_CASE("the latest are kept, up to a number and a size") {
     CHECK(feed.find(5 + ChangeBuffer::max_changes + 3) == nullptr);
 
     feed.add(change(*feed.next(), ChangeBuffer::max_bytes - 100));
-    CHECK(*feed.next() - *feed.oldest() == 11);  // ten of ten bytes, and the large one
+    CHECK(*feed.next() - *feed.oldest() == 11);  // ten small changes and the large one
     feed.add(change(*feed.next(), ChangeBuffer::max_bytes + 1));
-    CHECK(*feed.next() - *feed.oldest() == 1);  // one is kept, however large
+    CHECK(*feed.next() - *feed.oldest() == 1);  // the newest is kept whatever its size
 }
 
-TEST_CASE("with a hole it begins anew") {
+TEST_CASE("ChangeBuffer: discards older changes after a gap in the numbers") {
     ChangeBuffer feed;
     feed.add(change(1));
     feed.add(change(2));
@@ -62,7 +62,7 @@ TEST_CASE("with a hole it begins anew") {
     CHECK_FALSE(feed.next());
 }
 
-TEST_CASE("what was missed between two watches is not skipped") {
+TEST_CASE("ChangeBuffer: is cleared if a watch resumes after missed changes") {
     ChangeBuffer feed;
     feed.add(change(1));
     feed.add(change(2));

@@ -88,7 +88,7 @@ std::vector<std::string> lines(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("what an agent measures of itself is told by Prometheus's conventions") {
+TEST_CASE("metrics: the agent's statistics follow Prometheus's conventions") {
     const std::string text = metrics(some());
     for (const char* const line :
          {R"(muster_build_info{version="0.1.0"} 1)",
@@ -150,7 +150,7 @@ TEST_CASE("what an agent measures of itself is told by Prometheus's conventions"
     }
 }
 
-TEST_CASE("the loop's lag is told in the buckets in which it is counted") {
+TEST_CASE("metrics: the loop lag histogram has the same buckets as LoopLag") {
     MetricsInput measured = some();
     for (const Duration bound : diagnostics::LoopLag::bounds) {
         const auto ms = bound / std::chrono::milliseconds(1);
@@ -166,7 +166,7 @@ TEST_CASE("the loop's lag is told in the buckets in which it is counted") {
                EndsWith(" " + std::to_string(diagnostics::LoopLag::bounds.size())));
 }
 
-TEST_CASE("each family is told once, with its help and type before its samples") {
+TEST_CASE("metrics: each family appears once, with HELP and TYPE before its samples") {
     std::set<std::string> families;
     std::string current;
     for (const std::string& line : lines(metrics(some()))) {
@@ -188,7 +188,7 @@ TEST_CASE("each family is told once, with its help and type before its samples")
     CHECK(families.size() > 25);
 }
 
-TEST_CASE("without voters, hooks and a state that is kept there is nothing to be told of them") {
+TEST_CASE("metrics: voter, hook and state file metrics are omitted when unused") {
     MetricsInput measured = some();
     measured.leader = {};
     measured.leader.mode = "view";
@@ -199,12 +199,12 @@ TEST_CASE("without voters, hooks and a state that is kept there is nothing to be
     CHECK_THAT(text, !Contains("muster_quorum"));
     CHECK_THAT(text, !Contains("muster_hook"));
     CHECK_THAT(text, !Contains(R"(file="state")"));
-    // Where none is wanted, none is missing.
+    // With elections off, the metrics must not report a missing leader.
     measured.leader.mode = "off";
     CHECK_THAT(metrics(measured), !Contains("muster_leader_known"));
 }
 
-TEST_CASE("a label is made of any bytes") {
+TEST_CASE("metrics: label values are escaped and made valid UTF-8") {
     MetricsText out;
     out.family("f", MetricsText::Type::Gauge, "help");
     out.sample(1.5, {{"a", "\xff\"\\\n"}, {"b", ""}});

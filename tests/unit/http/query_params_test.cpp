@@ -21,7 +21,7 @@ api::MemberInfo member(const Bytes& name, const Bytes& status, const format::Tex
 
 }  // namespace
 
-TEST_CASE("members are asked for as they are, as they will be, and as they were") {
+TEST_CASE("parse_members_query: accepts current, long-poll and historical requests") {
     const auto now = parse_members_query({}, wall);
     REQUIRE(now);
     CHECK_FALSE(now->at);
@@ -42,7 +42,7 @@ TEST_CASE("members are asked for as they are, as they will be, and as they were"
     CHECK(then->at->time_ns == wall - std::chrono::nanoseconds(10min).count());
 }
 
-TEST_CASE("a question that makes no sense is refused in words") {
+TEST_CASE("parse_members_query: an invalid parameter is rejected with the reason") {
     const auto [parameters, words] = GENERATE(table<QueryParams, std::string>({
         {{{"statu", "alive"}}, "unknown parameter 'statu' (did you mean 'status'?)"},
         {{{"x", "1"}}, "(valid parameters: at, drained, index, name, status, tag.KEY, wait)"},
@@ -62,7 +62,7 @@ TEST_CASE("a question that makes no sense is refused in words") {
     CHECK_THAT(question.error().text, Contains(words));
 }
 
-TEST_CASE("a watch goes on after what its client has heard last") {
+TEST_CASE("parse_watch_query: resumes after the client's last event ID") {
     const auto fresh = parse_watch_query({}, "");
     REQUIRE(fresh);
     CHECK_FALSE(fresh->from);
@@ -82,7 +82,7 @@ TEST_CASE("a watch goes on after what its client has heard last") {
     CHECK(event_id("abc", 41) == "abc:41");
 }
 
-TEST_CASE("members are chosen by what is shown of them") {
+TEST_CASE("filter_members: selects by status, drain state, tag and name") {
     api::MembersReply all;
     all.index = 9;
     all.members = {member("a", "alive", {{"role", "web"}, {"zone", "x"}}),
@@ -98,7 +98,7 @@ TEST_CASE("members are chosen by what is shown of them") {
         return text;
     };
     CHECK(names({}) == "abc");
-    CHECK(names({{"status", "alive"}}) == "ab");  // who is suspected is alive
+    CHECK(names({{"status", "alive"}}) == "ab");  // a suspect also counts as alive
     CHECK(names({{"status", "suspect"}}) == "b");
     CHECK(names({{"status", "Suspect, FAILED"}}) == "bc");
     CHECK(names({{"drained", "no"}}) == "abc");
@@ -109,7 +109,7 @@ TEST_CASE("members are chosen by what is shown of them") {
     CHECK(names({{"name", "b"}}) == "b");
 }
 
-TEST_CASE("an agent answers to its addresses and names, and to nobody else's") {
+TEST_CASE("is_allowed_host: accepts only IP addresses, localhost and configured names") {
     const std::vector<std::string> names{"monitor.example"};
     for (const char* const own :
          {"127.0.0.1:7374", "127.0.0.1", "[::1]:7374", "[::1]", "localhost", "localhost:7374",

@@ -27,12 +27,12 @@ struct Asked {
 
 }  // namespace
 
-TEST_CASE("many who ask within a moment are one question") {
+TEST_CASE("ReplyCache: concurrent requests and those within the TTL share one fetch") {
     Asked asked;
     const TimePoint start(100s);
     asked.get(start);
     asked.get(start + 50ms);
-    asked.get(start + 10s);  // it is still being answered
+    asked.get(start + 10s);  // the fetch is still pending
     CHECK(asked.times == 1);
     CHECK(asked.cached.waiting() == 3);
     CHECK(asked.told.empty());
@@ -47,7 +47,7 @@ TEST_CASE("many who ask within a moment are one question") {
     CHECK(asked.told == "7 7 7 7 8 ");
 }
 
-TEST_CASE("an error is told to those who wait, and not kept") {
+TEST_CASE("ReplyCache: an error reaches all waiters and is not cached") {
     Asked asked;
     asked.get(TimePoint(1s));
     asked.get(TimePoint(1s));

@@ -1,4 +1,4 @@
-// HTTP's thread beside the one that starts and stops it.
+// Tests the HTTP server, which runs on its own thread while the test starts and stops it.
 #include "agent/http/server.h"
 
 #include <arpa/inet.h>
@@ -18,7 +18,7 @@ using namespace muster::http;
 
 namespace {
 
-// The server, and the other ends of its connections: an agent that has gone.
+// A running server whose API connections are closed, as if the agent had exited.
 class Served {
 public:
     explicit Served(const std::string& files = {}) {
@@ -35,14 +35,14 @@ public:
         REQUIRE_FALSE(error);
     }
 
-    // Connected, and told what is wanted.
+    // Connects and sends the request. Returns the socket, or -1 on failure.
     int asked(const std::string& request) const {
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_port = htons(server.bound().port());
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        // Not CHECK: several threads ask.
+        // Several threads call this, and CHECK is not thread-safe.
         if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
             ::send(fd, request.data(), request.size(), MSG_NOSIGNAL) !=
                 static_cast<ssize_t>(request.size())) {
@@ -73,7 +73,7 @@ public:
 
 }  // namespace
 
-TEST_CASE("a server answers from several threads at once, and each what was asked") {
+TEST_CASE("Server: concurrent clients each receive their own response") {
     const Served served;
     const std::array<std::array<const char*, 3>, 4> wanted{{
         {"GET", "/v1/members", "HTTP/1.0 503 Service Unavailable"},
@@ -91,11 +91,11 @@ TEST_CASE("a server answers from several threads at once, and each what was aske
         CHECK(said[i] == wanted[i][2]);
 }
 
-TEST_CASE("a server that is stopped closes what is open") {
+TEST_CASE("Server: stop closes open connections and the listener") {
     Served served;
     const int idle = served.asked("GET /v1/mem");
     REQUIRE(idle >= 0);
-    // It has been accepted: who came after it is answered.
+    // A response to a later client shows that the idle connection was accepted.
     CHECK(served.answer("GET", "/v1/nothing") == "HTTP/1.0 404 Not Found");
     served.server.stop();
     char byte = 0;

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A kernel whose clocks say what the test wants, in the order in which they are asked.
+// A clock source that returns scripted readings in order.
 class Script final : public os::ClockSource {
 public:
     Duration read(clockid_t clock) override {
@@ -20,7 +20,7 @@ public:
             answers.pop_front();
         return answer;
     }
-    // The last answer is repeated for ever.
+    // Sets a clock's readings. The last one repeats indefinitely.
     void say(clockid_t clock, std::deque<Duration> answers) {
         answers_[clock] = std::move(answers);
     }
@@ -31,7 +31,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("the election clock is the raw clock and the time spent suspended") {
+TEST_CASE("Clock: now() is the raw clock plus the time spent suspended") {
     Script kernel;
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {160s});
@@ -40,7 +40,7 @@ TEST_CASE("the election clock is the raw clock and the time spent suspended") {
     CHECK(clock.now() == TimePoint(159s));
 }
 
-TEST_CASE("a suspend moves the clock, though the raw clock slept through it") {
+TEST_CASE("Clock: advances during a suspend, although the raw clock does not") {
     Script kernel;
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
@@ -51,7 +51,7 @@ TEST_CASE("a suspend moves the clock, though the raw clock slept through it") {
     CHECK(clock.now() - before == 30s);
 }
 
-TEST_CASE("slewing moves monotonic and boot time alike, and the clock not at all") {
+TEST_CASE("Clock: is not affected by slewing of the monotonic and boot clocks") {
     Script kernel;
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
@@ -63,7 +63,7 @@ TEST_CASE("slewing moves monotonic and boot time alike, and the clock not at all
     CHECK(clock.now() == before);
 }
 
-TEST_CASE("the clock never goes back") {
+TEST_CASE("Clock: never goes backwards") {
     Script kernel;
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
@@ -74,9 +74,10 @@ TEST_CASE("the clock never goes back") {
     CHECK(clock.now() == TimePoint(101s));
 }
 
-TEST_CASE("readings that were interrupted are taken again") {
+TEST_CASE("Clock: retries an interrupted reading") {
     Script kernel;
-    // Between the first pair of readings lie 50 ms, in which boot time went on; then 2 us.
+    // The first two monotonic readings are 50 ms apart, and boot time advances between them. The
+    // next two are 2 us apart.
     kernel.say(CLOCK_MONOTONIC, {100s, 100s + 50ms, 100s + 60ms, 100s + 60ms + 2us});
     kernel.say(CLOCK_BOOTTIME, {100s + 49ms, 100s + 60ms + 1us});
     kernel.say(CLOCK_MONOTONIC_RAW, {200s});
@@ -84,7 +85,7 @@ TEST_CASE("readings that were interrupted are taken again") {
     CHECK(clock.now() == TimePoint(200s));
 }
 
-TEST_CASE("a host that interrupts every reading gets the best of them, and no endless loop") {
+TEST_CASE("Clock: uses the best reading if every attempt is interrupted") {
     Script kernel;
     std::deque<Duration> monotonic;
     std::deque<Duration> boot;
@@ -100,7 +101,7 @@ TEST_CASE("a host that interrupts every reading gets the best of them, and no en
     CHECK(clock.now() == TimePoint(17s));
 }
 
-TEST_CASE("the wall clock's time of a moment is counted from now") {
+TEST_CASE("Clock: wall() converts a time point relative to the current wall time") {
     Script kernel;
     kernel.say(CLOCK_MONOTONIC, {100s});
     kernel.say(CLOCK_BOOTTIME, {100s});
@@ -111,8 +112,7 @@ TEST_CASE("the wall clock's time of a moment is counted from now") {
     CHECK(clock.wall(TimePoint(101s)) == std::chrono::nanoseconds(1'000'001s).count());
 }
 
-TEST_CASE(
-    "the date of a moment stays the same while the wall clock is slewed, not when it is set") {
+TEST_CASE("Clock: stable_wall() ignores slewing, but follows a step of the wall clock") {
     Script kernel;
     for (const clockid_t each : {CLOCK_MONOTONIC, CLOCK_BOOTTIME, CLOCK_MONOTONIC_RAW})
         kernel.say(each, {100s});
@@ -125,7 +125,7 @@ TEST_CASE(
         CHECK(clock.stable_wall(TimePoint(90s)) == first + 1'000'000'000);
 }
 
-TEST_CASE("the kernel's own clock goes forward") {
+TEST_CASE("Clock: the real clock is positive and monotonic") {
     os::Clock clock;
     const TimePoint before = clock.now();
     CHECK(clock.now() >= before);

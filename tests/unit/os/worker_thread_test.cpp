@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 using Ended = std::vector<std::pair<std::uint64_t, std::string>>;
 
-// Holds up whoever passes it until it is opened.
+// Blocks callers of pass() until open() is called.
 class Gate {
 public:
     void pass() {
@@ -32,7 +32,7 @@ private:
     bool open_ = false;
 };
 
-TEST_CASE("each job ends once, in order, stored or with its error") {
+TEST_CASE("WorkerThread: each job completes once and in order, with its result") {
     Ended ended;
     WorkerThread worker(8, [&](std::uint64_t ticket, const std::optional<Error>& error) {
         ended.emplace_back(ticket, error ? error->text : "");
@@ -44,7 +44,7 @@ TEST_CASE("each job ends once, in order, stored or with its error") {
     CHECK(ended == Ended{{7, ""}, {8, "the disk is full"}, {9, ""}});
 }
 
-TEST_CASE("a disk that hangs holds up nobody: the queue is bounded, and a flush ends") {
+TEST_CASE("WorkerThread: while a job hangs, the queue is bounded and flush times out") {
     Gate gate;
     std::size_t ended = 0;
     WorkerThread worker(2, [&](std::uint64_t, const std::optional<Error>&) { ++ended; });
@@ -63,7 +63,7 @@ TEST_CASE("a disk that hangs holds up nobody: the queue is bounded, and a flush 
     REQUIRE(worker.flush(10s));
 }
 
-TEST_CASE("after its end a worker tells nobody anything") {
+TEST_CASE("WorkerThread: calls no callback after it is destroyed") {
     const auto gate = std::make_shared<Gate>();
     const auto told = std::make_shared<std::size_t>(0);
     {
@@ -78,7 +78,7 @@ TEST_CASE("after its end a worker tells nobody anything") {
     gate->open();
 }
 
-TEST_CASE("a destroyed worker has released what its callback holds") {
+TEST_CASE("WorkerThread: the destructor releases the callback's captures") {
     for (int i = 0; i < 200; ++i) {
         const auto held = std::make_shared<int>();
         {
